@@ -78,6 +78,8 @@ pub struct Tenant {
     pub extensions: Vec<String>,
     /// `spec.secretName`.
     pub secret_name: Option<String>,
+    /// Whether it has the annotation that asks for a new password, which works only on a Database.
+    pub asks_for_rotation: bool,
     /// What SHAPE refuses of it, as one text.
     pub fault: Option<String>,
     /// The stored status; one that cannot be read counts as empty.

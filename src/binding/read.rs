@@ -60,6 +60,7 @@ impl Tenant {
             metadata: Metadata::of_object(object)?,
             extensions: effective.extensions.iter().map(|extension| extension.value.to_owned()).collect(),
             secret_name: effective.declared_secret_name.map(str::to_owned),
+            asks_for_rotation: annotation(object, names::ROTATE_ANNOTATION).is_some(),
             fault: fault(findings).or_else(unread),
             target,
             status: status(object),
@@ -77,8 +78,6 @@ impl Database {
             name: text(tenant.name),
             uid: text(tenant.uid),
         });
-        let annotations = raw::object(raw::object(Some(object), "metadata"), "annotations");
-        let annotation = |name| raw::text(annotations, name).map(str::to_owned);
         Some(Self {
             metadata: Metadata::of_object(object)?,
             instance: text(effective.instance),
@@ -91,10 +90,10 @@ impl Database {
             reclaim_policy: effective.reclaim_policy.as_str().to_owned(),
             tenant_ref,
             fault: fault(findings),
-            confirmed_instance: annotation(names::CONFIRMED_INSTANCE_ANNOTATION),
-            rotation: annotation(names::ROTATE_ANNOTATION),
-            former_uid: annotation(names::FORMER_UID_ANNOTATION),
-            is_abandoned: annotation(names::ABANDON_ANNOTATION).is_some(),
+            confirmed_instance: annotation(object, names::CONFIRMED_INSTANCE_ANNOTATION),
+            rotation: annotation(object, names::ROTATE_ANNOTATION),
+            former_uid: annotation(object, names::FORMER_UID_ANNOTATION),
+            is_abandoned: annotation(object, names::ABANDON_ANNOTATION).is_some(),
             status: status(object),
         })
     }
@@ -105,18 +104,20 @@ impl Instance {
     pub fn of_object(object: &Value, findings: &Findings) -> Option<Self> {
         let mut notes =
             findings.warnings().filter(|finding| finding.rule == RuleId::InstanceInsecureTransport);
-        let annotations = raw::object(raw::object(Some(object), "metadata"), "annotations");
-        let confirmed = raw::text(annotations, names::CONFIRMED_SERVER_ANNOTATION);
         Some(Self {
             metadata: Metadata::of_object(object)?,
             fault: fault(findings),
             note: notes.next().map(Finding::line),
             spec: object.get("spec").and_then(|spec| Deserialize::deserialize(spec).ok()).unwrap_or_default(),
             own_database: EffectiveInstance::of_object(object).database.to_owned(),
-            confirmed_server: confirmed.map(str::to_owned),
+            confirmed_server: annotation(object, names::CONFIRMED_SERVER_ANNOTATION),
             status: status(object),
         })
     }
+}
+
+fn annotation(object: &Value, name: &str) -> Option<String> {
+    raw::text(object.pointer("/metadata/annotations"), name).map(str::to_owned)
 }
 
 fn fault(findings: &Findings) -> Option<String> {

@@ -147,17 +147,19 @@ fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, 
     }
     let claimed = pass.claimed()?;
     let is_served = matches!(claimed, Claimed::Both);
+    let fields = pass.proven(on_record(database, tenant));
     let ready = match claimed {
         Claimed::Lost(ready) => ready,
         Claimed::Both | Claimed::NotNow(_) => {
-            Ready::no(DatabaseReason::Released, pass.with_rotation(&texts::released(database, tenant)))
+            let message = texts::released(database, tenant, fields.rotation.as_deref());
+            Ready::no(DatabaseReason::Released, pass.with_rotation(&message))
         }
     };
     // Every word but Delete keeps the database.
     let policy = captured.filter(|policy| *policy == delete).unwrap_or(ReclaimPolicy::Retain.as_str());
     let release = Release { policy: Some(policy.to_owned()), ..release.clone() };
-    let fields = PostgreSQLDatabaseStatus { release: Some(release), ..on_record(database, tenant) };
-    let step = pass.report(StepName::ReportStatus, DatabasePhase::Released, pass.proven(fields), ready);
+    let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
+    let step = pass.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready);
     // Its password is the one thing that changes before it is re-opened, and only where that is asked for.
     let asks = is_served && pass.wants_rotation() && pass.world.observation == Observation::Due;
     Ok(if asks && database.reason() == Some(DatabaseReason::Released) {

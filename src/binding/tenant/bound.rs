@@ -99,11 +99,15 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
         ..fields.clone()
     };
     let is_missing = |wanted: &&String| !extensions.contains(wanted);
-    let ready = match (missing, pass.tenant.extensions.iter().find(is_missing)) {
+    let mut ready = match (missing, pass.tenant.extensions.iter().find(is_missing)) {
         (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
         (None, Some(name)) => Ready::no(TenantReason::ExtensionNotAvailable, texts::extension_to_come(name)),
         (None, None) => Ready::yes(TenantReason::Ready, texts::delivered(secret)),
     };
+    // The webhook is not asked about annotations, so it cannot warn.
+    if pass.tenant.asks_for_rotation {
+        ready.message = texts::rotation_misplaced(&ready.message, &database.metadata.name);
+    }
     let phase =
         if ready.reason == TenantReason::Ready { TenantPhase::Ready } else { TenantPhase::Provisioning };
     pass.report(StepName::ReportStatus, phase, delivered, ready)

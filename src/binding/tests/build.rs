@@ -60,6 +60,7 @@ pub(super) fn tenant() -> Tenant {
         },
         extensions: Vec::new(),
         secret_name: None,
+        asks_for_rotation: false,
         fault: None,
         status: PostgreSQLTenantStatus::default(),
     }

@@ -186,9 +186,17 @@ pub(in crate::binding) fn releasing(bound: &TenantRef) -> String {
     format!("{} is going; the release is recorded and ends when the tenant is gone.", tenant(bound))
 }
 
-pub(in crate::binding) fn released(database: &Database, bound: &TenantRef) -> String {
+/// `rotation` is the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
+pub(in crate::binding) fn released(database: &Database, bound: &TenantRef, rotation: Option<&str>) -> String {
     let kept = if database.source == Source::Import.as_str() {
         "the database was kept. Its password still works until it is changed on the server".to_owned()
+    } else if let Some(request) = rotation {
+        format!(
+            "the database was kept. Passwords from before the rotation \"{}\" no longer work. If the tenant still existed then, \
+             give the annotation {} a new value to lock it out",
+            foreign_within(request, 40),
+            names::ROTATE_ANNOTATION
+        )
     } else if database.status.attempt.is_some() {
         format!(
             "the database was kept. Its password still works until the annotation {} asks for a new one",

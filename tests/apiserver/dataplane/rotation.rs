@@ -42,6 +42,7 @@ fn a_rotation_that_is_not_done_says_why() {
         world.database_of(tenant)
     });
     lab.delete(TENANT, "gone");
+    until_says(&released, "Its password still works");
     lab.database("free");
     let databases = [(bound.as_str(), "Bound"), (&released, "Released"), ("free", "Available")];
     for (name, reason) in databases {
@@ -57,9 +58,30 @@ fn a_rotation_that_is_not_done_says_why() {
     world.server.restart().unwrap();
     for (name, _) in databases {
         let rotated = lab.until(DATABASE, name, "rotated", |database| database["status"]["rotation"] == "1");
-        assert!(!message(&rotated).contains("not set yet"));
+        assert!(!message(&rotated).contains("not set yet") && !message(&rotated).contains("still works"));
     }
+    until_says(&released, "Passwords from before the rotation \"1\" no longer work");
     assert_eq!(status("free").code, 0);
+}
+
+#[test]
+fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
+    let world = World::new("misplaced", *majors().last().unwrap());
+    let (lab, secret) = (&world.lab, world.tenant("shop", &new_database()));
+    let ask = |request: Value| {
+        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
+        lab.patch(TENANT, "shop", &edit).unwrap();
+    };
+    ask(json!("1"));
+    lab.until(TENANT, "shop", "has the note", |tenant| message(tenant).contains("no effect on a tenant"));
+    let mut status = Command::new(COVENANT);
+    status.args(["status", "pgt", "shop", "-n", &lab.namespace]).env("KUBECONFIG", lab.plane().kubeconfig());
+    let told = run(&mut status, "");
+    let command = format!("kubectl annotate --overwrite pgdb {}", world.database_of("shop"));
+    assert!(told.code == 0 && told.out.contains(&command), "{}", told.out);
+    ask(Value::Null);
+    lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
+    assert!(world.logs_in(&secret));
 }
 
 #[test]
