@@ -201,13 +201,13 @@ impl Certificates {
         };
         let fault = fault.map(|error| error.to_string());
         if let Some(error) = fault.as_ref().filter(|_| fault != self.complaint) {
-            let state = if self.pair.is_some() {
-                "keeping the certificate in use"
+            if self.pair.is_some() {
+                tracing::warn!(error, "keeping the certificate in use");
+                self.count("failed");
             } else {
-                "waiting for a certificate"
-            };
-            tracing::warn!(error, "{state}");
-            self.count("failed");
+                // No reload has failed: every installation begins with an empty Secret. Readiness shows a wait that lasts.
+                tracing::warn!(error, "waiting for a certificate");
+            }
         }
         self.complaint = fault;
     }

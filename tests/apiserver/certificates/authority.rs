@@ -14,8 +14,15 @@ fn a_fresh_installation_gets_its_certificate_and_comes_to_refuse() {
     let before = lab.writes();
     lab.apply_configuration();
     lab.start_webhook(&[]);
+    eventually("the webhook has read the empty Secret", || {
+        lab.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
+    });
     let port = lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     lab.until_ready();
+    assert!(
+        lab.metric("covenant_certificate_reloads_total{result=\"failed\"}") < 0.5,
+        "waiting is no failure"
+    );
     lab.until_strict();
     let printed = lab.create_faulty().failure();
     assert!(printed.contains("spec.requiredKeys[0].envName"), "{printed}");
