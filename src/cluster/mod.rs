@@ -2,13 +2,13 @@
 //!
 //! It is the only place that turns Kubernetes objects into [`facts`](crate::rules::facts), and the only one that writes.
 
+mod backoff;
 pub mod client;
 pub mod contract_facts;
 pub mod events;
 pub mod fence;
 pub mod lease;
 pub mod objects;
-pub mod optional_watch;
 pub mod request;
 pub mod stored_secret;
 pub mod view;

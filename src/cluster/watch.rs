@@ -1,26 +1,31 @@
 //! Watches that go on whatever happens, and say in readiness and log what holds them up.
 
 use std::fmt::Debug;
-use std::time::{Duration, Instant};
+use std::mem::take;
+use std::time::Instant;
 
-use futures::stream::BoxStream;
+use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt as _};
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::core::PartialObjectMeta;
-use kube::runtime::utils::{Backoff, StreamBackoff};
+use kube::runtime::watcher::Error::{
+    InitialListFailed, NoResourceVersion, WatchError, WatchFailed, WatchStartFailed,
+};
 use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, Resource};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::backoff::Backoff;
 use super::request::describe;
 use crate::api::Kind;
 use crate::process::health::{Check, Readiness};
 
-/// The pause after the first failure; it doubles with each further one.
-const FIRST_PAUSE: Duration = Duration::from_millis(500);
-/// The longest pause: a kind that is installed later is found within it.
-const LONGEST_PAUSE: Duration = Duration::from_secs(8);
+/// From how many failures in a row one that usually passes by itself is reported.
+const LASTING: u32 = 5;
+/// How long one request watches an optional kind, in seconds. A version that is no longer served lets its watches live on
+/// without events, so it can take this long to notice.
+const OPTIONAL_TIMEOUT: u32 = 60;
 
 /// The events of every object behind `api`, for ever. `what` names them in log and readiness (`secretcontracts`).
 ///
@@ -35,11 +40,20 @@ pub fn events<K>(
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
 {
-    let mut reporter = Reporter { what, check, last: None };
-    StreamBackoff::new(watcher::watcher(api, config), Doubling::default()).filter_map(move |step| {
-        reporter.see(step.as_ref());
-        std::future::ready(step.ok())
-    })
+    Watch::new(vec![(what.to_owned(), api)], config, check).into_stream()
+}
+
+/// The same for a kind that the API server need not serve. Each version has a name for log and readiness.
+///
+/// The first version that is served is followed until it is no longer; then all are tried again. A kind that goes away
+/// looks like an empty list. `check` also passes on "not served" and "not permitted": whoever needs an object of the kind
+/// learns that when it reads it.
+pub fn optional<K>(versions: Vec<(String, Api<K>)>, check: Check) -> impl Stream<Item = Event<K>> + Send
+where
+    K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
+{
+    let config = watcher::Config::default().timeout(OPTIONAL_TIMEOUT);
+    Watch { is_optional: true, ..Watch::new(versions, config, check) }.into_stream()
 }
 
 /// The same with the objects as JSON, without `managedFields`, which no rule reads and which is often larger than the rest.
@@ -84,125 +98,260 @@ pub fn changes_of(
         .boxed()
 }
 
-struct Reporter {
-    what: &'static str,
+struct Watch<K> {
+    versions: Vec<(String, Api<K>)>,
+    config: watcher::Config,
     check: Check,
-    last: Option<String>,
+    is_optional: bool,
+    /// The version that is watched, or is tried next.
+    version: usize,
+    stream: Option<BoxStream<'static, watcher::Result<Event<K>>>>,
+    /// Whether that stream has brought a complete list.
+    is_listed: bool,
+    /// Whether any stream has, and the kind is not known to be gone since.
+    is_served: bool,
+    backoff: Backoff,
+    /// Failures in a row that usually pass by themselves.
+    transient: u32,
+    /// The state that was logged last.
+    logged: Option<String>,
 }
 
-impl Reporter {
-    fn see<K>(&mut self, step: Result<&Event<K>, &watcher::Error>) {
-        match step {
-            Ok(event) => {
-                // Init only says that a list is about to be tried.
-                if !matches!(event, Event::Init) && self.last.take().is_some() {
-                    tracing::info!("watching {} again", self.what);
+impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
+    fn new(versions: Vec<(String, Api<K>)>, config: watcher::Config, check: Check) -> Self {
+        Self {
+            versions,
+            config,
+            check,
+            is_optional: false,
+            version: 0,
+            stream: None,
+            is_listed: false,
+            is_served: false,
+            backoff: Backoff::new(),
+            transient: 0,
+            logged: None,
+        }
+    }
+
+    fn into_stream(self) -> impl Stream<Item = Event<K>> + Send {
+        stream::unfold(self, |mut watch| async move { Some((watch.next().await, watch)) })
+    }
+
+    async fn next(&mut self) -> Event<K> {
+        loop {
+            let Some((name, api)) = self.versions.get(self.version) else {
+                self.not_served();
+                if take(&mut self.is_served) {
+                    return Event::InitDone;
                 }
-                if matches!(event, Event::InitDone) {
-                    self.check.pass();
+                tokio::time::sleep(self.backoff.next(Instant::now())).await;
+                continue;
+            };
+            let start = || watcher::watcher(api.clone(), self.config.clone()).boxed();
+            match self.stream.get_or_insert_with(start).next().await {
+                // This only says that a list is about to be tried.
+                Some(Ok(Event::Init)) => return Event::Init,
+                Some(Ok(event)) => {
+                    self.transient = 0;
+                    if matches!(event, Event::InitDone) {
+                        (self.is_listed, self.is_served) = (true, true);
+                        self.check.pass();
+                    }
+                    if (self.is_optional || self.logged.is_some()) && is_new(&mut self.logged, name) {
+                        tracing::info!(namespace = api.namespace(), "watching {name}");
+                    }
+                    return event;
                 }
+                Some(Err(
+                    InitialListFailed(kube::Error::Api(status)) | WatchStartFailed(kube::Error::Api(status)),
+                )) if self.is_optional && status.code == 404 => {
+                    self.stream = None;
+                    if !take(&mut self.is_listed) {
+                        self.version += 1;
+                        continue;
+                    }
+                    // It was served until now; one that comes before it may be served instead.
+                    self.version = 0;
+                }
+                Some(Err(error)) => self.failed(&error),
+                None => self.stream = None,
             }
-            Err(error) => self.failed(error),
+            tokio::time::sleep(self.backoff.next(Instant::now())).await;
+        }
+    }
+
+    fn not_served(&mut self) {
+        (self.version, self.transient) = (0, 0);
+        self.check.pass();
+        if is_new(&mut self.logged, "not served") {
+            let names = self.versions.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(" or ");
+            tracing::info!(
+                "the API server does not serve {names}; they are found without a restart once it does"
+            );
         }
     }
 
     fn failed(&mut self, error: &watcher::Error) {
-        let Failure { code, reason, listing, .. } = Failure::of(error);
-        let reason = if listing && code == Some(404) {
-            format!(
-                "the API server does not serve {} (404); are the CustomResourceDefinitions installed?",
-                self.what
-            )
-        } else {
-            reason
-        };
-        if listing {
-            self.check.fail(format!("cannot list {}: {reason}", self.what));
-        }
-        if self.last.as_ref() == Some(&reason) {
-            tracing::debug!(error = reason, "still cannot watch {}", self.what);
-        } else {
-            tracing::warn!(error = reason, "cannot watch {}, trying again", self.what);
-            self.last = Some(reason);
-        }
-    }
-}
-
-/// What held a watch up.
-pub(super) struct Failure {
-    /// The HTTP status, if the API server answered.
-    pub(super) code: Option<u16>,
-    /// What it or the connection said.
-    pub(super) reason: String,
-    /// Whether it was the list that failed.
-    pub(super) listing: bool,
-    /// Whether it was the list or the first answer to the watch, not a watch under way.
-    pub(super) starting: bool,
-}
-
-impl Failure {
-    pub(super) fn of(error: &watcher::Error) -> Self {
-        let (code, reason) = match error {
-            watcher::Error::InitialListFailed(error)
-            | watcher::Error::WatchStartFailed(error)
-            | watcher::Error::WatchFailed(error) => {
+        let Some((name, api)) = self.versions.get(self.version) else { return };
+        let (code, mut reason) = match error {
+            InitialListFailed(error) | WatchStartFailed(error) | WatchFailed(error) => {
                 let code = if let kube::Error::Api(status) = error { Some(status.code) } else { None };
                 (code, describe(error))
             }
-            watcher::Error::WatchError(status) => (Some(status.code), status.message.clone()),
-            watcher::Error::NoResourceVersion => (None, error.to_string()),
+            WatchError(status) => (Some(status.code), status.message.clone()),
+            NoResourceVersion => (None, error.to_string()),
         };
-        let listing = matches!(error, watcher::Error::InitialListFailed(_));
-        let starting = listing || matches!(error, watcher::Error::WatchStartFailed(_));
-        Self { code, reason, listing, starting }
-    }
-}
-
-/// Pauses that double from [`FIRST_PAUSE`] to [`LONGEST_PAUSE`]. A watch that begins to list counts as a success to the
-/// stream, so only a time without any failure starts over.
-#[derive(Default)]
-pub(super) struct Doubling {
-    failures: u32,
-    last: Option<Instant>,
-}
-
-impl Iterator for Doubling {
-    type Item = Duration;
-    fn next(&mut self) -> Option<Duration> {
-        let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(self.failures)).min(LONGEST_PAUSE);
-        self.failures = self.failures.saturating_add(1);
-        self.last = Some(Instant::now());
-        Some(pause)
-    }
-}
-
-impl Backoff for Doubling {
-    fn reset(&mut self) {
-        if self.last.is_some_and(|last| last.elapsed() > 2 * LONGEST_PAUSE) {
-            *self = Self::default();
+        // After a change of the definition the server first wants time (429), or has forgotten where the watch was (410).
+        if self.is_optional && matches!(code, Some(410 | 429)) {
+            self.transient = self.transient.saturating_add(1);
+            if self.transient < LASTING {
+                return;
+            }
+        }
+        if self.is_optional && code == Some(403) {
+            self.check.pass();
+        } else if matches!(error, InitialListFailed(_)) {
+            if code == Some(404) {
+                reason = format!(
+                    "the API server does not serve {name} (404); are the CustomResourceDefinitions installed?"
+                );
+            }
+            self.check.fail(format!("cannot list {name}: {reason}"));
+        }
+        if is_new(&mut self.logged, &reason) {
+            tracing::warn!(namespace = api.namespace(), error = reason, "cannot watch {name}, trying again");
         }
     }
+}
+
+fn is_new(logged: &mut Option<String>, state: &str) -> bool {
+    logged.replace(state.to_owned()).as_deref() != Some(state)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::VecDeque;
     use std::convert::Infallible;
+    use std::sync::{Arc, Mutex};
 
+    use http::Response;
     use k8s_openapi::api::core::v1::Secret;
     use kube::client::Body;
+    use tokio::sync::Notify;
 
     use super::*;
 
-    #[test]
-    fn pauses_double_and_are_bounded() {
-        let mut pauses = Doubling::default();
-        let seen: Vec<_> = pauses.by_ref().take(7).map(|pause| pause.as_millis()).collect();
-        assert_eq!(seen, [500, 1000, 2000, 4000, 8000, 8000, 8000]);
-        pauses.reset();
-        assert_eq!(pauses.next(), Some(LONGEST_PAUSE), "a list that begins is no success yet");
-        pauses.last = Instant::now().checked_sub(3 * LONGEST_PAUSE);
-        pauses.reset();
-        assert_eq!(pauses.next(), Some(FIRST_PAUSE));
+    const LIST: &str =
+        r#"{"apiVersion":"g/v1","kind":"ThingList","metadata":{"resourceVersion":"1"},"items":[]}"#;
+    const NOT_FOUND: (u16, &str) = (404, "404 page not found\n");
+
+    /// What the server answers to which request.
+    type Step = (&'static str, (u16, &'static str));
+
+    /// The answers in their order. The request after the last gets none, and is told.
+    struct Script {
+        steps: Mutex<VecDeque<Step>>,
+        over: Notify,
+    }
+
+    /// The kind in two versions, on a server that follows a script and takes no other request.
+    fn watched(script: &Arc<Script>, check: Check) -> BoxStream<'static, Event<DynamicObject>> {
+        let script = script.clone();
+        let service = tower::service_fn(move |request: http::Request<Body>| {
+            let script = script.clone();
+            async move {
+                let step = script.steps.lock().unwrap().pop_front();
+                let Some((expected, (code, body))) = step else {
+                    script.over.notify_one();
+                    return std::future::pending().await;
+                };
+                let watch = request.uri().query().unwrap_or_default().contains("watch=true");
+                let asked = format!("{} {}", if watch { "watch" } else { "list" }, request.uri().path());
+                assert_eq!(asked, expected.replace(' ', " /apis/g/") + "/things");
+                let answer = Response::builder().status(code).body(Body::from(body.as_bytes().to_vec()));
+                Ok::<_, Infallible>(answer.unwrap())
+            }
+        });
+        let client = Client::new(service, "n");
+        let api = |version: &str| {
+            let gvk = GroupVersionKind::gvk("g", version, "Thing");
+            let resource = ApiResource::from_gvk_with_plural(&gvk, "things");
+            (format!("things of g/{version}"), Api::all_with(client.clone(), &resource))
+        };
+        let mut watch = Watch::new(vec![api("v1"), api("v1beta1")], watcher::Config::default(), check);
+        (watch.is_optional, watch.backoff.pause) = (true, std::time::Duration::ZERO);
+        watch.into_stream().boxed()
+    }
+
+    /// Runs a script to its end: what was told (`init` left out), and the check after it.
+    async fn told(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
+        let script =
+            Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
+        let readiness = Readiness::new();
+        let mut events = watched(&script, readiness.register("things", "not listed yet"));
+        let mut told = Vec::new();
+        loop {
+            let event = tokio::select! {
+                event = events.next() => event.unwrap(),
+                () = script.over.notified() => break,
+            };
+            let next = steps.len() - script.steps.lock().unwrap().len();
+            match event {
+                Event::Init => {}
+                Event::InitDone if steps[next - 1].1 == NOT_FOUND => told.push("gone"),
+                Event::InitDone => told.push("listed"),
+                _ => told.push("event"),
+            }
+        }
+        (told, readiness.state("things").unwrap())
+    }
+
+    #[tokio::test]
+    async fn the_first_version_that_is_served_is_followed() {
+        let rest = [("watch v1", (500, "")), ("watch v1", (500, ""))];
+        let first = [("list v1", (200, LIST))];
+        assert_eq!(told(&[&first[..], &rest].concat()).await, (vec!["listed"], Ok(())));
+        let second = [("list v1", NOT_FOUND), ("list v1beta1", (200, LIST)), ("watch v1beta1", (500, ""))];
+        assert_eq!(told(&second).await, (vec!["listed"], Ok(())));
+    }
+
+    #[tokio::test]
+    async fn a_kind_that_is_not_served_is_no_fault_and_is_found_later() {
+        let absent = [("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)];
+        let all = absent.repeat(5);
+        assert_eq!(told(&all).await, (vec![], Ok(())));
+        let later = [all.as_slice(), &[("list v1", (200, LIST))]].concat();
+        assert_eq!(told(&later).await, (vec!["listed"], Ok(())));
+    }
+
+    #[tokio::test]
+    async fn a_version_or_the_whole_kind_that_goes_is_noticed() {
+        let served = [("list v1", NOT_FOUND), ("list v1beta1", (200, LIST)), ("watch v1beta1", NOT_FOUND)];
+        let other = [&served[..], &[("list v1", (200, LIST))]].concat();
+        assert_eq!(
+            told(&other).await,
+            (vec!["listed", "listed"], Ok(())),
+            "the one before it is tried again"
+        );
+        let absent = [("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)];
+        let gone = [&served[..], &absent, &absent, &[("list v1", (200, LIST))]].concat();
+        assert_eq!(told(&gone).await, (vec!["listed", "gone", "listed"], Ok(())));
+    }
+
+    #[tokio::test]
+    async fn a_right_that_is_missing_holds_up_nobody_and_other_failures_do() {
+        let denied = ("list v1", (403, ""));
+        assert_eq!(told(&[denied, denied]).await, (vec![], Ok(())));
+        assert_eq!(told(&[denied, denied, ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
+        let (said, check) = told(&[("list v1", (500, ""))]).await;
+        assert!(said.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+        assert_eq!(told(&[("list v1", (500, "")), ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
+        assert_eq!(told(&[]).await, (vec![], Err("not listed yet".to_owned())));
+        let busy = [("list v1", (429, ""))];
+        assert_eq!(told(&busy.repeat(4)).await, (vec![], Err("not listed yet".to_owned())));
+        let (said, check) = told(&busy.repeat(5)).await;
+        assert!(said.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
     }
 
     #[tokio::test]

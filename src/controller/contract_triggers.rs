@@ -15,7 +15,6 @@ use super::contracts::Contracts;
 use super::engine::Key;
 use super::references::{EXTERNAL_SECRET, References, Referent, SECRET};
 use crate::api::Kind;
-use crate::cluster::optional_watch::{self, Sighting};
 use crate::cluster::watch;
 use crate::process::health::Check;
 
@@ -94,7 +93,7 @@ pub(super) fn built_in(
 ) -> BoxStream<'static, Key> {
     let api = watched.api(client, "v1", namespace);
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
-    due(watched, events.map(Sighting::Event), references).boxed()
+    due(watched, events, references).boxed()
 }
 
 /// The contracts that are due because of a change of an ExternalSecret, or because the API server has begun or ceased to
@@ -110,26 +109,19 @@ pub(super) fn external_secrets(
     let apis = versions.iter().filter_map(|version| {
         // The flag takes no other group.
         let (_, short) = version.split_once('/')?;
-        Some((version.clone(), watched.api(client, short, namespace)))
+        Some((format!("{} of {version}", watched.plural), watched.api(client, short, namespace)))
     });
-    let sightings =
-        optional_watch::events(apis.collect(), watched.plural, namespace.map(str::to_owned), check);
-    due(watched, sightings, references).boxed()
+    due(watched, watch::optional(apis.collect(), check), references).boxed()
 }
 
 /// From what a watch tells of a kind to the contracts that are due.
 fn due(
     watched: Watched,
-    sightings: impl Stream<Item = Sighting<Metadata>> + Send,
+    events: impl Stream<Item = Event<Metadata>> + Send,
     references: Arc<References>,
 ) -> impl Stream<Item = Key> + Send {
     let mut follower = Follower { watched, references, versions: HashMap::new() };
-    sightings.flat_map(move |sighting| {
-        stream::iter(match sighting {
-            Sighting::Event(event) => follower.follow(&event),
-            Sighting::Gone => follower.all(),
-        })
-    })
+    events.flat_map(move |event| stream::iter(follower.follow(&event)))
 }
 
 /// What makes a version of a contract or a workload worth a pass: its UID, its generation, and whether it is being deleted.
@@ -160,15 +152,10 @@ impl Follower {
             // What happened before the list was made is not told one by one.
             Event::InitDone => {
                 self.versions.clear();
-                self.all()
+                self.references.contracts_of_kind(self.watched.kind)
             }
             Event::Init | Event::InitApply(_) => Vec::new(),
         }
-    }
-
-    /// Every contract that names an object of the kind.
-    fn all(&self) -> Vec<Key> {
-        self.references.contracts_of_kind(self.watched.kind)
     }
 
     fn changed(&mut self, object: &Metadata, gone: bool) -> Vec<Key> {

@@ -166,11 +166,10 @@ fn synced(name: &str) -> Value {
 
 /// What the log tells of the kind, in order, each with its error if it has one.
 fn states(log: &str) -> Vec<String> {
-    let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let messages = lines.filter(|line| line["target"] == "covenant::cluster::optional_watch");
+    let lines = log.lines().filter(|line| line.contains("::watch") && line.contains("externalsecrets"));
     let told =
         |line: Value| ["message", "error"].map(|field| line[field].as_str().unwrap_or_default().to_owned());
-    messages.map(|line| told(line).join(" ").trim_end().to_owned()).collect()
+    lines.flat_map(serde_json::from_str).map(|line| told(line).join(" ").trim_end().to_owned()).collect()
 }
 
 /// From an absent definition to one that is installed, that ceases to serve a version, that is removed and comes back:
