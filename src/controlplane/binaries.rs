@@ -108,10 +108,7 @@ fn fetch(version: Version) -> Result<PathBuf, Error> {
 fn build(version: Version, folder: &Path) -> Result<(), Error> {
     let modules = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kubernetes");
     let release = modules.join(format!("v{version}"));
-    let missing = |reason: &str| Error::Missing {
-        what: format!("Kubernetes 1.{}", version.minor),
-        reason: reason.to_owned(),
-    };
+    let missing = |reason: &str| Error::Missing(format!("no Kubernetes 1.{}: {reason}", version.minor));
     let go = cache::on_path("go").ok_or_else(|| {
         missing("set KUBEBUILDER_ASSETS to a folder that has it, or install micromamba for 1.34, or Go to build it")
     })?;

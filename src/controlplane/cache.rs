@@ -49,7 +49,8 @@ fn programs_in(
 
 /// PostgreSQL refuses to run as root, and the user that it runs as instead cannot enter root's home folder.
 fn folder() -> Result<PathBuf, Error> {
-    let home = || variable("HOME").ok_or(Error::NoCache);
+    let missing = "no folder to keep programs in: set XDG_CACHE_HOME or HOME";
+    let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
     let cache = if let Some(cache) = variable("XDG_CACHE_HOME") {
         cache
     } else if rustix::process::geteuid().is_root() {
@@ -86,10 +87,8 @@ pub fn from_conda_forge(package: &str, version: &str) -> Result<PathBuf, Error> 
 
 /// Installs packages from conda-forge into a new folder. Some programs do not work anywhere else, so it must not be moved.
 pub(super) fn install(what: &str, packages: &[&str], folder: &Path) -> Result<(), Error> {
-    let tool = conda().ok_or_else(|| Error::Missing {
-        what: what.to_owned(),
-        reason: "install micromamba, mamba or conda, which fetch it from conda-forge".to_owned(),
-    })?;
+    let remedy = "install micromamba, mamba or conda, which fetch it from conda-forge";
+    let tool = conda().ok_or_else(|| Error::Missing(format!("no {what}: {remedy}")))?;
     say(&format!("fetching {what} from conda-forge"));
     run(what, || {
         // What a failed attempt has left.
@@ -113,8 +112,7 @@ pub(super) fn run(what: &str, command: impl Fn() -> Command) -> Result<(), Error
         }
         let Some(pause) = pauses.next() else {
             say(output.stderr.trim_end());
-            let reason = format!("{program} failed, and says why above");
-            return Err(Error::Missing { what: what.to_owned(), reason });
+            return Err(Error::Missing(format!("no {what}: {program} failed, and says why above")));
         };
         say(&format!("{program} failed; trying again in {} s", pause.as_secs()));
         std::thread::sleep(pause);
@@ -139,7 +137,7 @@ mod tests {
         let fill = |folder: &Path| {
             // What is left of a failure does not count.
             fs::create_dir(folder).unwrap();
-            if made.fetch_add(1, Ordering::Relaxed) == 0 { Err(Error::NoCache) } else { Ok(()) }
+            if made.fetch_add(1, Ordering::Relaxed) == 0 { Err(Error::Failed("no".into())) } else { Ok(()) }
         };
         assert!(programs_in(work.folder(), "some", fill).is_err());
         std::thread::scope(|scope| {

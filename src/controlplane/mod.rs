@@ -6,9 +6,8 @@
 //! - [`postgresql`] does both for a PostgreSQL server.
 //! - [`processes`] ends everything with this program, however it ends.
 //!
-//! Every function here blocks, but for those that make a client. From async code call them in `spawn_blocking`.
+//! Every function here blocks. From async code call them in `spawn_blocking`.
 
-pub mod audit;
 pub mod binaries;
 mod cache;
 mod error;

@@ -7,7 +7,7 @@ use std::process::Command;
 use jiff::SignedDuration;
 
 use super::{Binaries, Error};
-use crate::pki::{Authority, LeafRequest, Pair, SigningKey};
+use crate::pki::{Authority, LeafRequest, Pair};
 use crate::process::clock;
 
 /// The name of etcd as a process of the control plane.
@@ -28,22 +28,6 @@ kind: AuthenticationConfiguration
 anonymous:
   enabled: true
   conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]
-";
-
-/// Who did what: for every request its metadata, for writes to Covenant's kinds the bodies too. Never the body of a
-/// Secret or of a token.
-const AUDIT_POLICY: &str = "apiVersion: audit.k8s.io/v1
-kind: Policy
-omitStages: [RequestReceived]
-rules:
-- level: None
-  nonResourceURLs: ['/livez*', '/readyz*', '/healthz*']
-- level: RequestResponse
-  verbs: [create, update, patch, delete, deletecollection]
-  resources:
-  - group: secrets.codepop.tech
-  - group: database.ayatori.ddupan.top
-- level: Metadata
 ";
 
 /// An authority whose certificates are for servers and clients on this machine.
@@ -87,16 +71,14 @@ pub(super) fn write_files(folder: &Path, authority: &LocalAuthority) -> Result<(
         ("etcd", authority.server(ETCD)?),
         ("etcd-client", authority.client(KUBE_APISERVER, "")?),
         ("kube-apiserver", authority.server(KUBE_APISERVER)?),
+        // Signs the tokens of service accounts.
+        ("service-account", authority.server("service-account")?),
     ] {
         write(&format!("{name}.crt"), &pair.cert_pem)?;
         write(&format!("{name}.key"), pair.key_pem.pem())?;
     }
-    let tokens = SigningKey::generate()?;
     write("ca.crt", &authority.cert_pem())?;
-    write("service-account.pub", &tokens.public_pem)?;
-    write("service-account.key", tokens.key_pem.pem())?;
-    write("authentication.yaml", AUTHENTICATION)?;
-    write("audit-policy.yaml", AUDIT_POLICY)
+    write("authentication.yaml", AUTHENTICATION)
 }
 
 /// etcd. It keeps nothing that must survive, so it does not wait for the disk.
@@ -116,8 +98,8 @@ pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
     command
 }
 
-/// kube-apiserver, with what a production cluster has: RBAC, tokens of service accounts, an audit log.
-pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16) -> Command {
+/// kube-apiserver, with what a production cluster has: RBAC and tokens of service accounts.
+pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &[&str]) -> Command {
     let mut command = Command::new(&binaries.kube_apiserver);
     command.arg(format!("--secure-port={port}")).arg(format!("--etcd-servers=https://127.0.0.1:{etcd}"));
     command.args([
@@ -135,15 +117,11 @@ pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16) -> Comma
         "--authentication-config=authentication.yaml",
         "--authorization-mode=RBAC",
         "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
-        "--service-account-key-file=service-account.pub",
+        "--service-account-key-file=service-account.crt",
         "--service-account-signing-key-file=service-account.key",
-        "--audit-policy-file=audit-policy.yaml",
-        "--audit-log-path=audit.log",
-        // An answer that a client has seen is in the log. Rotation would hide the beginning.
-        "--audit-log-mode=blocking",
-        "--audit-log-maxsize=1000",
         "--profiling=false",
     ]);
+    command.args(flags);
     command
 }
 

@@ -3,7 +3,6 @@
 //! An ephemeral port would not do: the system may give it to any connection before the server has bound it, or while the
 //! server restarts.
 
-use std::io::ErrorKind;
 use std::net::{Ipv4Addr, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
@@ -39,7 +38,8 @@ impl Reserved {
             if let Some(port) = self.unused.find(|port| is_free(*port)) {
                 return Ok(port);
             }
-            let (first, lock) = lock_block().ok_or_else(|| Error::Port(ErrorKind::AddrInUse.into()))?;
+            let (first, lock) =
+                lock_block().ok_or_else(|| Error::Failed("no free port on 127.0.0.1".to_owned()))?;
             self.locks.push(lock);
             self.unused = first..first + BLOCK;
         }

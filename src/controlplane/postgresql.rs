@@ -5,9 +5,9 @@ use std::ops::RangeInclusive;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
 use super::parts::{LocalAuthority, write_private};
 use super::start::retry;
@@ -23,8 +23,6 @@ const ADMINISTRATOR: &str = "administrator";
 /// The user and group `nobody`, by the numbers that all distributions give them. PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65534;
 
-/// How long the server may take to be ready.
-const READY: Duration = Duration::from_mins(2);
 /// How long a server has for a shutdown that waits for nobody.
 const STOP_GRACE: Duration = Duration::from_secs(30);
 /// Time between two looks at a server that is not ready yet.
@@ -126,10 +124,7 @@ impl PostgreSql {
             "--locale=C",
             "--no-sync",
         ]);
-        let output = self.processes.output(initdb, "")?;
-        if !output.is_success() {
-            return Err(Error::Failed { what: "initdb".to_owned(), said: output.stderr.trim().to_owned() });
-        }
+        self.processes.output(initdb, "")?.or_fail("initdb")?;
         fs::remove_file(&password).map_err(Error::file(&password))?;
         let pair = authority.server("localhost")?;
         let (ssl, connections) = if self.tls { ("on", "hostssl") } else { ("off", "host") };
@@ -164,20 +159,8 @@ impl PostgreSql {
         let mut server = self.program(SERVER);
         server.arg("-D").arg(self.data());
         let pid = self.processes.start(SERVER, server)?.to_string();
-        let end = Instant::now() + READY;
-        while !self.is_ready(&pid) {
-            let (name, log) =
-                (format!("PostgreSQL on port {}", self.port), self.processes.last_lines(SERVER));
-            if let Some(status) = self.processes.exited(SERVER) {
-                return Err(Error::Ended { name, status, log });
-            }
-            if Instant::now() >= end {
-                let last = "it is still starting".to_owned();
-                return Err(Error::NotReady { name, seconds: READY.as_secs(), last, log });
-            }
-            std::thread::sleep(POLL);
-        }
-        Ok(())
+        let obstacle = || Ok((!self.is_ready(&pid)).then(|| "it is still starting".to_owned()));
+        self.processes.wait_until_ready(&[SERVER], POLL, obstacle)
     }
 
     /// Whether the server says so in its lock file, where `pg_ctl` looks too: the first line is its process number, the
@@ -195,9 +178,7 @@ impl PostgreSql {
              CREATE ROLE {} LOGIN CREATEDB CREATEROLE PASSWORD '{}';",
             self.administrator, self.administrator_password
         );
-        let output = self.psql("postgres", &statements);
-        let what = "creating the administrator's role".to_owned();
-        if output.is_success() { Ok(()) } else { Err(Error::Failed { what, said: output.stderr }) }
+        self.psql("postgres", &statements).or_fail("creating the administrator's role").map(drop)
     }
 
     /// Runs SQL statements with `psql` as the superuser, each in a transaction of its own, and stops at the first that
@@ -240,7 +221,8 @@ impl PostgreSql {
         &self.programs
     }
 
-    fn data(&self) -> PathBuf {
+    /// The data folder.
+    pub fn data(&self) -> PathBuf {
         self.processes.folder().join("data")
     }
 
@@ -255,38 +237,11 @@ impl PostgreSql {
         self.stop()?;
         self.launch()
     }
-
-    /// Freezes the server with all its sessions: it takes connections and answers nothing. On other systems than Linux the
-    /// sessions go on.
-    pub fn freeze(&self) {
-        self.processes.signal(SERVER, Signal::STOP);
-        self.signal_sessions(Signal::STOP);
-    }
-
-    /// Lets a frozen server go on.
-    pub fn thaw(&self) {
-        self.signal_sessions(Signal::CONT);
-        self.processes.signal(SERVER, Signal::CONT);
-    }
-
-    /// For a stopped server: it reaps nobody, so no number in the list can have become a stranger's.
-    fn signal_sessions(&self, signal: Signal) {
-        let text = fs::read_to_string(self.data().join("postmaster.pid")).unwrap_or_default();
-        let Some(server) = text.lines().next().filter(|_| self.processes.exited(SERVER).is_none()) else {
-            return;
-        };
-        let sessions =
-            fs::read_to_string(format!("/proc/{server}/task/{server}/children")).unwrap_or_default();
-        for session in sessions.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)) {
-            let _ = kill_process(session, signal);
-        }
-    }
 }
 
 impl Drop for PostgreSql {
     fn drop(&mut self) {
         // Killed, it would leave its shared memory behind.
-        self.thaw();
         let _ = self.stop();
     }
 }
@@ -312,8 +267,6 @@ fn give_away(path: &Path) -> Result<(), Error> {
 /// A new password of 32 hexadecimal digits.
 fn password() -> Result<String, Error> {
     let mut bytes = [0; 16];
-    let failed =
-        |_| Error::Failed { what: "making a password".to_owned(), said: "no random numbers".to_owned() };
-    aws_lc_rs::rand::fill(&mut bytes).map_err(failed)?;
+    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| Error::Failed("no random numbers".to_owned()))?;
     Ok(format!("{:032x}", u128::from_ne_bytes(bytes)))
 }

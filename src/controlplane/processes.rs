@@ -28,6 +28,8 @@ for attempt in 1 2 3 4 5 6 7 8 9; do rm -rf -- "$2" && exit; sleep 1; done
 /// The variables that a background process inherits. Others may change what it does, such as `ETCD_NAME`.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "TMPDIR", "LANG"];
 
+/// How long a process may take to be ready. Usually it is seconds; a machine busy with builds takes longer.
+const READY: Duration = Duration::from_mins(5);
 /// How long the kernel gets to end a process after SIGKILL.
 const KILLED: Duration = Duration::from_secs(30);
 /// Time between two looks at a process.
@@ -50,6 +52,14 @@ impl Output {
     /// Whether it ended with exit code 0.
     pub fn is_success(&self) -> bool {
         self.code == Some(0)
+    }
+
+    /// Its standard output, or an error that says what it failed to do.
+    pub fn or_fail(self, what: &str) -> Result<String, Error> {
+        if self.is_success() {
+            return Ok(self.stdout);
+        }
+        Err(Error::Failed(format!("{what}: {}", self.stderr.trim())))
     }
 }
 
@@ -97,9 +107,7 @@ impl Processes {
         let text = String::from_utf8_lossy(&text);
         let lines: Vec<_> = text.lines().filter(|line| !line.trim().is_empty()).collect();
         let last = lines.iter().skip(lines.len().saturating_sub(LOG_LINES));
-        last.map(|line| format!("  {}", line.chars().take(400).collect::<String>()))
-            .collect::<Vec<_>>()
-            .join("\n")
+        last.map(|line| format!("  {line:.400}")).collect::<Vec<_>>().join("\n")
     }
 
     /// Runs a program to its end, with `input` on its standard input.
@@ -136,7 +144,7 @@ impl Processes {
         }
         let mut started = self.started();
         if started.get_mut(name).is_some_and(|process| process.ended().is_none()) {
-            return Err(Error::Running(name.to_owned()));
+            return Err(Error::Failed(format!("{name} runs already")));
         }
         let child = command.spawn().map_err(Error::file(command.get_program()))?;
         let pid = child.id();
@@ -146,7 +154,8 @@ impl Processes {
 
     /// Starts a process that has ended once more, with the same arguments.
     pub fn start_again(&self, name: &str) -> Result<u32, Error> {
-        let ended = self.started().remove(name).ok_or_else(|| Error::NeverStarted(name.to_owned()))?;
+        let ended =
+            self.started().remove(name).ok_or_else(|| Error::Failed(format!("{name} was never started")))?;
         self.start(name, ended.command)
     }
 
@@ -178,7 +187,7 @@ impl Processes {
     /// Waits for a process to end by itself.
     pub fn wait(&self, name: &str, limit: Duration) -> Result<ExitStatus, Error> {
         if !self.started().contains_key(name) {
-            return Err(Error::NeverStarted(name.to_owned()));
+            return Err(Error::Failed(format!("{name} was never started")));
         }
         let end = Instant::now() + limit;
         loop {
@@ -186,10 +195,32 @@ impl Processes {
                 return Ok(status);
             }
             if Instant::now() >= end {
-                return Err(Error::StillRunning { name: name.to_owned(), seconds: limit.as_secs() });
+                return Err(Error::Failed(format!("{name} has not ended within {} s", limit.as_secs())));
             }
             std::thread::sleep(POLL);
         }
+    }
+
+    /// Calls `obstacle` every `poll` until it finds none, while these processes run. The first is the one to become ready.
+    pub(super) fn wait_until_ready(
+        &self,
+        names: &[&str],
+        poll: Duration,
+        obstacle: impl Fn() -> Result<Option<String>, Error>,
+    ) -> Result<(), Error> {
+        let end = Instant::now() + READY;
+        while let Some(obstacle) = obstacle()? {
+            let ended =
+                names.iter().find_map(|name| Some((name, format!("ended with {}", self.exited(name)?))));
+            let late = names.first().filter(|_| Instant::now() >= end);
+            let late = late.map(|name| (name, format!("is not ready after {READY:?} ({obstacle:.200})")));
+            if let Some((name, fault)) = ended.or(late) {
+                let log = self.last_lines(name);
+                return Err(Error::NotReady(format!("{name} {fault}; the last lines of its log:\n{log}")));
+            }
+            std::thread::sleep(poll);
+        }
+        Ok(())
     }
 
     fn group(&self) -> i32 {

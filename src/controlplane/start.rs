@@ -1,24 +1,19 @@
 //! Starts a control plane and hands out what its users need.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus};
+use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use kube::config::{KubeConfigOptions, Kubeconfig};
-use rustix::process::Signal;
 
-use super::audit::{self, AuditEvent};
 use super::parts::{self, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, LocalAuthority, write_private};
 use super::{Binaries, Error, Output, Processes, Version, free_port};
 use crate::pki::Pair;
 
 /// How often a start is tried when another process takes a port meanwhile.
 const ATTEMPTS: u32 = 3;
-/// How long a process may take to be ready. Usually it is seconds; a machine busy with builds takes longer.
-const READY: Duration = Duration::from_mins(5);
 /// Time between two looks at a process that is not ready yet. Each look runs `kubectl`, which takes time from that process.
 const POLL: Duration = Duration::from_millis(500);
 
@@ -32,12 +27,12 @@ pub struct ControlPlane {
 }
 
 impl ControlPlane {
-    /// Starts etcd, kube-apiserver and kube-controller-manager, and waits until they work.
-    pub fn start(binaries: &Binaries) -> Result<Self, Error> {
-        retry(|| Self::try_start(binaries.clone()))
+    /// Starts etcd, kube-apiserver and kube-controller-manager, and waits until they work. kube-apiserver also gets `flags`.
+    pub fn start(binaries: &Binaries, flags: &[&str]) -> Result<Self, Error> {
+        retry(|| Self::try_start(binaries.clone(), flags))
     }
 
-    fn try_start(binaries: Binaries) -> Result<Self, Error> {
+    fn try_start(binaries: Binaries, flags: &[&str]) -> Result<Self, Error> {
         let processes = Processes::new()?;
         let authority = LocalAuthority::new("covenant-control-plane")?;
         parts::write_files(processes.folder(), &authority)?;
@@ -55,10 +50,10 @@ impl ControlPlane {
             &by_certificate(&authority.client("kubernetes-admin", "system:masters")?),
         )?;
         plane.write_kubeconfig(KUBE_CONTROLLER_MANAGER, &by_certificate(&authority.client(manager, "")?))?;
-        plane.start_process(ETCD, parts::etcd(&plane.binaries, etcd))?;
-        plane.start_process(KUBE_APISERVER, parts::kube_apiserver(&plane.binaries, etcd, port))?;
+        plane.processes.start(ETCD, parts::etcd(&plane.binaries, etcd))?;
+        plane.processes.start(KUBE_APISERVER, parts::kube_apiserver(&plane.binaries, etcd, port, flags))?;
         plane.wait_until_ready()?;
-        plane.start_process(KUBE_CONTROLLER_MANAGER, parts::kube_controller_manager(&plane.binaries))?;
+        plane.processes.start(KUBE_CONTROLLER_MANAGER, parts::kube_controller_manager(&plane.binaries))?;
         // It makes this one in every namespace.
         plane.wait_until(&[KUBE_CONTROLLER_MANAGER], &["get", "serviceaccount", "default"])?;
         Ok(plane)
@@ -71,29 +66,10 @@ impl ControlPlane {
 
     /// Repeats a `kubectl` command until it succeeds, while these processes run. The first is the one to become ready.
     pub fn wait_until(&self, processes: &[&str], arguments: &[&str]) -> Result<(), Error> {
-        let end = Instant::now() + READY;
-        loop {
+        self.processes.wait_until_ready(processes, POLL, || {
             let output = self.kubectl(arguments, None)?;
-            if output.is_success() {
-                return Ok(());
-            }
-            for name in processes {
-                if let Some(status) = self.processes.exited(name) {
-                    let log = self.processes.last_lines(name);
-                    return Err(Error::Ended { name: (*name).to_owned(), status, log });
-                }
-            }
-            if Instant::now() >= end {
-                let name = processes.first().copied().unwrap_or_default();
-                return Err(Error::NotReady {
-                    name: name.to_owned(),
-                    seconds: READY.as_secs(),
-                    last: output.stderr.trim().chars().take(200).collect(),
-                    log: self.processes.last_lines(name),
-                });
-            }
-            std::thread::sleep(POLL);
-        }
+            Ok((!output.is_success()).then(|| output.stderr.trim().to_owned()))
+        })
     }
 
     /// Runs `kubectl` as the administrator, with `input` on its standard input.
@@ -115,23 +91,15 @@ impl ControlPlane {
         self.processes.output(kubectl, input.unwrap_or_default())
     }
 
-    /// Runs a program to its end. It is ended with the control plane.
-    pub fn run(&self, command: Command) -> Result<Output, Error> {
-        self.processes.output(command, "")
-    }
-
     /// Makes a kubeconfig with a real token of a service account, which must exist; it lasts a week.
     pub fn kubeconfig_for_service_account(&self, namespace: &str, name: &str) -> Result<PathBuf, Error> {
         // Each caller has a file of its own: another one's process may be reading its kubeconfig just now.
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let output =
             self.kubectl(&["create", "token", name, "--namespace", namespace, "--duration=168h"], None)?;
-        if !output.is_success() {
-            let what = format!("requesting a token for service account {namespace}/{name}");
-            return Err(Error::Failed { what, said: output.stderr.trim().to_owned() });
-        }
+        let token = output.or_fail(&format!("requesting a token for service account {namespace}/{name}"))?;
         let file = format!("{namespace}.{name}.{}", NEXT.fetch_add(1, Ordering::Relaxed));
-        self.write_kubeconfig(&file, &format!("token: {}", output.stdout.trim()))
+        self.write_kubeconfig(&file, &format!("token: {}", token.trim()))
     }
 
     fn write_kubeconfig(&self, name: &str, credential: &str) -> Result<PathBuf, Error> {
@@ -156,58 +124,9 @@ current-context: covenant
         Ok(path)
     }
 
-    /// A client with the administrator's rights, on the runtime that this is called in.
-    pub async fn client(&self) -> Result<kube::Client, Error> {
-        self.client_as(&self.kubeconfig).await
-    }
-
-    /// A client from a kubeconfig, on the runtime that this is called in.
-    pub async fn client_as(&self, kubeconfig: &Path) -> Result<kube::Client, Error> {
-        let explain = |message: String| Error::Kubeconfig { path: kubeconfig.to_owned(), message };
-        let read = Kubeconfig::read_from(kubeconfig).map_err(|error| explain(error.to_string()))?;
-        let config = kube::Config::from_custom_kubeconfig(read, &KubeConfigOptions::default()).await;
-        let config = config.map_err(|error| explain(error.to_string()))?;
-        kube::Client::try_from(config).map_err(|error| explain(error.to_string()))
-    }
-
-    /// Every request that the API server has answered so far, in the order they were finished.
-    pub fn audit(&self) -> Result<Vec<AuditEvent>, Error> {
-        audit::read(&self.folder().join("audit.log"))
-    }
-
-    /// Starts a further process, ended with the control plane; returns its number.
-    pub fn start_process(&self, name: &str, command: Command) -> Result<u32, Error> {
-        self.processes.start(name, command)
-    }
-
-    /// Starts a process that has ended again, with the same arguments. A part keeps its port and its data.
-    pub fn start_process_again(&self, name: &str) -> Result<u32, Error> {
-        self.processes.start_again(name)
-    }
-
-    /// Sends a signal to a process, a part of the control plane or a further one.
-    pub fn signal_process(&self, name: &str, signal: Signal) {
-        self.processes.signal(name, signal);
-    }
-
-    /// Ends a process with SIGTERM, after `grace` with SIGKILL, and waits for it.
-    pub fn stop_process(&self, name: &str, grace: Duration) -> Result<ExitStatus, Error> {
-        self.processes.stop(name, Signal::TERM, grace)
-    }
-
-    /// How a process ended; none while it runs.
-    pub fn process_exited(&self, name: &str) -> Option<ExitStatus> {
-        self.processes.exited(name)
-    }
-
-    /// Waits at most `limit` for a process to end by itself.
-    pub fn wait_for_process(&self, name: &str, limit: Duration) -> Result<ExitStatus, Error> {
-        self.processes.wait(name, limit)
-    }
-
-    /// The log of a process.
-    pub fn log_file(&self, name: &str) -> PathBuf {
-        self.processes.log_file(name)
+    /// Its parts, and further processes that end with it. A part that is started again keeps its port and its data.
+    pub fn processes(&self) -> &Processes {
+        &self.processes
     }
 
     /// The administrator's kubeconfig, readable by this user alone.
@@ -250,7 +169,7 @@ fn by_certificate(pair: &Pair) -> String {
 pub(super) fn retry<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
     for _ in 1..ATTEMPTS {
         match attempt() {
-            Err(Error::Ended { log, .. }) if log.to_lowercase().contains("address already in use") => {}
+            Err(Error::NotReady(log)) if log.to_lowercase().contains("address already in use") => {}
             result => return result,
         }
     }

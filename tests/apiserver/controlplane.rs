@@ -3,14 +3,15 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
-use covenant::controlplane::audit::AuditEvent;
-use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER};
+use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER, Signal};
 use kube::Api;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value, json};
 
+use crate::support::audit::{AuditEvent, audit};
 use crate::support::{
-    Finished as _, binaries, control_plane, eventually, kubectl, kubectl_with_input, namespace, script,
+    Finished as _, admin_client, binaries, control_plane, eventually, kubectl, kubectl_with_input, namespace,
+    script,
 };
 
 #[test]
@@ -119,9 +120,7 @@ fn the_audit_log_tells_who_wrote_what_and_no_secret() {
     kubectl(&["create", "secret", "generic", "rehearsal", literal, "-n", &namespace, "--dry-run=server"])
         .success();
     let plane = control_plane();
-    let writes: Vec<(String, String)> = plane
-        .audit()
-        .unwrap()
+    let writes: Vec<(String, String)> = audit(plane)
         .into_iter()
         .filter(AuditEvent::is_write)
         .filter_map(|event| Some((event.user.username, event.object_ref?)))
@@ -150,7 +149,7 @@ async fn a_client_works_on_the_runtime_of_its_test() {
     use k8s_openapi::api::core::v1::Namespace;
     // kubectl blocks; only the client may be used on this thread.
     let plane = tokio::task::spawn_blocking(control_plane).await.unwrap();
-    let namespaces: Api<Namespace> = Api::all(plane.client().await.unwrap());
+    let namespaces: Api<Namespace> = Api::all(admin_client(plane).await);
     assert_eq!(namespaces.get("kube-system").await.unwrap().metadata.name.as_deref(), Some("kube-system"));
 }
 
@@ -161,18 +160,18 @@ fn a_taken_port_is_tried_again_and_parts_can_be_started_again_with_their_data() 
     let etcd = control_plane().folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
     binaries.etcd = script(&etcd, &format!("{text}\nexec {} \"$@\"", binaries.etcd.display()));
-    let plane = ControlPlane::start(&binaries).unwrap();
+    let plane = ControlPlane::start(&binaries, &[]).unwrap();
     assert!(std::fs::exists(etcd.with_extension("tried")).unwrap(), "nothing failed");
     plane.kubectl(&["create", "configmap", "kept"], None).unwrap().success();
     for part in [KUBE_APISERVER, ETCD] {
-        plane.stop_process(part, Duration::from_secs(1)).unwrap();
+        plane.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
     }
     for part in [ETCD, KUBE_APISERVER] {
-        plane.start_process_again(part).unwrap();
+        plane.processes().start_again(part).unwrap();
     }
     plane.wait_until_ready().unwrap();
     plane.kubectl(&["get", "configmap", "kept"], None).unwrap().success();
-    let error = plane.start_process_again("stranger").unwrap_err();
+    let error = plane.processes().start_again("stranger").unwrap_err();
     assert_eq!(error.to_string(), "stranger was never started");
 }
 
@@ -181,7 +180,7 @@ fn a_part_that_ends_at_once_is_told_with_its_last_words() {
     let plane = control_plane();
     let broken = script(&plane.folder().join("broken"), "echo 'no such flag' >&2; exit 3");
     let binaries = Binaries { etcd: broken.clone(), kube_apiserver: broken, ..binaries().unwrap() };
-    let text = ControlPlane::start(&binaries).err().unwrap().to_string();
+    let text = ControlPlane::start(&binaries, &[]).err().unwrap().to_string();
     assert!(
         text.ends_with(" ended with exit status: 3; the last lines of its log:\n  no such flag"),
         "{text}"

@@ -10,6 +10,7 @@ mod corpus;
 mod support;
 
 mod admission_facts;
+mod audit;
 mod beside;
 mod binding;
 mod certificates;

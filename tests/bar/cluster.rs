@@ -66,9 +66,9 @@ impl Cluster {
         covenant.configure_own("Fail");
         let answers = |path| covenant.webhook_health(path).is_some_and(|(code, _)| code == 200);
         if !answers("/livez") {
-            if covenant.plane.process_exited("webhook").is_none() {
-                covenant.plane.signal_process("webhook", Signal::KILL);
-                let _ = covenant.plane.wait_for_process("webhook", Duration::from_secs(10));
+            if covenant.plane.processes().exited("webhook").is_none() {
+                covenant.plane.processes().signal("webhook", Signal::KILL);
+                let _ = covenant.plane.processes().wait("webhook", Duration::from_secs(10));
             }
             covenant.start_webhook();
         }

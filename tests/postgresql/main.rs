@@ -1,6 +1,6 @@
 //! Everything that is tested against real PostgreSQL servers.
 //!
-//! `versions` says which, [`PostgreSql::start`] finds their programs, or fetches them.
+//! `support` says which, [`PostgreSql::start`] finds their programs, or fetches them.
 #![cfg(all(feature = "controller", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
@@ -12,10 +12,10 @@ mod server;
 mod server_states;
 mod starter;
 #[path = "../support/postgresql.rs"]
-mod versions;
+mod support;
 
 use covenant::controlplane::postgresql::{Options, PostgreSql};
-use versions::majors;
+use support::majors;
 
 /// A server of one test's own, with further lines of `postgresql.conf`.
 fn start(major: u32, settings: &str) -> PostgreSql {

@@ -6,6 +6,7 @@ use covenant::postgres::{Endpoint, FaultKind, Login, Session, SslMode};
 use covenant::provision::marker;
 
 use crate::server::{Server, kind, servers};
+use crate::support::Frozen;
 use crate::{majors, start};
 
 #[tokio::test]
@@ -90,11 +91,11 @@ async fn nobody_waits_for_ever_for_a_server_that_hangs() {
     let major = majors()[0];
     let server = Server { major, server: start(major, "") };
     let session = server.administrator().await;
-    server.freeze();
+    let frozen = Frozen::new(&server);
     let (user, password) = (&server.administrator, &server.administrator_password);
     let (statement, login) = tokio::join!(session.survey(), server.login(user, password, "postgres"));
     assert_eq!((kind(statement), kind(login)), (FaultKind::TimedOut, FaultKind::TimedOut));
     assert!(session.is_closed());
-    server.thaw();
+    drop(frozen);
     server.administrator().await.survey().await.unwrap();
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use covenant::controlplane::Output;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 
+use crate::support::Frozen;
 use crate::{majors, start};
 
 /// Set only for a copy of this test binary, which then holds a server until it is killed.
@@ -76,11 +77,11 @@ fn a_frozen_server_answers_nobody_until_it_is_thawed() {
         while rows(server.psql("postgres", sleeping)) == "0\n" {
             assert!(!old.is_finished(), "the session ended before it was seen");
         }
-        server.freeze();
+        let frozen = Frozen::new(&server);
         let new = scope.spawn(|| server.psql("postgres", "SELECT 'new'"));
         std::thread::sleep(Duration::from_secs(5));
         assert!(!old.is_finished() && !new.is_finished(), "a frozen server answered");
-        server.thaw();
+        drop(frozen);
         assert_eq!(rows(old.join().unwrap()), "\n");
         assert_eq!(rows(new.join().unwrap()), "new\n");
     });

@@ -113,13 +113,13 @@ impl Installation {
             "--log-level=debug".to_owned(),
         ]);
         webhook.args(flags);
-        self.plane.start_process("webhook", webhook).unwrap();
+        self.plane.processes().start("webhook", webhook).unwrap();
     }
 
     /// Ends the webhook at once.
     pub fn kill_webhook(&self) {
-        self.plane.signal_process("webhook", Signal::KILL);
-        self.plane.wait_for_process("webhook", Duration::from_secs(10)).unwrap();
+        self.plane.processes().signal("webhook", Signal::KILL);
+        self.plane.processes().wait("webhook", Duration::from_secs(10)).unwrap();
     }
 
     /// Waits until a faulty object is refused: the configuration lets pass what nobody answers.
@@ -164,6 +164,6 @@ impl Installation {
 
     /// The log of the webhook's process.
     pub fn webhook_log(&self) -> String {
-        std::fs::read_to_string(self.plane.log_file("webhook")).unwrap()
+        std::fs::read_to_string(self.plane.processes().log_file("webhook")).unwrap()
     }
 }

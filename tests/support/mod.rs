@@ -10,6 +10,7 @@
 //! ([`program`]), the versions of PostgreSQL ([`postgresql`]), and parts of the controller inside the test ([`running`]). No
 //! test stands here.
 
+pub mod audit;
 pub mod certificates;
 pub mod claims;
 pub mod fault;
@@ -29,8 +30,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use covenant::controlplane::{
-    Binaries, ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Output, Version,
+    Binaries, ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Output, Signal, Version,
 };
+use kube::config::{KubeConfigOptions, Kubeconfig};
 
 /// The `covenant` binary that Cargo built for this test.
 pub const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
@@ -47,7 +49,7 @@ pub fn binaries() -> Result<Binaries, String> {
 
 /// Starts a control plane that the caller owns. Most tests use the shared one.
 pub fn start_control_plane() -> Result<ControlPlane, String> {
-    ControlPlane::start(&binaries()?).map_err(|error| error.to_string())
+    ControlPlane::start(&binaries()?, &audit::FLAGS).map_err(|error| error.to_string())
 }
 
 /// A control plane of one test's own. What the test starts may keep the reference; the processes end with this value, so that
@@ -68,7 +70,7 @@ impl OwnControlPlane {
 impl Drop for OwnControlPlane {
     fn drop(&mut self) {
         for part in [KUBE_CONTROLLER_MANAGER, KUBE_APISERVER, ETCD] {
-            let _ = self.0.stop_process(part, Duration::ZERO);
+            let _ = self.0.processes().stop(part, Signal::TERM, Duration::ZERO);
         }
     }
 }
@@ -80,6 +82,13 @@ pub fn control_plane() -> &'static ControlPlane {
         Ok(plane) => plane,
         Err(error) => panic!("no control plane: {error}"),
     }
+}
+
+/// A client with the administrator's rights, on the runtime that this is called in.
+pub async fn admin_client(plane: &ControlPlane) -> kube::Client {
+    let kubeconfig = Kubeconfig::read_from(plane.kubeconfig()).expect("a kubeconfig");
+    let config = kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
+    config.expect("a configuration").try_into().expect("a client")
 }
 
 /// Waits until all CustomResourceDefinitions are established and `kubectl` finds their kinds. `kubectl wait` would not do: it

@@ -1,6 +1,7 @@
-//! Which PostgreSQL versions a run is about.
+//! Which PostgreSQL versions a run is about, and a server that does not answer.
 
-use covenant::controlplane::postgresql::{MAJORS, is_in_reach, newest};
+use covenant::controlplane::postgresql::{MAJORS, PostgreSql, is_in_reach, newest};
+use rustix::process::{Pid, Signal, kill_process};
 
 /// The major versions that `COVENANT_TEST_POSTGRESQL` names (`15,16,17`). Without it the oldest and the newest supported one,
 /// as far as they are there or can be fetched, else the newest that is there.
@@ -13,4 +14,42 @@ pub fn majors() -> Vec<u32> {
     let mut ends = vec![*MAJORS.start(), *MAJORS.end()];
     ends.retain(|major| is_in_reach(*major));
     if ends.is_empty() { vec![newest()] } else { ends }
+}
+
+/// A server that takes connections and answers nothing, until this is dropped.
+#[must_use]
+pub struct Frozen<'a>(&'a PostgreSql);
+
+impl<'a> Frozen<'a> {
+    /// Freezes a running server with all its sessions. On other systems than Linux the sessions go on.
+    pub fn new(server: &'a PostgreSql) -> Self {
+        let frozen = Self(server);
+        kill_process(frozen.pid().expect("the server runs"), Signal::STOP).expect("the server stops");
+        frozen.signal_sessions(Signal::STOP);
+        frozen
+    }
+
+    fn pid(&self) -> Option<Pid> {
+        let lock = std::fs::read_to_string(self.0.data().join("postmaster.pid")).ok()?;
+        Pid::from_raw(lock.lines().next()?.parse().ok()?)
+    }
+
+    /// A stopped server reaps nobody, so no number in the list can have become a stranger's.
+    fn signal_sessions(&self, signal: Signal) {
+        let Some(server) = self.pid().map(Pid::as_raw_pid) else { return };
+        let sessions =
+            std::fs::read_to_string(format!("/proc/{server}/task/{server}/children")).unwrap_or_default();
+        for session in sessions.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)) {
+            let _ = kill_process(session, signal);
+        }
+    }
+}
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        self.signal_sessions(Signal::CONT);
+        if let Some(server) = self.pid() {
+            let _ = kill_process(server, Signal::CONT);
+        }
+    }
 }

@@ -7,7 +7,7 @@ use kube::Client;
 use kube::client::Body;
 use serde_json::{Value, json};
 
-use crate::support::{PATIENCE, control_plane};
+use crate::support::{PATIENCE, admin_client, control_plane};
 
 /// The content types of patches.
 pub const MERGE: &str = "application/merge-patch+json";
@@ -57,7 +57,7 @@ impl Rest {
 
     /// To another one.
     pub async fn to(plane: &ControlPlane) -> Self {
-        Self { client: plane.client().await.unwrap() }
+        Self { client: admin_client(plane).await }
     }
 
     pub async fn get(&self, path: &str) -> Answer {

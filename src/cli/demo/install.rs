@@ -22,12 +22,9 @@ static MANIFESTS: [(&str, Dir<'_>); 7] = [
 /// Returns their folder.
 pub fn install(plane: &ControlPlane, port: u16) -> Result<PathBuf, Error> {
     let folder = plane.folder().join("manifests");
-    write(&folder, port).map_err(|source| Error::File { path: folder.clone(), source })?;
-    let output = plane.kubectl(&["apply", "-k", &folder.to_string_lossy()], None)?;
-    if output.is_success() {
-        return Ok(folder);
-    }
-    Err(Error::Failed { what: "installing the manifests".to_owned(), said: output.stderr.trim().to_owned() })
+    write(&folder, port).map_err(Error::file(&folder))?;
+    plane.kubectl(&["apply", "-k", &folder.to_string_lossy()], None)?.or_fail("installing the manifests")?;
+    Ok(folder)
 }
 
 fn write(folder: &std::path::Path, port: u16) -> std::io::Result<()> {

@@ -39,8 +39,9 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let database = step("Starting PostgreSQL", || {
         PostgreSql::start(postgresql::newest(), postgresql::Options::default())
     })?;
-    let plane =
-        step("Starting etcd, kube-apiserver and kube-controller-manager", || ControlPlane::start(&binaries))?;
+    let plane = step("Starting etcd, kube-apiserver and kube-controller-manager", || {
+        ControlPlane::start(&binaries, &[])
+    })?;
     let port = free_port().map_err(failure)?;
     let manifests =
         step("Installing CustomResourceDefinitions, roles and policies", || install(&plane, port))?;
@@ -69,11 +70,11 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
         (names::CONTROLLER, &["--certificates=self-managed", "--restart-delay=1s"]),
     ] {
         let kubeconfig = plane.kubeconfig_for_service_account(names::NAMESPACE, name)?;
-        let program = std::env::current_exe().map_err(|source| Error::File { path: name.into(), source })?;
+        let program = std::env::current_exe().map_err(Error::file(name))?;
         let mut command = Command::new(program);
         command.arg(name).arg("--kubeconfig").arg(kubeconfig).args(flags);
         command.args(["--metrics-listen=127.0.0.1:0", "--log-format=text"]);
-        plane.start_process(name, command)?;
+        plane.processes().start(name, command)?;
     }
     let is_mandatory = "--for=jsonpath={.webhooks[0].failurePolicy}=Fail";
     let configuration = "validatingwebhookconfiguration/covenant";
@@ -95,9 +96,9 @@ fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Cod
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {
             // As a Deployment does. The controller ends when it loses its Lease, for example while a laptop sleeps.
             for name in [names::WEBHOOK, names::CONTROLLER] {
-                if let Some(status) = plane.process_exited(name) {
+                if let Some(status) = plane.processes().exited(name) {
                     say(format_args!("{name} ended with {status}; starting it again"));
-                    plane.start_process_again(name).map_err(io::Error::other)?;
+                    plane.processes().start_again(name).map_err(io::Error::other)?;
                 }
             }
         }
@@ -109,8 +110,8 @@ fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Cod
 /// What is missing can be mended before a start: exit code 2. Everything else went wrong on the way.
 fn failure(error: Error) -> Failure {
     match error {
-        Error::Missing { .. } | Error::NoCache => Failure::unusable(error),
-        Error::Ended { .. } | Error::NotReady { .. } => {
+        Error::Missing(_) => Failure::unusable(error),
+        Error::NotReady(_) => {
             // With the lines of a log.
             let _ = writeln!(io::stderr(), "{error}");
             Failure::stopped("the demo cannot go on")

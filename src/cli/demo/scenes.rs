@@ -174,7 +174,7 @@ pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usi
         shell.args(["-c", &format!("{exports}\n{}", scene.line)]).current_dir(manifests);
         // Where a Secret is missing, `psql` must not ask for a password.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
-        let output = plane.run(shell)?;
+        let output = plane.processes().output(shell, "")?;
         for text in [&output.stdout, &output.stderr] {
             if !text.trim_end().is_empty() {
                 say(text.trim_end());

@@ -15,8 +15,8 @@ pub(super) struct Controller(&'static Installation);
 
 impl Drop for Controller {
     fn drop(&mut self) {
-        self.0.plane.signal_process("controller", Signal::KILL);
-        self.0.plane.wait_for_process("controller", std::time::Duration::from_secs(30)).unwrap();
+        self.0.plane.processes().signal("controller", Signal::KILL);
+        self.0.plane.processes().wait("controller", std::time::Duration::from_secs(30)).unwrap();
     }
 }
 
@@ -31,7 +31,7 @@ impl Cluster {
             "--metrics-listen=127.0.0.1:0".to_owned(),
             "--leader-elect=false".to_owned(),
         ]);
-        self.plane.start_process("controller", controller).unwrap();
+        self.plane.processes().start("controller", controller).unwrap();
         Controller(self.0.as_static())
     }
 

@@ -62,7 +62,7 @@ impl Cluster {
 
     /// Waits until the webhook is ready. A test that failed may have left it away.
     fn ready(&self) {
-        if self.webhook_health("/readyz").is_none() && self.plane.process_exited("webhook").is_some() {
+        if self.webhook_health("/readyz").is_none() && self.plane.processes().exited("webhook").is_some() {
             self.start_webhook();
         }
         eventually("the webhook is ready", || (self.webhook_health("/readyz")?.0 == 200).then_some(()));

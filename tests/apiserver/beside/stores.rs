@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use covenant::controlplane::KUBE_APISERVER;
+use covenant::controlplane::{KUBE_APISERVER, Signal};
 use serde_json::json;
 
 use super::{GROUP, cluster, database, dynamic, instance, refused};
@@ -64,9 +64,9 @@ fn the_stores_survive_a_restart_of_the_api_server() {
     }
     refused("a name taken before", || cluster.rehearse(&dynamic(&shop, "before", "main")));
     // An orderly end waits a minute for the watches; this one is cut short.
-    cluster.plane.stop_process(KUBE_APISERVER, Duration::from_secs(1)).unwrap();
+    cluster.plane.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
     assert_eq!(cluster.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
-    cluster.plane.start_process_again(KUBE_APISERVER).unwrap();
+    cluster.plane.processes().start_again(KUBE_APISERVER).unwrap();
     cluster.plane.wait_until_ready().unwrap();
     cluster.wait_until_asked();
     let known = cluster.rehearse(&dynamic(&shop, "before", "main")).failure();

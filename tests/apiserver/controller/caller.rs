@@ -7,6 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::{Controller, apply, get, kubectl, namespace, plane, until};
+use crate::support::audit::audit;
 use crate::support::program::{self, Run};
 use crate::support::{COVENANT, Finished as _, eventually};
 
@@ -214,7 +215,7 @@ fn missing_rights_are_said_and_nothing_is_written() {
     assert_eq!(get(&["secretcontracts", "web", "--namespace", namespace])["metadata"]["generation"], 1);
     assert!(version(&["secret", "web", "--namespace", namespace]).is_string());
     let ours = |agent: &str| agent.starts_with("covenant/");
-    let events = plane().audit().unwrap();
+    let events = audit(plane());
     let verbs: std::collections::BTreeSet<String> =
         events.iter().filter(|event| ours(&event.user_agent)).map(|event| event.verb.clone()).collect();
     assert!(verbs.contains("get") && verbs.iter().all(|verb| verb == "get" || verb == "list"), "{verbs:?}");

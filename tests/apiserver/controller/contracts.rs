@@ -1,10 +1,10 @@
 //! Contracts follow their Secrets, and nothing is written without need.
 
-use covenant::controlplane::audit::AuditEvent;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::{Controller, apply, condition, get, kubectl, namespace, plane, until};
+use crate::support::audit::{AuditEvent, audit};
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 
 pub(super) fn contract(namespace: &str, name: &str, spec: &Value) -> String {
@@ -26,7 +26,7 @@ pub(super) fn simple(secret: &str) -> Value {
 
 /// Status writes that were answered with success, of the contracts in a namespace.
 pub(super) fn status_writes(namespace: &str) -> Vec<AuditEvent> {
-    let all = plane().audit().expect("the audit log");
+    let all = audit(plane());
     let of_contract = |event: &AuditEvent| {
         event.object_ref.as_ref().is_some_and(|object| {
             object.resource == "secretcontracts"
@@ -118,7 +118,7 @@ fn an_immutable_secret_that_is_replaced_is_told_of() {
 /// because a busy machine can delay any one of them, but not make up for a controller that looks only now and then.
 fn shortest_delay(namespace: &str) -> SignedDuration {
     let time = |text: &str| text.parse::<Timestamp>().expect("a time");
-    let all = plane().audit().expect("the audit log");
+    let all = audit(plane());
     let changes = all.iter().filter(|event| {
         event.is_write()
             && event

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::Controller;
 use crate::corpus::{Case, Given, Outcome, Place};
-use crate::support::{Finished as _, OwnControlPlane, PATIENCE, wait_for_definitions};
+use crate::support::{Finished as _, OwnControlPlane, PATIENCE, admin_client, wait_for_definitions};
 
 /// How many requests are under way at once.
 const AT_ONCE: usize = 16;
@@ -43,7 +43,7 @@ fn the_controller_says_what_every_case_expects() {
     let (urgent, others) = cases.split_at(cases.partition_point(|case| case.facts.external_secret.is_some()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let wrong = runtime.block_on(async {
-        let cluster = Cluster { client: plane.client().await.unwrap() };
+        let cluster = Cluster { client: admin_client(plane).await };
         let mut wrong: Vec<String> = Vec::new();
         for cases in [urgent, others] {
             let applied = stream::iter(cases).map(|case| cluster.apply(case)).buffer_unordered(AT_ONCE);

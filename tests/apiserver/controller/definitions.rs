@@ -6,6 +6,7 @@ use covenant::controlplane::ControlPlane;
 use serde_json::{Value, json};
 
 use super::{Controller, MANIFESTS};
+use crate::support::audit::audit;
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 
 fn shipped(plural: &str) -> Value {
@@ -93,9 +94,7 @@ fn g11_with_definitions_of_another_version_nothing_is_half_done() {
     }
     std::thread::sleep(std::time::Duration::from_secs(5));
     let user = "system:serviceaccount:covenant-system:covenant-controller";
-    let written: Vec<String> = plane
-        .audit()
-        .expect("the audit log")
+    let written: Vec<String> = audit(plane)
         .into_iter()
         .filter(|event| {
             event.user.username == user && event.is_write() && !event.request_uri.contains("/leases")

@@ -55,7 +55,7 @@ fn a_second_one_waits_and_takes_over() {
         patch,
     ]);
     let status =
-        third.plane.wait_for_process(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
+        third.plane.processes().wait(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
     assert_eq!(status.code(), Some(1));
     assert!(
         third.log().contains("leadership is lost: the Lease is now held by \"somebody else\""),

@@ -135,11 +135,11 @@ impl Controller {
     fn start_with(plane: &'static ControlPlane, kubeconfig: &Path, name: &str, arguments: &[&str]) -> Self {
         let name = format!("controller-{name}");
         let port = free_port();
-        let log = plane.log_file(&name);
+        let log = plane.processes().log_file(&name);
         let mut command = Command::new(CONTROLLER);
         command.arg("--kubeconfig").arg(kubeconfig).env("HOSTNAME", &name);
         command.args([&format!("--metrics-listen=127.0.0.1:{port}"), "--log-level=trace"]).args(arguments);
-        let pid = plane.start_process(&name, command).expect("the controller starts");
+        let pid = plane.processes().start(&name, command).expect("the controller starts");
         let controller = Self { plane, name, pid, port, log };
         eventually("the controller answers", || controller.try_http("/livez"));
         controller
@@ -180,11 +180,15 @@ impl Controller {
 
     /// Asks it to end, and waits; the exit code.
     pub fn stop(self) -> Option<i32> {
-        self.plane.stop_process(&self.name, Duration::from_secs(40)).expect("it ends").code()
+        self.plane
+            .processes()
+            .stop(&self.name, Signal::TERM, Duration::from_secs(40))
+            .expect("it ends")
+            .code()
     }
 
     fn kill(self) {
-        self.plane.signal_process(&self.name, Signal::KILL);
-        self.plane.wait_for_process(&self.name, Duration::from_secs(30)).expect("it is gone");
+        self.plane.processes().signal(&self.name, Signal::KILL);
+        self.plane.processes().wait(&self.name, Duration::from_secs(30)).expect("it is gone");
     }
 }

@@ -11,7 +11,6 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use covenant::controlplane::ControlPlane;
-use covenant::controlplane::audit::AuditEvent;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -19,7 +18,8 @@ use super::Controller;
 use super::paused::{ACCOUNTS, kubectl, lease, plane_without_controller, rounds};
 use crate::binding::history::History;
 use crate::fault::{Cut, Fault, Rig, point};
-use crate::support::{OwnControlPlane, PATIENCE, eventually, eventually_or};
+use crate::support::audit::{AuditEvent, audit};
+use crate::support::{OwnControlPlane, PATIENCE, admin_client, eventually, eventually_or};
 
 /// How a leader is cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +82,7 @@ impl Replica {
     /// It ends by itself, as one that has lost the Lease.
     fn until_overtaken(&self) {
         let plane = self.controller.plane;
-        let status = plane.wait_for_process(&self.controller.name, PATIENCE).expect("it ends");
+        let status = plane.processes().wait(&self.controller.name, PATIENCE).expect("it ends");
         assert_eq!(status.code(), Some(1), "{}", self.controller.log());
     }
 
@@ -101,7 +101,7 @@ impl Replica {
             let received: Timestamp = event.request_received_timestamp.parse().unwrap();
             changes && event.user.username == self.user && received > time
         };
-        let events = self.controller.plane.audit().expect("the audit log").into_iter().filter(late);
+        let events = audit(self.controller.plane).into_iter().filter(late);
         events
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))
             .collect()
@@ -121,7 +121,7 @@ fn taken_by(replica: &Replica) -> Timestamp {
 fn prepared() -> (OwnControlPlane, tokio::runtime::Runtime, History) {
     let own = plane_without_controller();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-    let admin = runtime.block_on(own.as_static().client()).expect("a client");
+    let admin = runtime.block_on(admin_client(own.as_static()));
     let history = History::follow(&runtime, admin);
     (own, runtime, history)
 }

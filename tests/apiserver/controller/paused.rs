@@ -6,12 +6,12 @@
 //!
 //! `COVENANT_TEST_ROUNDS` asks for more rounds (50 for a night's run).
 
-use covenant::controlplane::audit::AuditEvent;
 use covenant::controlplane::{ControlPlane, Signal};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{Controller, MANIFESTS, install_definitions};
+use crate::support::audit::{AuditEvent, audit};
 use crate::support::{Finished as _, OwnControlPlane, PATIENCE, eventually, eventually_or};
 
 pub(super) const ACCOUNTS: [&str; 2] = ["covenant-controller", "second-controller"];
@@ -125,11 +125,11 @@ fn g01_a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
         let (old, new) = (ACCOUNTS[round % 2], ACCOUNTS[(round + 1) % 2]);
         let next = Controller::start_as(plane, new, "round", &[]);
         kubectl(plane, &["create", "-f", "-"], Some(&tenants(round)));
-        plane.signal_process(&leader.name, Signal::STOP);
+        plane.processes().signal(&leader.name, Signal::STOP);
         eventually("the other leads", || (next.metric("covenant_leader") > 0.0).then_some(()));
         let taken: Timestamp = lease(plane)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
-        plane.signal_process(&leader.name, Signal::CONT);
-        let status = plane.wait_for_process(&leader.name, PATIENCE).expect("it ends");
+        plane.processes().signal(&leader.name, Signal::CONT);
+        let status = plane.processes().wait(&leader.name, PATIENCE).expect("it ends");
         assert_eq!(status.code(), Some(1), "it says that it was overtaken");
         until_bound(plane, 40, &next);
         let user = format!("system:serviceaccount:covenant-system:{old}");
@@ -137,9 +137,7 @@ fn g01_a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
             let time: Timestamp = event.request_received_timestamp.parse().unwrap();
             event.is_write() && event.user.username == user && time > taken
         };
-        let late: Vec<String> = plane
-            .audit()
-            .expect("the audit log")
+        let late: Vec<String> = audit(plane)
             .into_iter()
             .filter(late)
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))

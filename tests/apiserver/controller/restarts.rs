@@ -214,7 +214,7 @@ fn one_change_is_one_restart_at_whichever_write_the_controller_dies() {
         app.touch(&name);
         let process = first.name.clone();
         let kill = Arc::new(move || {
-            plane().signal_process(&process, Signal::KILL);
+            plane().processes().signal(&process, Signal::KILL);
         });
         let fault = if is_after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) };
         rig.clear();

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::contracts::{contract, secret};
 use super::{Controller, apply, condition, get, kubectl, namespace, plane, until};
+use crate::support::audit::{AuditObject, audit};
 use crate::support::eventually;
 
 /// A workload without pods, whose one container is given.
@@ -114,8 +115,8 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
 
 /// How often the controller has read this Deployment.
 fn reads(namespace: &str, name: &str) -> usize {
-    let all = plane().audit().expect("the audit log");
-    let of_workload = |object: &covenant::controlplane::audit::AuditObject| {
+    let all = audit(plane());
+    let of_workload = |object: &AuditObject| {
         object.resource == "deployments" && object.namespace == namespace && object.name == name
     };
     all.iter()

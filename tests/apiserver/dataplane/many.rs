@@ -15,6 +15,7 @@ use super::world::{World, instance_spec, majors, new_database, on_each, plain_se
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
 use crate::support::Finished as _;
 use crate::support::health::{ask, free_port};
+use crate::support::postgresql::Frozen;
 
 /// How many Tenants there are on the good server.
 const MANY: usize = 60;
@@ -48,7 +49,7 @@ fn rule_10_many_tenants_beside_a_dead_and_a_slow_server() {
     for instance in ["dead", "slow"] {
         world.lab.until_reason(INSTANCE, instance, "Ready");
     }
-    dead.freeze();
+    let frozen = Frozen::new(&dead);
     wire.delay(Duration::from_millis(300));
     for number in 0..5 {
         world.lab.create(TENANT, &format!("dead{number}"), &on("dead"));
@@ -75,7 +76,7 @@ fn rule_10_many_tenants_beside_a_dead_and_a_slow_server() {
         let late = world.lab.get(TENANT, &format!("dead{number}"));
         assert_eq!(late["status"]["phase"], "Bound", "its server does not answer");
     }
-    dead.thaw();
+    drop(frozen);
     for number in 0..5 {
         world.lab.until_reason(TENANT, &format!("dead{number}"), "Ready");
     }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::world::{World, majors, new_database, on_each, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use crate::support::postgresql::Frozen;
 use crate::support::{Finished as _, eventually};
 
 const REOPEN: &str = "database.ayatori.ddupan.top";
@@ -134,7 +135,7 @@ fn rule_06_deleting_never_hangs_for_ever() {
         }
         let (kept, dropped) = (world.database_of("kept"), world.database_of("dropped"));
         world.lab.patch(DATABASE, &dropped, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-        world.server.freeze();
+        let frozen = Frozen::new(&world.server);
         for name in ["kept", "dropped"] {
             world.lab.delete(TENANT, name);
             world.lab.until_gone(TENANT, name);
@@ -152,7 +153,7 @@ fn rule_06_deleting_never_hangs_for_ever() {
             let mut notes = events.iter().filter_map(|event| event["note"].as_str());
             notes.any(|note| note.contains("\"dropped\"")).then_some(())
         });
-        world.server.thaw();
+        drop(frozen);
         assert_eq!((world.count("kept"), world.count("dropped")), ((1, 1), (1, 1)));
     });
 }
@@ -291,7 +292,7 @@ fn rule_10_a_dead_server_holds_up_only_its_own_databases() {
         let dead = server(18);
         world.instance("dead", &dead);
         world.tenant("before", &json!({"provision": {"instanceRef": {"name": "dead"}}}));
-        dead.freeze();
+        let frozen = Frozen::new(&dead);
         for number in 0..6 {
             world.lab.create(
                 TENANT,
@@ -311,7 +312,7 @@ fn rule_10_a_dead_server_holds_up_only_its_own_databases() {
         };
         let before = world.lab.until(TENANT, "before", "its server is away", says("False"));
         assert_eq!(ready(&before).unwrap().1, "Ready");
-        dead.thaw();
+        drop(frozen);
         world.lab.until(TENANT, "before", "its server is back", says("True"));
         for number in 0..6 {
             world.lab.until_reason(TENANT, &format!("d{number}"), "Ready");

@@ -16,7 +16,7 @@ use super::vault::Vault;
 use crate::binding::lab::Lab;
 use crate::controller::external_secrets::definition;
 use crate::installation::shipped;
-use crate::support::{eventually, wait_for_definitions};
+use crate::support::{admin_client, eventually, wait_for_definitions};
 
 fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
@@ -86,7 +86,7 @@ impl Operator {
         let (namespace, vault) = (lab.namespace.clone(), vault.clone());
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-            let client = runtime.block_on(plane.client()).unwrap();
+            let client = runtime.block_on(admin_client(plane));
             while stopped.recv_timeout(Duration::from_millis(200)) == Err(RecvTimeoutError::Timeout) {
                 runtime.block_on(stand_in(&client, &namespace, &vault));
             }

@@ -12,7 +12,7 @@ use super::proxy::Proxy;
 use super::vault::{IN_MEMORY, Vault};
 use crate::dataplane::world::store;
 use crate::delivery::credential;
-use crate::support::{Finished as _, control_plane, eventually, kubectl};
+use crate::support::{Finished as _, admin_client, control_plane, eventually, kubectl};
 
 const OWNER: Owner<'static> = Owner { name: "orders", uid: "in-vault" };
 const DATA: &str = "secret/data/covenant/in-vault";
@@ -29,7 +29,7 @@ impl Bench {
     }
 
     fn store(&self, flags: &[&str]) -> Store {
-        store(&self.runtime.block_on(control_plane().client()).unwrap(), &self.vault.flags(flags))
+        store(&self.runtime.block_on(admin_client(control_plane())), &self.vault.flags(flags))
     }
 
     fn read(&self, store: &Store) -> Result<Option<Credential>, StoreFault> {

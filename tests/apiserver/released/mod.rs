@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::controller::Controller;
 use crate::dataplane::world::{instance_spec, majors, server};
+use crate::support::audit::audit;
 use crate::support::installation::shipped;
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 use store::Row;
@@ -134,7 +135,7 @@ fn what_597d864_stored_opens_and_works_on() {
     assert_eq!(controller.stop(), Some(0));
 
     // Not only as they are in the end: in every version that was written.
-    for event in cluster.plane().audit().expect("the audit log") {
+    for event in audit(cluster.plane()) {
         let is_ours = event.user.username.ends_with(":covenant-controller");
         assert!(!(is_ours && event.verb.starts_with("delete")), "{}", event.request_uri);
         let is_restart = event.verb == "patch" && event.request_uri.starts_with("/apis/apps/");

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use covenant::controlplane::{ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER};
+use covenant::controlplane::{ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Signal};
 use serde_json::{Value, json};
 
 use crate::support::health::{ask, free_port};
@@ -59,15 +59,15 @@ pub fn read(lines: &str) -> Vec<Row> {
 /// Starts a control plane again with nothing but these rows in its store.
 pub fn replace(plane: &ControlPlane, rows: &[Row]) {
     for part in [KUBE_CONTROLLER_MANAGER, KUBE_APISERVER, ETCD] {
-        plane.stop_process(part, Duration::ZERO).expect("it ends");
+        plane.processes().stop(part, Signal::TERM, Duration::ZERO).expect("it ends");
     }
     std::fs::remove_dir_all(plane.folder().join(ETCD)).expect("the store is removed");
     fill(plane, rows);
     for part in [ETCD, KUBE_APISERVER] {
-        plane.start_process_again(part).expect("it starts");
+        plane.processes().start_again(part).expect("it starts");
     }
     plane.wait_until_ready().expect("it reads the rows");
-    plane.start_process_again(KUBE_CONTROLLER_MANAGER).expect("it starts");
+    plane.processes().start_again(KUBE_CONTROLLER_MANAGER).expect("it starts");
 }
 
 /// Fills an empty store through an etcd without TLS: with client certificates, etcd's JSON gateway does not reach etcd itself.
@@ -82,7 +82,7 @@ fn fill(plane: &ControlPlane, rows: &[Row]) {
         format!("--advertise-client-urls={url}"),
         "--listen-peer-urls=http://127.0.0.1:0".to_owned(),
     ]);
-    plane.start_process(FILLED, etcd).expect("etcd starts");
+    plane.processes().start(FILLED, etcd).expect("etcd starts");
     eventually("etcd is ready", || ask(port, "/health").filter(|(code, _)| *code == 200));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
@@ -93,5 +93,5 @@ fn fill(plane: &ControlPlane, rows: &[Row]) {
             client.request_text(request).await.expect("the row is put");
         }
     });
-    plane.stop_process(FILLED, PATIENCE).expect("it ends");
+    plane.processes().stop(FILLED, Signal::TERM, PATIENCE).expect("it ends");
 }

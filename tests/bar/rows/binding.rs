@@ -12,6 +12,7 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::cpu;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::support::audit::audit;
 use crate::support::eventually;
 use crate::support::health::ask;
 
@@ -79,7 +80,7 @@ fn within(patience: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
 
 /// How many requests the controller has sent so far.
 fn requests(cluster: &Cluster) -> usize {
-    let events = cluster.covenant.plane.audit().expect("an audit log");
+    let events = audit(&cluster.covenant.plane);
     events.iter().filter(|event| event.user_agent.starts_with("covenant-controller")).count()
 }
 

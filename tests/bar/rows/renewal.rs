@@ -170,8 +170,8 @@ fn while_authority_sleeps(sleeper: &Sleeper) -> Instant {
 /// From some time before the renewal is due until its own leaf has expired. Nobody asks meanwhile. When it woke.
 fn while_webhook_sleeps(lab: &Lab) -> Instant {
     std::thread::sleep(LIFE / 2);
-    lab.plane.signal_process("webhook", Signal::STOP);
+    lab.plane.processes().signal("webhook", Signal::STOP);
     std::thread::sleep(LIFE * 2 / 3);
-    lab.plane.signal_process("webhook", Signal::CONT);
+    lab.plane.processes().signal("webhook", Signal::CONT);
     Instant::now()
 }

@@ -9,6 +9,7 @@ use super::security::{SYSTEM, broken_contract, with_controller};
 use crate::cluster::{Cluster, on_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::support::audit::audit;
 use crate::support::eventually;
 use crate::support::installation::shipped;
 
@@ -124,7 +125,7 @@ fn rights(_: &Rig) -> Outcome {
         });
         let accounts = ["covenant-webhook", "covenant-controller"]
             .map(|name| format!("system:serviceaccount:{SYSTEM}:{name}"));
-        let events = cluster.covenant.plane.audit().unwrap();
+        let events = audit(&cluster.covenant.plane);
         let ours: Vec<_> = events.iter().filter(|event| accounts.contains(&event.user.username)).collect();
         let refused: BTreeSet<&str> = ours
             .iter()

@@ -124,11 +124,11 @@ pub(super) fn with_controller_at<T>(
         format!("--log-level={level}"),
         "--certificates=external".to_owned(),
     ]);
-    plane.start_process("controller", controller).unwrap();
+    plane.processes().start("controller", controller).unwrap();
     let done = act(port);
-    plane.signal_process("controller", Signal::KILL);
-    plane.wait_for_process("controller", Duration::from_secs(10)).unwrap();
-    (done, std::fs::read_to_string(plane.log_file("controller")).unwrap())
+    plane.processes().signal("controller", Signal::KILL);
+    plane.processes().wait("controller", Duration::from_secs(10)).unwrap();
+    (done, std::fs::read_to_string(plane.processes().log_file("controller")).unwrap())
 }
 
 /// Waits until the controller with this health port leads.

@@ -24,12 +24,13 @@ use rustls::pki_types::CertificateDer;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
+use crate::support::audit::audit;
 use crate::support::fault::Rig;
 use crate::support::health::{ask, free_port, metric};
 use crate::support::installation::shipped;
 use crate::support::pool::{Pool, Taken};
 use crate::support::running::Running;
-use crate::support::{Finished as _, eventually, start_control_plane, wait_for_definitions};
+use crate::support::{Finished as _, admin_client, eventually, start_control_plane, wait_for_definitions};
 
 pub const SYSTEM: &str = "covenant-system";
 pub const AUTHORITY: &str = "covenant-webhook-ca";
@@ -75,7 +76,7 @@ impl Lab {
         let shared = taken.as_static();
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-        let admin = runtime.block_on(shared.plane.client()).expect("a client");
+        let admin = runtime.block_on(admin_client(&shared.plane));
         let (port, health_port) = (shared.port, shared.health_port);
         let processes = Mutex::default();
         let lab = Self { plane: &shared.plane, port, health_port, runtime, admin, processes, _shared: taken };
@@ -174,15 +175,15 @@ impl Lab {
     /// Starts a process until it answers on its health port: another program may have the port for a moment.
     fn start(&self, name: &'static str, program: &str, health_port: u16, args: &[String]) {
         for _ in 0..20 {
-            let _ = std::fs::remove_file(self.plane.log_file(name));
+            let _ = std::fs::remove_file(self.plane.processes().log_file(name));
             let mut command = Command::new(program);
             command.args(args);
-            if self.plane.start_process(name, command).is_err() {
+            if self.plane.processes().start(name, command).is_err() {
                 std::thread::sleep(Duration::from_millis(500));
                 continue;
             }
             let lives = eventually(&format!("{name} lives or has ended"), || {
-                let ended = self.plane.process_exited(name).is_some();
+                let ended = self.plane.processes().exited(name).is_some();
                 let lives = ask(health_port, "/livez").is_some_and(|(code, _)| code == 200);
                 (lives || ended).then_some(lives && !ended)
             });
@@ -228,13 +229,13 @@ impl Lab {
         let mut processes = self.processes.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(at) = processes.iter().position(|running| *running == name) {
             processes.remove(at);
-            self.plane.signal_process(name, Signal::KILL);
-            let _ = self.plane.wait_for_process(name, Duration::from_secs(10));
+            self.plane.processes().signal(name, Signal::KILL);
+            let _ = self.plane.processes().wait(name, Duration::from_secs(10));
         }
     }
 
     pub fn log(&self, name: &str) -> String {
-        std::fs::read_to_string(self.plane.log_file(name)).unwrap()
+        std::fs::read_to_string(self.plane.processes().log_file(name)).unwrap()
     }
 
     /// What the webhook's health listener answers; None while nobody listens.
@@ -270,7 +271,7 @@ impl Lab {
     /// How often the controller has changed an object so far: by resource and name.
     pub fn writes(&self) -> BTreeMap<String, usize> {
         let mut writes = BTreeMap::new();
-        for event in self.plane.audit().unwrap().iter().filter(|event| event.is_write()) {
+        for event in audit(self.plane).iter().filter(|event| event.is_write()) {
             let Some(object) = event.object_ref.as_ref() else { continue };
             if event.user.username == CONTROLLER_USER {
                 *writes.entry(format!("{}/{}", object.resource, object.name)).or_default() += 1;
@@ -290,8 +291,8 @@ impl Drop for Lab {
     fn drop(&mut self) {
         let running = std::mem::take(&mut *self.processes.lock().unwrap_or_else(PoisonError::into_inner));
         for name in running {
-            self.plane.signal_process(name, Signal::KILL);
-            let _ = self.plane.wait_for_process(name, Duration::from_secs(10));
+            self.plane.processes().signal(name, Signal::KILL);
+            let _ = self.plane.processes().wait(name, Duration::from_secs(10));
         }
     }
 }

@@ -22,8 +22,8 @@ use tokio::runtime::Runtime;
 use super::history::History;
 use super::invariants;
 use crate::fault::{Fault, Rig};
-use crate::support::eventually;
 use crate::support::running::Running;
+use crate::support::{admin_client, eventually};
 use controllers::Observer;
 pub use definitions::Narrowing;
 use plane::Plane;
@@ -56,7 +56,7 @@ impl Lab {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let rig = Rig::start(plane.as_static(), "covenant-controller", &namespace);
-        let admin = runtime.block_on(plane.client()).expect("a client");
+        let admin = runtime.block_on(admin_client(&plane));
         let history = History::follow(&runtime, admin.clone());
         let lab = Self {
             namespace,

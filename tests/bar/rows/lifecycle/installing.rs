@@ -141,7 +141,8 @@ impl Ground {
             if let Some(found) = look() {
                 return found;
             }
-            let log = || std::fs::read_to_string(self.plane.log_file("controller")).unwrap_or_default();
+            let log =
+                || std::fs::read_to_string(self.plane.processes().log_file("controller")).unwrap_or_default();
             let last = || log().lines().last().unwrap_or_default().to_owned();
             assert!(
                 begun.elapsed() < PATIENCE,
@@ -273,14 +274,14 @@ impl Ground {
             }
             let mut command = Command::new(program);
             command.args(args);
-            self.plane.start_process(name, command).unwrap();
+            self.plane.processes().start(name, command).unwrap();
         }
     }
 
     fn stop_processes(&self) {
         for name in ["webhook", "controller"] {
-            self.plane.signal_process(name, Signal::KILL);
-            let _ = self.plane.wait_for_process(name, Duration::from_secs(10));
+            self.plane.processes().signal(name, Signal::KILL);
+            let _ = self.plane.processes().wait(name, Duration::from_secs(10));
         }
     }
 

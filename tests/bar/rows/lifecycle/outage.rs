@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use covenant::api::Kind;
-use covenant::controlplane::{ETCD, KUBE_APISERVER};
+use covenant::controlplane::{ETCD, KUBE_APISERVER, Signal};
 use serde_json::{Value, json};
 
 use crate::cluster::{collection, good_contract, object, on_cluster};
@@ -97,10 +97,10 @@ pub(super) fn check(_: &Rig) -> Outcome {
         cluster.covenant.kill_webhook();
         // An API server that ends in an orderly way waits a minute for its watches; an outage does not.
         for part in [KUBE_APISERVER, ETCD] {
-            plane.stop_process(part, Duration::from_secs(1)).unwrap();
+            plane.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
         }
         for part in [ETCD, KUBE_APISERVER] {
-            plane.start_process_again(part).unwrap();
+            plane.processes().start_again(part).unwrap();
         }
         plane.wait_until_ready().unwrap();
         // With failurePolicy Fail, so that what passes is not asked about, and not merely let through.

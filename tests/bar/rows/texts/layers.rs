@@ -11,6 +11,7 @@ use crate::faulty::{self, Faulty};
 use crate::field_errors;
 use crate::rig::Rig;
 use crate::row::Outcome;
+use crate::support::audit::audit;
 use crate::support::rest::Answer;
 
 /// A number that no int64 holds: the schema itself says that it has the wrong type, and that it is out of bounds.
@@ -113,11 +114,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         post(&contract("good", "GOOD")).success("allowed");
         post(&contract("bad", "9BAD")).causes("refused");
         let let_through = edited(cluster, &old);
-        let seen: BTreeMap<(String, u16), BTreeMap<String, String>> = cluster
-            .covenant
-            .plane
-            .audit()
-            .unwrap()
+        let seen: BTreeMap<(String, u16), BTreeMap<String, String>> = audit(&cluster.covenant.plane)
             .into_iter()
             .filter_map(|event| {
                 let (code, of) = (event.response_status?.code, event.object_ref?);

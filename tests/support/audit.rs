@@ -1,24 +1,26 @@
 //! Reads the API server's audit log: who asked for what, when, and what came of it.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
+use covenant::controlplane::ControlPlane;
 use serde::Deserialize;
 
-use super::Error;
+/// The flags with which kube-apiserver writes the log.
+pub const FLAGS: [&str; 4] = [
+    concat!("--audit-policy-file=", env!("CARGO_MANIFEST_DIR"), "/tests/support/audit-policy.yaml"),
+    "--audit-log-path=audit.log",
+    // An answer that a client has seen is in the log. Rotation would hide the beginning.
+    "--audit-log-mode=blocking",
+    "--audit-log-maxsize=1000",
+];
 
 /// How every event begins.
-const START: &str = r#"{"kind":"Event","apiVersion":"audit.k8s.io/v1""#;
+pub const START: &str = r#"{"kind":"Event","apiVersion":"audit.k8s.io/v1""#;
 
 /// One finished request, as kube-apiserver logs it (`audit.k8s.io/v1`, `Event`).
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEvent {
-    /// The request's own id.
-    #[serde(rename = "auditID")]
-    pub audit_id: String,
-    /// `ResponseComplete`; for a watch also `ResponseStarted`; `Panic`.
-    pub stage: String,
     /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`, or an HTTP method.
     pub verb: String,
     /// Path and query.
@@ -41,8 +43,6 @@ pub struct AuditEvent {
     /// What admission and authorization noted.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
-    /// The request's body, for writes to Covenant's own kinds.
-    pub request_object: Option<serde_json::Value>,
     /// The answer's body, for writes to Covenant's own kinds.
     pub response_object: Option<serde_json::Value>,
 }
@@ -102,69 +102,20 @@ impl AuditEvent {
     }
 }
 
-/// Reads all events that are in the log so far, in the order they were finished.
-pub(super) fn read(path: &Path) -> Result<Vec<AuditEvent>, Error> {
-    let bytes = match std::fs::read(path) {
-        Ok(bytes) => bytes,
-        // Nothing was asked yet.
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
-        Err(source) => return Err(Error::File { path: path.to_owned(), source }),
-    };
+/// Every request that the API server has answered so far, in the order they were finished.
+pub fn audit(plane: &ControlPlane) -> Vec<AuditEvent> {
+    let bytes = std::fs::read(plane.folder().join("audit.log")).expect("the audit log");
     // The last line may be half-written, even in the middle of a character.
-    let text = String::from_utf8_lossy(&bytes);
-    let complete = text.rsplit_once('\n').map_or("", |(complete, _)| complete);
+    events(&String::from_utf8_lossy(&bytes)).expect("audit events")
+}
+
+/// The complete events in a log.
+pub fn events(log: &str) -> Result<Vec<AuditEvent>, String> {
+    let complete = log.rsplit_once('\n').map_or("", |(complete, _)| complete);
     let parse = |(index, line): (usize, &str)| {
         // An API server that is killed can leave half an event, and its successor goes on in the same line.
         let (_, event) = line.split_at(line.rfind(START).unwrap_or(0));
-        serde_json::from_str(event).map_err(|source| Error::Audit {
-            path: path.to_owned(),
-            line: index + 1,
-            source,
-        })
+        serde_json::from_str(event).map_err(|error| format!("line {}: {error}", index + 1))
     };
     complete.lines().enumerate().map(parse).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn event(verb: &str, uri: &str, group: &str, subresource: &str, code: u16) -> AuditEvent {
-        let value = serde_json::json!({
-            "kind": "Event", "apiVersion": "audit.k8s.io/v1", "level": "Metadata", "auditID": "1",
-            "stage": "ResponseComplete", "requestURI": uri, "verb": verb,
-            "user": {"username": "u", "groups": ["g"]}, "sourceIPs": ["127.0.0.1"],
-            "objectRef": {"resource": "secrets", "apiGroup": group, "subresource": subresource},
-            "responseStatus": {"metadata": {}, "code": code},
-            "requestReceivedTimestamp": "2026-01-01T00:00:00.000000Z",
-            "stageTimestamp": "2026-01-01T00:00:00.000000Z",
-        });
-        serde_json::from_value(value).unwrap()
-    }
-
-    #[test]
-    fn half_an_event_is_skipped_and_other_damage_is_reported() {
-        let whole = format!(
-            "{START},\"auditID\":\"1\",\"stage\":\"\",\"verb\":\"get\",\"requestURI\":\"/\",\
-             \"requestReceivedTimestamp\":\"\",\"stageTimestamp\":\"\"}}\n"
-        );
-        let half = format!("{START},\"audit");
-        let processes = crate::controlplane::Processes::new().unwrap();
-        let path = processes.folder().join("audit.log");
-        std::fs::write(&path, format!("{whole}{half}{whole}{half}")).unwrap();
-        assert_eq!(read(&path).unwrap().len(), 2);
-        std::fs::write(&path, format!("{whole}{half}\n")).unwrap();
-        assert!(matches!(read(&path), Err(Error::Audit { line: 2, .. })));
-    }
-
-    #[test]
-    fn only_a_stored_change_is_a_write() {
-        assert!(event("create", "/x", "", "", 201).is_write());
-        assert!(event("patch", "/x?fieldManager=a", "", "status", 200).is_write());
-        assert!(!event("patch", "/x?dryRun=All", "", "", 200).is_write());
-        assert!(!event("update", "/x", "", "", 409).is_write());
-        assert!(!event("get", "/x", "", "", 200).is_write());
-        assert!(!event("create", "/x", "authorization.k8s.io", "", 201).is_write());
-        assert!(!event("create", "/x", "", "token", 201).is_write());
-    }
 }
