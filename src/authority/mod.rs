@@ -34,8 +34,8 @@ mod tests;
 
 pub use entries::{Change, FIELDS, describe, shipped_entries};
 pub use observed::{
-    AuthoritySecret, Certificate, Configuration, Entry, Leaf, LeafSecret, Lifetimes, Memory, Mode, Observed,
-    Secrets, Version,
+    AuthoritySecret, Certificate, Configuration, Entry, Leaf, Lifetimes, Memory, Mode, Observed, Secrets,
+    Version,
 };
 pub use plan::plan;
-pub use step::{Former, Pass, Problem, Step, StepName, Validity};
+pub use step::{Former, Pass, Problem, Step, Validity};

@@ -1,5 +1,4 @@
-//! What a pass has read, and the little that it remembers. An object that could not be read is the reason why, as an error:
-//! whether there is one is not known.
+//! What a pass has read, and the little that it remembers.
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Map, Value};
@@ -44,13 +43,6 @@ pub struct AuthoritySecret {
     pub former_until: Option<Timestamp>,
 }
 
-/// The Secret `covenant-webhook-tls`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LeafSecret {
-    /// The webhook's pair; none where it is missing, does not belong together or names another host.
-    pub leaf: Option<Leaf>,
-}
-
 /// A pair that the webhook can show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leaf {
@@ -88,16 +80,16 @@ pub struct Entry {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Secrets {
     /// The authority.
-    pub authority: Result<Option<AuthoritySecret>, String>,
-    /// The webhook's pair.
-    pub leaf: Result<Option<LeafSecret>, String>,
+    pub authority: AuthoritySecret,
+    /// The pair in `covenant-webhook-tls`; none where it is missing, does not belong together or names another host.
+    pub leaf: Option<Leaf>,
 }
 
 /// Who makes the certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// The controller, with what it keeps.
-    SelfManaged(Box<Secrets>),
+    /// The controller, with its Secrets if both could be read.
+    SelfManaged(Option<Box<Secrets>>),
     /// Somebody else, who writes `caBundle` too.
     External,
 }
@@ -147,8 +139,8 @@ pub struct Observed {
     pub mode: Mode,
     /// The namespace of the webhook's Service.
     pub namespace: String,
-    /// The configuration.
-    pub configuration: Result<Option<Configuration>, String>,
+    /// The configuration, if it could be read.
+    pub configuration: Option<Configuration>,
     /// The same configuration as it was when the process last saw it as it should be.
     pub last_right: Option<Configuration>,
     /// What the process has seen of it.

@@ -2,11 +2,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::observed::{
-    AuthoritySecret, Certificate, Configuration, Leaf, LeafSecret, Lifetimes, Mode, Observed,
-};
+use super::observed::{AuthoritySecret, Certificate, Configuration, Leaf, Lifetimes, Mode, Observed};
 use super::step::{Former, Pass, Problem, Step, Validity};
-use crate::api::names;
 
 /// How far before its making a certificate begins to be valid: some clocks are behind.
 const BACKDATE: SignedDuration = SignedDuration::from_hours(1);
@@ -15,43 +12,24 @@ const MOMENT: SignedDuration = SignedDuration::from_millis(1);
 
 /// What is to be done where this was observed.
 pub fn plan(observed: &Observed) -> Pass {
-    let mut problems = Vec::new();
-    let secrets = match &observed.mode {
-        Mode::External => None,
-        Mode::SelfManaged(secrets) => {
-            let authority = found(
-                &secrets.authority,
-                "Secret \"covenant-webhook-ca\"",
-                Problem::NoSecret { name: names::AUTHORITY_SECRET },
-                &mut problems,
-            );
-            let leaf = found(
-                &secrets.leaf,
-                "Secret \"covenant-webhook-tls\"",
-                Problem::NoSecret { name: names::WEBHOOK_SECRET },
-                &mut problems,
-            );
-            authority.zip(leaf)
+    let configuration = observed.configuration.as_ref();
+    let kept = match &observed.mode {
+        Mode::SelfManaged(Some(secrets)) => {
+            Some(Kept { observed, authority: &secrets.authority, leaf: secrets.leaf.as_ref(), configuration })
         }
+        Mode::SelfManaged(None) | Mode::External => None,
     };
-    let configuration = found(
-        &observed.configuration,
-        "ValidatingWebhookConfiguration \"covenant\"",
-        Problem::NoConfiguration,
-        &mut problems,
-    );
-    let kept = secrets.map(|(authority, leaf)| Kept { observed, authority, leaf, configuration });
     let bundle = kept.as_ref().and_then(Kept::bundle);
     let is_in_sync = configuration.is_some_and(|configuration| match (&observed.mode, &bundle) {
         (Mode::SelfManaged(_), Some(bundle)) => configuration.has_bundle(bundle),
         (Mode::SelfManaged(_), None) => false,
         (Mode::External, _) => configuration.can_be_tried() && observed.memory.canary_after.is_some(),
     });
-    if configuration.is_some_and(Configuration::lacks_entries) {
-        problems.push(Problem::NoEntries);
-    } else if observed.mode == Mode::External && configuration.is_some_and(|found| !found.can_be_tried()) {
-        problems.push(Problem::NoBundle);
-    }
+    let problem = match configuration {
+        Some(found) if found.lacks_entries() => Some(Problem::NoEntries),
+        Some(found) if observed.mode == Mode::External && !found.can_be_tried() => Some(Problem::NoBundle),
+        _ => None,
+    };
     let repair = entries(observed, configuration, bundle.as_deref());
     let is_right = configuration.is_some() && repair.is_none();
     let step = kept
@@ -61,21 +39,7 @@ pub fn plan(observed: &Observed) -> Pass {
         .or_else(|| kept.as_ref().and_then(Kept::patient))
         .or_else(|| canary(observed, configuration));
     let due_in = if step.is_some() { None } else { kept.as_ref().and_then(Kept::due_in) };
-    Pass { step: step.unwrap_or(Step::Idle), problems, is_in_sync, is_right, due_in }
-}
-
-fn found<'a, T>(
-    lookup: &'a Result<Option<T>, String>,
-    what: &'static str,
-    absent: Problem,
-    problems: &mut Vec<Problem>,
-) -> Option<&'a T> {
-    match lookup {
-        Ok(Some(found)) => return Some(found),
-        Ok(None) => problems.push(absent),
-        Err(reason) => problems.push(Problem::Unread { what, reason: reason.clone() }),
-    }
-    None
+    Pass { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
 }
 
 /// The configuration put right, all in one write. A bundle that is not known, or somebody else's, stays as it is.
@@ -98,7 +62,7 @@ fn canary(observed: &Observed, configuration: Option<&Configuration>) -> Option<
 struct Kept<'a> {
     observed: &'a Observed,
     authority: &'a AuthoritySecret,
-    leaf: &'a LeafSecret,
+    leaf: Option<&'a Leaf>,
     configuration: Option<&'a Configuration>,
 }
 
@@ -118,7 +82,7 @@ impl Kept<'_> {
 
     /// The leaf that API servers accept, with its issuer.
     fn in_service(&self) -> Option<(&Leaf, &Certificate)> {
-        let leaf = self.leaf.leaf.as_ref()?;
+        let leaf = self.leaf?;
         let issuer = leaf.issuer.as_ref().filter(|issuer| issuer.is_valid_at(self.now()))?;
         (leaf.not_before <= self.now() && self.now() <= leaf.not_after).then_some((leaf, issuer))
     }

@@ -5,7 +5,6 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::entries::Change;
 use super::observed::{Certificate, Entry, Version};
-use crate::api::words::closed_words;
 
 /// What came of a pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,7 +12,7 @@ pub struct Pass {
     /// What to do now.
     pub step: Step,
     /// What a person has to put right.
-    pub problems: Vec<Problem>,
+    pub problem: Option<Problem>,
     /// Every entry's `caBundle` is as it should be: the figure `covenant_ca_bundle_in_sync`.
     pub is_in_sync: bool,
     /// Every entry is as it should be in all that is the controller's.
@@ -25,22 +24,6 @@ pub struct Pass {
 /// Something that a person has to put right. The text names the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// A Secret is not there, and the controller may not make one.
-    #[error(
-        "Secret {name:?} does not exist, and no certificate can be kept; apply manifests/rbac/certificates"
-    )]
-    NoSecret {
-        /// Its name.
-        name: &'static str,
-    },
-    /// An object could not be read.
-    #[error("{what} cannot be read: {reason}")]
-    Unread {
-        /// Which.
-        what: &'static str,
-        /// Why.
-        reason: String,
-    },
     /// Entries are missing, and nothing is left that says how the webhook is reached.
     #[error(
         "ValidatingWebhookConfiguration \"covenant\" lacks entries that cannot be made again, so that the webhook is not \
@@ -53,12 +36,6 @@ pub enum Problem {
          whoever signs its certificate writes it there"
     )]
     NoBundle,
-    /// There is no configuration: nothing is asked of the webhook.
-    #[error(
-        "ValidatingWebhookConfiguration \"covenant\" does not exist, so that the webhook is not asked; apply \
-         the manifests of this installation again"
-    )]
-    NoConfiguration,
 }
 
 /// The one step of a pass.
@@ -107,26 +84,6 @@ pub struct Validity {
     pub not_after: Timestamp,
 }
 
-closed_words! {
-    /// The steps by name: the label of a metric, and what logs say.
-    pub enum StepName {
-        /// [`Step::MakeAuthority`].
-        MakeAuthority,
-        /// [`Step::AnnounceAuthority`].
-        AnnounceAuthority,
-        /// [`Step::PromoteAuthority`].
-        PromoteAuthority,
-        /// [`Step::RecordAuthorities`].
-        RecordAuthorities,
-        /// [`Step::IssueLeaf`].
-        IssueLeaf,
-        /// [`Step::ApplyConfiguration`].
-        ApplyConfiguration,
-        /// [`Step::SendCanary`].
-        SendCanary,
-    }
-}
-
 impl Step {
     /// What it puts back after an edit.
     pub fn changes(&self) -> &[Change] {
@@ -136,17 +93,17 @@ impl Step {
         }
     }
 
-    /// Its name; none where nothing is done.
-    pub const fn name(&self) -> Option<StepName> {
+    /// Its name in metrics and logs; none where nothing is done.
+    pub const fn name(&self) -> Option<&'static str> {
         Some(match self {
             Self::Idle => return None,
-            Self::MakeAuthority(..) => StepName::MakeAuthority,
-            Self::AnnounceAuthority(..) => StepName::AnnounceAuthority,
-            Self::PromoteAuthority(..) => StepName::PromoteAuthority,
-            Self::RecordAuthorities(..) => StepName::RecordAuthorities,
-            Self::IssueLeaf(..) => StepName::IssueLeaf,
-            Self::ApplyConfiguration { .. } => StepName::ApplyConfiguration,
-            Self::SendCanary => StepName::SendCanary,
+            Self::MakeAuthority(..) => "MakeAuthority",
+            Self::AnnounceAuthority(..) => "AnnounceAuthority",
+            Self::PromoteAuthority(..) => "PromoteAuthority",
+            Self::RecordAuthorities(..) => "RecordAuthorities",
+            Self::IssueLeaf(..) => "IssueLeaf",
+            Self::ApplyConfiguration { .. } => "ApplyConfiguration",
+            Self::SendCanary => "SendCanary",
         })
     }
 }

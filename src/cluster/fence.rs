@@ -5,8 +5,7 @@
 //! look at the clock after that is worth anything. What is under way when the time runs out has a few seconds more to land
 //! and is then given up, before another leader can have begun.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
@@ -14,63 +13,51 @@ use futures::TryFutureExt as _;
 use http::{Method, Request};
 use tower::{BoxError, Layer, Service};
 
-/// What times are counted from; the clock is monotonic and goes on while the process is stopped.
-static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-
-/// No end.
-const OPEN: u64 = u64::MAX;
-
 /// How long a write that has begun in time may go on after the time has run out. A leader's time runs out 5 s before another
 /// one may begin.
 const GRACE: Duration = Duration::from_secs(4);
 
-/// Until when this process may write. Clones share it.
+/// Until when this process may write; none for ever. The clock goes on while the process is stopped. Clones share it.
 #[derive(Clone, Debug)]
-pub struct Fence(Arc<AtomicU64>);
+pub struct Fence(Arc<Mutex<Option<Instant>>>);
 
 impl Fence {
     /// A fence that never closes, for a process without an election.
     pub fn open() -> Self {
-        Self(Arc::new(AtomicU64::new(OPEN)))
+        Self(Arc::default())
     }
 
     /// A fence that nothing passes until it is opened for a time.
     pub fn closed() -> Self {
-        LazyLock::force(&START);
-        Self(Arc::new(AtomicU64::new(0)))
+        Self(Arc::new(Mutex::new(Some(Instant::now()))))
     }
 
     /// From now on writes pass until `instant`.
     pub fn open_until(&self, instant: Instant) {
-        let time = instant.saturating_duration_since(*START);
-        self.0.store(u64::try_from(time.as_millis()).unwrap_or(OPEN), Ordering::Release);
+        *self.end() = Some(instant);
     }
 
     /// Nothing passes any more.
     pub fn close(&self) {
-        self.0.store(0, Ordering::Release);
+        // An end that has passed must not move: what is under way would get more time.
+        if self.is_open() {
+            self.open_until(Instant::now());
+        }
     }
 
-    /// Whether a write may begin now, for writes that do not go to the API server.
+    /// Whether a write may begin now.
     pub fn is_open(&self) -> bool {
-        self.lets_pass(Instant::now())
+        self.end().is_none_or(|end| Instant::now() < end)
     }
 
-    /// Whether a write may begin at `now`.
-    fn lets_pass(&self, now: Instant) -> bool {
-        self.end().is_none_or(|end| now < end)
-    }
-
-    /// When the time runs out; none if never.
-    fn end(&self) -> Option<Instant> {
-        let end = self.0.load(Ordering::Acquire);
-        (end != OPEN).then(|| *START + Duration::from_millis(end))
+    fn end(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until whatever is under way has to be given up; the time may be lengthened meanwhile.
     async fn over(self) {
         loop {
-            let Some(end) = self.end() else { return std::future::pending().await };
+            let Some(end) = *self.end() else { return std::future::pending().await };
             let given_up = end + GRACE;
             if Instant::now() >= given_up {
                 return;
@@ -94,16 +81,6 @@ pub struct Fenced<S> {
     fence: Fence,
 }
 
-/// The write was not sent.
-#[derive(Debug, thiserror::Error)]
-#[error("not sent: this process may not lead any more")]
-struct NotSent;
-
-/// The write was sent, and whether it was done is not known.
-#[derive(Debug, thiserror::Error)]
-#[error("given up: this process may not lead any more")]
-struct GivenUp;
-
 impl<S, B> Service<Request<B>> for Fenced<S>
 where
     S: Service<Request<B>>,
@@ -123,14 +100,14 @@ where
         if request.method() == Method::GET {
             return Box::pin(self.inner.call(request).err_into());
         }
-        if !self.fence.lets_pass(Instant::now()) {
-            return Box::pin(async { Err(NotSent.into()) });
+        if !self.fence.is_open() {
+            return Box::pin(async { Err("not sent: this process may not lead any more".into()) });
         }
         let (write, fence) = (self.inner.call(request), self.fence.clone());
         Box::pin(async move {
             tokio::select! {
                 answer = write => answer.map_err(Into::into),
-                () = fence.over() => Err(GivenUp.into()),
+                () = fence.over() => Err("given up: this process may not lead any more".into()),
             }
         })
     }

@@ -6,8 +6,7 @@
 
 use std::time::{Duration, Instant};
 
-use jiff::Timestamp;
-use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
+use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::Client;
 use kube::api::ObjectMeta;
@@ -18,7 +17,7 @@ use super::objects;
 use super::request::{FailureClass, RequestError};
 use crate::api::names;
 use crate::process::clock;
-use crate::rules::facts::ReadFailure;
+use crate::process::health::Check;
 
 /// How long a record that does not change keeps others out.
 pub const DURATION: Duration = Duration::from_secs(15);
@@ -34,7 +33,6 @@ pub struct Election {
     client: Client,
     /// Where the Lease is.
     path: String,
-    name: String,
     identity: String,
     observed: Option<Observed>,
     fence: Fence,
@@ -48,7 +46,7 @@ struct Observed {
 
 /// What one try to become leader came to.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Attempt {
+enum Attempt {
     /// The Lease is ours.
     Acquired,
     /// Somebody else holds it.
@@ -56,27 +54,45 @@ pub enum Attempt {
 }
 
 impl Election {
-    /// The candidate `identity` for the Lease `namespace/name`. The identity must be unique to this process. `fence` is
+    /// The candidate `identity` for the Lease in `namespace`. The identity must be unique to this process. `fence` is
     /// open while the Lease is held.
-    pub fn new(client: Client, namespace: &str, name: &str, identity: &str, fence: Fence) -> Self {
+    pub fn new(client: Client, namespace: &str, identity: &str, fence: Fence) -> Self {
         let path = objects::leases(namespace);
-        Self { client, path, name: name.to_owned(), identity: identity.to_owned(), observed: None, fence }
+        Self { client, path, identity: identity.to_owned(), observed: None, fence }
     }
 
-    /// Tries once. An error means that nothing is known; try again after [`RETRY`].
-    pub async fn attempt(&mut self) -> Result<Attempt, RequestError> {
-        let Some(lease) = self.read().await? else {
-            return self.create().await;
-        };
+    /// Tries until the Lease is ours. Whoever waits is ready: there is nothing else for it to do.
+    pub async fn acquire(&mut self, check: &Check) {
+        let mut last = None;
+        loop {
+            let attempt = self.attempt().await;
+            match &attempt {
+                Ok(Attempt::Acquired) => return check.pass(),
+                _ if last.as_ref() == Some(&attempt) => {}
+                Ok(Attempt::HeldBy(holder)) => {
+                    check.pass();
+                    tracing::info!("waiting for the Lease, which {holder:?} holds");
+                }
+                Err(error) => {
+                    check.fail(error.to_string());
+                    tracing::warn!(%error, "the Lease cannot be taken, trying again");
+                }
+            }
+            last = Some(attempt);
+            tokio::time::sleep(RETRY).await;
+        }
+    }
+
+    /// Tries once. An error means that nothing is known.
+    async fn attempt(&mut self) -> Result<Attempt, RequestError> {
+        self.read().await?;
         let now = Instant::now();
-        self.observe(lease, now);
-        let Some(observed) = &self.observed else { return Ok(Attempt::HeldBy(String::new())) };
-        let holder = holder(&observed.lease);
-        if holder != self.identity && !holder.is_empty() && !observed.is_expired(now) {
+        let current = self.observed.as_ref().filter(|observed| !observed.is_expired(now));
+        let holder = current.map_or("", |observed| holder(&observed.lease));
+        if holder != self.identity && !holder.is_empty() {
             return Ok(Attempt::HeldBy(holder.to_owned()));
         }
-        let taken = taken(&observed.lease, &self.identity, clock::now());
-        match self.write(taken).await {
+        match self.write(self.taken()).await {
             Ok(()) => {
                 self.fence.open_until(now + DEADLINE);
                 Ok(Attempt::Acquired)
@@ -115,21 +131,14 @@ impl Election {
 
     /// One renewal: `Err(Some(holder))` when the Lease is somebody else's, `Err(None)` when it is not known.
     async fn renew(&mut self) -> Result<(), Option<String>> {
-        let Some(observed) = &self.observed else { return Err(None) };
-        let renewed = taken(&observed.lease, &self.identity, clock::now());
-        let error = match self.write(renewed).await {
-            Ok(()) => return Ok(()),
-            Err(error) => error,
-        };
+        let Err(error) = self.write(self.taken()).await else { return Ok(()) };
         tracing::warn!(error = %error, "lease not renewed");
-        if matches!(error.class(), FailureClass::Conflict | FailureClass::NotFound) {
+        if matches!(error.class(), FailureClass::Conflict | FailureClass::NotFound)
+            && self.read().await.is_ok()
+        {
             // Somebody wrote it. If it was taken, we have lost; a foreign edit of a Lease that is still ours has not.
-            match self.read().await {
-                Ok(Some(lease)) if holder(&lease) == self.identity => self.observe(lease, Instant::now()),
-                Ok(Some(lease)) => return Err(Some(holder(&lease).to_owned())),
-                Ok(None) => return Err(Some("nobody: it was deleted".to_owned())),
-                Err(_) => {}
-            }
+            let holder = self.observed.as_ref().map_or("nobody: it was deleted", |seen| holder(&seen.lease));
+            return Err((holder != self.identity).then(|| holder.to_owned()));
         }
         Err(None)
     }
@@ -152,49 +161,52 @@ impl Election {
         }
     }
 
-    async fn read(&self) -> Result<Option<Lease>, RequestError> {
-        match objects::get(&self.client, &self.path, &self.name).await {
-            Ok(found) => lease(found).map(Some),
-            Err(error) if error.class() == FailureClass::NotFound => Ok(None),
-            Err(error) => Err(error),
+    async fn read(&mut self) -> Result<(), RequestError> {
+        match objects::get(&self.client, &self.path, names::ELECTION_LEASE).await {
+            Err(error) if error.class() == FailureClass::NotFound => self.observed = None,
+            found => self.observe(found?)?,
         }
-    }
-
-    async fn create(&mut self) -> Result<Attempt, RequestError> {
-        let metadata = ObjectMeta {
-            name: Some(self.name.clone()),
-            labels: Some([(names::MANAGED_BY_LABEL.to_owned(), names::MANAGED_BY.to_owned())].into()),
-            ..ObjectMeta::default()
-        };
-        let empty = Lease { metadata, ..Lease::default() };
-        let body = json!(taken(&empty, &self.identity, clock::now()));
-        let begun = Instant::now();
-        match objects::create(&self.client, &self.path, &body, false).await {
-            Ok(created) => {
-                self.observe(lease(created)?, Instant::now());
-                self.fence.open_until(begun + DEADLINE);
-                Ok(Attempt::Acquired)
-            }
-            Err(error) if error.class() == FailureClass::Conflict => {
-                Ok(Attempt::HeldBy("another candidate".to_owned()))
-            }
-            Err(error) => Err(error),
-        }
-    }
-
-    async fn write(&mut self, written: Lease) -> Result<(), RequestError> {
-        let written = json!(written);
-        let stored = objects::replace(&self.client, &self.path, &self.name, None, &written, false).await?;
-        self.observe(lease(stored)?, Instant::now());
         Ok(())
     }
 
-    fn observe(&mut self, lease: Lease, now: Instant) {
+    /// Replaces the version that was last seen, or creates the Lease if there was none.
+    async fn write(&mut self, lease: Lease) -> Result<(), RequestError> {
+        let (client, lease) = (&self.client, json!(lease));
+        let stored = match self.observed {
+            Some(_) => objects::replace(client, &self.path, names::ELECTION_LEASE, None, &lease, false).await,
+            None => objects::create(client, &self.path, &lease, false).await,
+        };
+        self.observe(stored?)
+    }
+
+    fn observe(&mut self, stored: Value) -> Result<(), RequestError> {
+        let lease: Lease = serde_json::from_value(stored).map_err(|_| RequestError::malformed())?;
         let since = match &self.observed {
             Some(observed) if observed.lease.spec == lease.spec => observed.since,
-            _ => now,
+            _ => Instant::now(),
         };
         self.observed = Some(Observed { lease, since });
+        Ok(())
+    }
+
+    /// The Lease that was last seen, renewed, and taken over if it was somebody else's.
+    fn taken(&self) -> Lease {
+        let metadata = ObjectMeta {
+            name: Some(names::ELECTION_LEASE.to_owned()),
+            labels: Some([(names::MANAGED_BY_LABEL.to_owned(), names::MANAGED_BY.to_owned())].into()),
+            ..ObjectMeta::default()
+        };
+        let mut lease =
+            self.observed.as_ref().map_or(Lease { metadata, spec: None }, |seen| seen.lease.clone());
+        let (spec, now) = (lease.spec.get_or_insert_default(), clock::now());
+        if spec.holder_identity.as_ref() != Some(&self.identity) {
+            spec.holder_identity = Some(self.identity.clone());
+            spec.acquire_time = Some(MicroTime(now));
+            spec.lease_transitions = Some(spec.lease_transitions.map_or(0, |count| count.saturating_add(1)));
+        }
+        spec.lease_duration_seconds = DURATION.as_secs().try_into().ok();
+        spec.renew_time = Some(MicroTime(now));
+        lease
     }
 }
 
@@ -208,28 +220,6 @@ impl Observed {
 
 fn holder(lease: &Lease) -> &str {
     lease.spec.as_ref().and_then(|spec| spec.holder_identity.as_deref()).unwrap_or_default()
-}
-
-/// `lease`, renewed by `identity`, and taken over by it if it was somebody else's.
-fn taken(lease: &Lease, identity: &str, now: Timestamp) -> Lease {
-    let mut lease = lease.clone();
-    let ours = holder(&lease) == identity;
-    let new = lease.spec.is_none();
-    let spec = lease.spec.get_or_insert_with(LeaseSpec::default);
-    if !ours {
-        spec.acquire_time = Some(MicroTime(now));
-        let transitions = spec.lease_transitions.unwrap_or(0);
-        spec.lease_transitions = Some(if new { 0 } else { transitions.saturating_add(1) });
-    }
-    spec.holder_identity = Some(identity.to_owned());
-    spec.lease_duration_seconds = Some(i32::try_from(DURATION.as_secs()).unwrap_or(i32::MAX));
-    spec.renew_time = Some(MicroTime(now));
-    lease
-}
-
-fn lease(stored: Value) -> Result<Lease, RequestError> {
-    let malformed = ReadFailure::Malformed;
-    serde_json::from_value(stored).map_err(|_| RequestError::new(malformed, malformed.to_string()))
 }
 
 #[cfg(test)]
@@ -300,7 +290,7 @@ mod tests {
         }
 
         fn candidate(&self, identity: &str) -> Election {
-            Election::new(self.client(), "n", "covenant-controller", identity, Fence::closed())
+            Election::new(self.client(), "n", identity, Fence::closed())
         }
     }
 

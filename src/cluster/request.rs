@@ -47,6 +47,11 @@ impl RequestError {
         Self { failure, message: message.into(), causes: Vec::new(), object: None }
     }
 
+    /// An answer that cannot be understood.
+    pub(super) fn malformed() -> Self {
+        Self::new(ReadFailure::Malformed, ReadFailure::Malformed.to_string())
+    }
+
     /// The error in an answer: its HTTP status, and the Status object in it.
     pub(super) fn of_answer(code: u16, status: &Value) -> Self {
         let details = raw::object(Some(status), "details");
@@ -176,7 +181,7 @@ pub(super) async fn send(
             .header(http::header::CONTENT_TYPE, media_type)
             .header(http::header::ACCEPT, OBJECT)
             .body(body)
-            .map_err(|_| unreadable())?;
+            .map_err(|_| RequestError::malformed())?;
         let answer = client.send(request).await;
         let answer = answer.map_err(|error| RequestError::new(ReadFailure::Connection, describe(&error)))?;
         Ok((answer.status().as_u16(), gather(answer.into_body()).await?))
@@ -185,10 +190,6 @@ pub(super) async fn send(
         let text = format!("no answer within {} s", TIME_LIMIT.as_secs());
         Err(RequestError::new(ReadFailure::Timeout, text))
     })
-}
-
-fn unreadable() -> RequestError {
-    RequestError::new(ReadFailure::Malformed, ReadFailure::Malformed.to_string())
 }
 
 /// The whole body in one buffer of exactly its size: a buffer that grows leaves copies behind.
@@ -200,7 +201,7 @@ async fn gather(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
         let Ok(data) = frame.into_data() else { continue };
         total += data.len();
         if total > ANSWER_BYTES {
-            return Err(unreadable());
+            return Err(RequestError::malformed());
         }
         parts.push(Zeroizing::new(data.to_vec()));
         if let Ok(mut sole) = data.try_into_mut() {

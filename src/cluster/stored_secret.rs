@@ -10,10 +10,9 @@ use std::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::Method;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
 use kube::Client;
 use serde::Deserialize;
-use serde::de::IgnoredAny;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use zeroize::Zeroizing;
@@ -100,14 +99,23 @@ impl StoredSecret {
 
     /// What rules look at.
     pub fn into_facts(self) -> SecretFacts {
-        let metadata: Metadata = self.metadata().unwrap_or_default();
-        let owners = metadata.owner_references.unwrap_or_default().into_iter();
-        let mut annotations = metadata.annotations.unwrap_or_default();
+        let metadata: ObjectMeta = self.metadata().unwrap_or_default();
+        let owners = metadata.owner_references.into_iter().flatten().map(|owner| OwnerReference {
+            api_version: owner.api_version,
+            kind: owner.kind,
+            name: owner.name,
+            uid: owner.uid,
+            controller: owner.controller.unwrap_or(false),
+        });
+        // An annotation may hold a copy of the content, so all are overwritten when dropped.
+        let annotations = metadata.annotations.into_iter().flatten();
+        let mut annotations: BTreeMap<_, _> =
+            annotations.map(|(key, text)| (key, SecretBytes::new(text.into_bytes()))).collect();
         // A copy of the whole Secret.
         annotations.remove(SecretFacts::LAST_APPLIED_ANNOTATION);
         SecretFacts {
-            owner_references: owners.map(OwnerReference::from).collect(),
-            annotations: annotations.into_iter().map(|(key, value)| (key, value.0)).collect(),
+            owner_references: owners.collect(),
+            annotations,
             terminating: metadata.deletion_timestamp.is_some(),
             type_: if self.type_.is_empty() { SecretFacts::DEFAULT_TYPE.to_owned() } else { self.type_ },
             name: self.name,
@@ -129,12 +137,11 @@ struct Writes {
 struct Raw<'a> {
     // Owned, so that it can be kept and overwritten.
     metadata: Box<RawValue>,
-    #[serde(rename = "type", default)]
+    #[serde(rename = "type")]
     type_: Option<String>,
-    #[serde(default)]
     immutable: Option<bool>,
     // Base64 is borrowed from the buffer. The API server never escapes a letter of it.
-    #[serde(borrow, default)]
+    #[serde(borrow)]
     data: Option<BTreeMap<&'a str, Option<&'a str>>>,
 }
 
@@ -143,49 +150,6 @@ struct Raw<'a> {
 struct Identity {
     uid: String,
     resource_version: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Metadata {
-    #[serde(default)]
-    deletion_timestamp: Option<IgnoredAny>,
-    #[serde(default)]
-    annotations: Option<BTreeMap<String, Text>>,
-    #[serde(default)]
-    owner_references: Option<Vec<Owner>>,
-}
-
-/// A text that is overwritten when dropped: an annotation may hold a copy of the content.
-struct Text(SecretBytes);
-
-impl<'de> Deserialize<'de> for Text {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer).map(|text| Self(SecretBytes::new(text.into_bytes())))
-    }
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Owner {
-    api_version: String,
-    kind: String,
-    name: String,
-    uid: String,
-    #[serde(default)]
-    controller: Option<bool>,
-}
-
-impl From<Owner> for OwnerReference {
-    fn from(owner: Owner) -> Self {
-        Self {
-            api_version: owner.api_version,
-            kind: owner.kind,
-            name: owner.name,
-            uid: owner.uid,
-            controller: owner.controller.unwrap_or(false),
-        }
-    }
 }
 
 /// Reads the Secret `namespace/name`.
@@ -269,8 +233,7 @@ async fn write(
     if !(200..300).contains(&code) {
         return Err(refused(code, &answer, data));
     }
-    StoredSecret::of_json(&answer, namespace, name)
-        .ok_or_else(|| RequestError::new(ReadFailure::Malformed, ReadFailure::Malformed.to_string()))
+    StoredSecret::of_json(&answer, namespace, name).ok_or_else(RequestError::malformed)
 }
 
 /// The keys whose values nobody else may see.

@@ -141,7 +141,6 @@ mod tests {
     use prometheus_client::registry::Registry;
 
     use super::*;
-    use crate::process::metrics::Metrics as Exposition;
 
     /// Remembers the passes, and panics or fails for objects of that name.
     #[derive(Default)]
@@ -188,7 +187,7 @@ mod tests {
         assert_eq!((recording.passes("good"), recording.passes("panics")), (1, 1));
         stop.cancel();
         tokio::time::timeout(Duration::from_mins(1), running).await.unwrap().unwrap();
-        let text = Exposition::new(registry).text();
+        let text = crate::process::metrics::text(&registry);
         assert!(
             text.contains("covenant_reconcile_errors_total{kind=\"SecretContract\",class=\"internal\"} 1\n"),
             "{text}"

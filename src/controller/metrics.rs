@@ -4,7 +4,6 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -17,46 +16,13 @@ use crate::api::secret_contract::RestartState;
 use crate::authority;
 use crate::binding::StepName;
 use crate::cluster::request::FailureClass;
+use crate::process::metrics::add;
 
 /// From a pass that only looks to one that meets the limits of evaluation, in seconds.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct KindLabel {
-    kind: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ErrorLabels {
-    kind: &'static str,
-    class: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct StepLabels {
-    step: &'static str,
-    result: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct FieldLabel {
-    field: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct PhaseLabel {
-    phase: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct StateLabel {
-    state: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ReadyLabel {
-    ready: &'static str,
-}
+/// The names and values of a series' labels.
+type Labels<const N: usize, Value = &'static str> = [(&'static str, Value); N];
 
 /// The phase of each object, by kind, namespace and name.
 type Phases = HashMap<(Kind, String, String), String>;
@@ -64,19 +30,19 @@ type Phases = HashMap<(Kind, String, String), String>;
 /// All figures of the controller. Clones share them.
 #[derive(Clone)]
 pub(super) struct Metrics {
-    seconds: Family<KindLabel, Histogram, fn() -> Histogram>,
-    errors: Family<ErrorLabels, Counter>,
-    writes: Family<KindLabel, Counter>,
-    contracts: Family<ReadyLabel, Gauge>,
-    restarts: Family<StateLabel, Counter>,
+    seconds: Family<Labels<1>, Histogram, fn() -> Histogram>,
+    errors: Family<Labels<2>, Counter>,
+    writes: Family<Labels<1>, Counter>,
+    contracts: Family<Labels<1>, Gauge>,
+    restarts: Family<Labels<1>, Counter>,
     leader: Gauge,
     bundle_in_sync: Gauge,
-    certificate_steps: Family<StepLabels, Counter>,
-    configuration_repairs: Family<FieldLabel, Counter>,
-    steps: Family<StepLabels, Counter>,
+    certificate_steps: Family<Labels<2>, Counter>,
+    configuration_repairs: Family<Labels<1>, Counter>,
+    steps: Family<Labels<2>, Counter>,
     claim_conflicts: Counter,
-    tenants: Family<PhaseLabel, Gauge>,
-    databases: Family<PhaseLabel, Gauge>,
+    tenants: Family<Labels<1, String>, Gauge>,
+    databases: Family<Labels<1, String>, Gauge>,
     /// The phase that each Tenant and Database was counted in.
     phases: Arc<Mutex<Phases>>,
 }
@@ -85,103 +51,76 @@ impl Metrics {
     /// The figures, registered.
     pub(super) fn register(registry: &mut Registry) -> Self {
         let histogram: fn() -> Histogram = || Histogram::new(BUCKETS);
+        let seconds = Family::new_with_constructor(histogram);
+        registry.register("covenant_reconcile_seconds", "Time of one pass over one object", seconds.clone());
         let metrics = Self {
-            seconds: Family::new_with_constructor(histogram),
-            errors: Family::default(),
-            writes: Family::default(),
-            contracts: Family::default(),
-            restarts: Family::default(),
-            leader: Gauge::default(),
-            bundle_in_sync: Gauge::default(),
-            certificate_steps: Family::default(),
-            configuration_repairs: Family::default(),
-            steps: Family::default(),
-            claim_conflicts: Counter::default(),
-            tenants: Family::default(),
-            databases: Family::default(),
+            seconds,
+            errors: add(registry, "covenant_reconcile_errors", "Passes that failed, by class"),
+            writes: add(registry, "covenant_status_writes", "Statuses written"),
+            contracts: add(registry, "covenant_contracts", "SecretContracts by their Ready"),
+            steps: add(
+                registry,
+                "covenant_binding_steps",
+                "Writes of the binding protocol, by what became of them",
+            ),
+            claim_conflicts: add(
+                registry,
+                "covenant_claim_conflicts",
+                "Claims that somebody else was faster to take",
+            ),
+            tenants: add(registry, "covenant_tenants", "PostgreSQLTenants by their phase"),
+            databases: add(registry, "covenant_databases", "PostgreSQLDatabases by their phase"),
+            bundle_in_sync: add(
+                registry,
+                "covenant_ca_bundle_in_sync",
+                "1 while every caBundle of the webhook configuration is right",
+            ),
+            certificate_steps: add(
+                registry,
+                "covenant_certificate_steps",
+                "Steps of keeping the webhook's certificate and configuration, by what became of them",
+            ),
+            configuration_repairs: add(
+                registry,
+                "covenant_webhook_configuration_repairs",
+                "Fields of the webhook configuration that were put back after somebody had changed them",
+            ),
+            restarts: add(registry, "covenant_restarts", "Restarts of workloads that reached a state"),
+            leader: add(registry, "covenant_leader", "1 while this process leads"),
             phases: Arc::default(),
         };
-        registry.register(
-            "covenant_reconcile_seconds",
-            "Time of one pass over one object",
-            metrics.seconds.clone(),
-        );
-        registry.register(
-            "covenant_reconcile_errors",
-            "Passes that failed, by class",
-            metrics.errors.clone(),
-        );
-        registry.register("covenant_status_writes", "Statuses written", metrics.writes.clone());
-        registry.register("covenant_contracts", "SecretContracts by their Ready", metrics.contracts.clone());
-        registry.register(
-            "covenant_binding_steps",
-            "Writes of the binding protocol, by what became of them",
-            metrics.steps.clone(),
-        );
-        registry.register(
-            "covenant_claim_conflicts",
-            "Claims that somebody else was faster to take",
-            metrics.claim_conflicts.clone(),
-        );
-        registry.register("covenant_tenants", "PostgreSQLTenants by their phase", metrics.tenants.clone());
-        registry.register(
-            "covenant_databases",
-            "PostgreSQLDatabases by their phase",
-            metrics.databases.clone(),
-        );
-        registry.register(
-            "covenant_ca_bundle_in_sync",
-            "1 while every caBundle of the webhook configuration is right",
-            metrics.bundle_in_sync.clone(),
-        );
-        registry.register(
-            "covenant_certificate_steps",
-            "Steps of keeping the webhook's certificate and configuration, by what became of them",
-            metrics.certificate_steps.clone(),
-        );
-        registry.register(
-            "covenant_webhook_configuration_repairs",
-            "Fields of the webhook configuration that were put back after somebody had changed them",
-            metrics.configuration_repairs.clone(),
-        );
         // What never happened is shown as 0, so that its first time is an increase.
         for field in authority::FIELDS {
-            drop(metrics.configuration_repairs.get_or_create(&FieldLabel { field }));
+            drop(metrics.configuration_repairs.get_or_create(&[("field", field)]));
         }
-        registry.register(
-            "covenant_restarts",
-            "Restarts of workloads that reached a state",
-            metrics.restarts.clone(),
-        );
         for state in [RestartState::Running, RestartState::Done, RestartState::Stuck, RestartState::Reverted]
         {
-            drop(metrics.restarts.get_or_create(&StateLabel { state: state.as_str() }));
+            drop(metrics.restarts.get_or_create(&[("state", state.as_str())]));
         }
-        registry.register("covenant_leader", "1 while this process leads", metrics.leader.clone());
         for status in [ConditionStatus::True, ConditionStatus::False, ConditionStatus::Unknown] {
-            metrics.contracts.get_or_create(&ReadyLabel { ready: status.as_str() }).set(0);
+            metrics.contracts.get_or_create(&[("ready", status.as_str())]).set(0);
         }
         metrics
     }
 
     /// One pass over an object of `kind` took so long.
     pub(super) fn pass(&self, kind: Kind, time: Duration) {
-        self.seconds.get_or_create(&KindLabel { kind: kind.as_str() }).observe(time.as_secs_f64());
+        self.seconds.get_or_create(&[("kind", kind.as_str())]).observe(time.as_secs_f64());
     }
 
     /// One pass over an object of `kind` failed.
     pub(super) fn failed(&self, kind: Kind, class: FailureClass) {
-        self.errors.get_or_create(&ErrorLabels { kind: kind.as_str(), class: class.as_str() }).inc();
+        self.errors.get_or_create(&[("kind", kind.as_str()), ("class", class.as_str())]).inc();
     }
 
     /// One status of an object of `kind` was written.
     pub(super) fn wrote(&self, kind: Kind) {
-        self.writes.get_or_create(&KindLabel { kind: kind.as_str() }).inc();
+        self.writes.get_or_create(&[("kind", kind.as_str())]).inc();
     }
 
     /// A write of the binding protocol was done, or was not.
     pub(super) fn step(&self, step: StepName, result: &'static str) {
-        self.steps.get_or_create(&StepLabels { step: step.as_str(), result }).inc();
+        self.steps.get_or_create(&[("step", step.as_str()), ("result", result)]).inc();
         if step == StepName::TakeClaim && result == "overtaken" {
             self.claim_conflicts.inc();
         }
@@ -204,16 +143,16 @@ impl Metrics {
             None => phases.remove(&key),
         };
         if let Some(phase) = before {
-            family.get_or_create(&PhaseLabel { phase }).dec();
+            family.get_or_create(&[("phase", phase)]).dec();
         }
         if let Some(phase) = phase {
-            family.get_or_create(&PhaseLabel { phase }).inc();
+            family.get_or_create(&[("phase", phase)]).inc();
         }
     }
 
     /// The restart of a workload has reached this state.
     pub(super) fn restart(&self, state: RestartState) {
-        self.restarts.get_or_create(&StateLabel { state: state.as_str() }).inc();
+        self.restarts.get_or_create(&[("state", state.as_str())]).inc();
     }
 
     /// Whether this process leads.
@@ -227,20 +166,19 @@ impl Metrics {
     }
 
     /// A step of keeping the certificates was done, or was not.
-    pub(super) fn certificate_step(&self, step: authority::StepName, result: &'static str) {
-        self.certificate_steps.get_or_create(&StepLabels { step: step.as_str(), result }).inc();
+    pub(super) fn certificate_step(&self, step: &'static str, result: &'static str) {
+        self.certificate_steps.get_or_create(&[("step", step), ("result", result)]).inc();
     }
 
     /// A field of the webhook configuration was put back.
     pub(super) fn configuration_repaired(&self, field: &'static str) {
-        self.configuration_repairs.get_or_create(&FieldLabel { field }).inc();
+        self.configuration_repairs.get_or_create(&[("field", field)]).inc();
     }
 
     /// A contract was counted by this Ready and now is by that one; none of before, or when it is gone.
     pub(super) fn contract(&self, before: Option<ConditionStatus>, now: Option<ConditionStatus>) {
-        let gauge = |status: ConditionStatus| {
-            self.contracts.get_or_create(&ReadyLabel { ready: status.as_str() }).clone()
-        };
+        let gauge =
+            |status: ConditionStatus| self.contracts.get_or_create(&[("ready", status.as_str())]).clone();
         if let Some(before) = before {
             gauge(before).dec();
         }
@@ -253,13 +191,11 @@ impl Metrics {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::process::metrics::Metrics as Text;
 
     #[test]
     fn names_are_those_of_the_documentation() {
         let mut registry = Registry::default();
         let metrics = Metrics::register(&mut registry);
-        let text = Text::new(registry);
         metrics.pass(Kind::SecretContract, Duration::from_millis(3));
         metrics.failed(Kind::SecretContract, FailureClass::AccessDenied);
         metrics.wrote(Kind::PostgreSQLTenant);
@@ -270,13 +206,13 @@ mod tests {
         }
         metrics.step(StepName::TakeClaim, "overtaken");
         metrics.bundle_in_sync(true);
-        metrics.certificate_step(authority::StepName::IssueLeaf, "done");
+        metrics.certificate_step("IssueLeaf", "done");
         metrics.configuration_repaired("rules");
         let place = ("team".to_owned(), "shop".to_owned());
         metrics.phase(Kind::PostgreSQLTenant, &place, Some("Binding".to_owned()));
         metrics.phase(Kind::PostgreSQLTenant, &place, Some("Bound".to_owned()));
         metrics.phase(Kind::PostgreSQLDatabase, &place, Some("written by anybody".to_owned()));
-        let text = text.text();
+        let text = crate::process::metrics::text(&registry);
         for line in [
             "covenant_reconcile_seconds_count{kind=\"SecretContract\"} 1",
             "covenant_reconcile_errors_total{kind=\"SecretContract\",class=\"access-denied\"} 1",

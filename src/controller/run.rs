@@ -26,11 +26,10 @@ use crate::authority::Lifetimes;
 use crate::cluster::client;
 use crate::cluster::events::Events;
 use crate::cluster::fence::Fence;
-use crate::cluster::lease::{self, Attempt, Election};
+use crate::cluster::lease::Election;
 use crate::credentials::Store;
 use crate::process::exit::StartError;
 use crate::process::health::{self, Check, Liveness, Readiness};
-use crate::process::metrics::Metrics as Exposition;
 use crate::process::{listener, signals, telemetry};
 use crate::rules::Installation;
 use crate::rules::secret_contract::state::Evaluator;
@@ -57,23 +56,18 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
     let mut registry = Registry::default();
     let metrics = Metrics::register(&mut registry);
     let readiness = Readiness::new();
-    let closed = CancellationToken::new();
-    let served = tokio::spawn(listener::serve(
-        listener,
-        health::router(Liveness::new(), readiness.clone(), Exposition::new(registry)),
-        closed.clone(),
-    ));
+    tokio::spawn(listener::serve(listener, health::router(Liveness::new(), readiness.clone(), registry)));
 
     let identity = identity();
     tracing::info!("covenant-controller {} starts as {identity}", env!("CARGO_PKG_VERSION"));
-    let process = Controller { flags, elector, fence, client, store, metrics, readiness, identity };
-    let outcome = tokio::select! {
-        outcome = process.lead(&signals.stop) => outcome,
+    // The election has its own client: nothing else may be written by whoever does not lead.
+    let election =
+        flags.leader_elect.then(|| Election::new(elector, &flags.shared.namespace, &identity, fence.clone()));
+    let process = Controller { flags, fence, client, store, metrics, readiness, identity };
+    tokio::select! {
+        outcome = process.lead(election, &signals.stop) => outcome,
         () = signals.stop_now.cancelled() => Err(StartError::Stopped("stopped at once by a second signal".to_owned())),
-    };
-    closed.cancel();
-    let _ = served.await;
-    outcome
+    }
 }
 
 /// A name that no other process has: the host's, which is the pod's, and a random part.
@@ -84,8 +78,6 @@ fn identity() -> String {
 
 struct Controller {
     flags: Flags,
-    /// For the election alone: nothing else may be written by whoever does not lead.
-    elector: Client,
     fence: Fence,
     client: Client,
     store: Store,
@@ -96,66 +88,33 @@ struct Controller {
 
 impl Controller {
     /// Waits to be the leader, then works until told to stop or until the Lease is lost.
-    async fn lead(&self, stop: &CancellationToken) -> Result<(), StartError> {
-        let mut election = None;
-        if self.flags.leader_elect {
-            let check = self.readiness.register("election", "the Lease has not been read yet");
-            let namespace = &self.flags.shared.namespace;
-            let mut candidate = Election::new(
-                self.elector.clone(),
-                namespace,
-                names::ELECTION_LEASE,
-                &self.identity,
-                self.fence.clone(),
-            );
-            tokio::select! {
-                () = stop.cancelled() => return Ok(()),
-                () = acquire(&mut candidate, &check) => {}
-            }
-            election = Some(candidate);
+    async fn lead(&self, election: Option<Election>, stop: &CancellationToken) -> Result<(), StartError> {
+        let Some(mut election) = election else {
+            self.work(stop).await;
+            return Ok(());
+        };
+        let check = self.readiness.register("election", "the Lease has not been read yet");
+        if stop.run_until_cancelled(election.acquire(&check)).await.is_none() {
+            return Ok(());
         }
-        self.metrics.leads(true);
-        tracing::info!("this process leads");
-        let ending = CancellationToken::new();
-        let tasks = self.start(&ending);
-        let lost = self.work(election.as_mut(), stop, &ending, &tasks).await;
-        self.metrics.leads(false);
-        match (lost, election) {
-            (Some(reason), _) => Err(StartError::Stopped(format!("leadership is lost: {reason}"))),
-            (None, Some(mut election)) => {
-                election.release().await;
-                Ok(())
-            }
-            (None, None) => Ok(()),
+        tokio::select! {
+            () = self.work(stop) => election.release().await,
+            reason = election.hold() => return Err(StartError::Stopped(format!("leadership is lost: {reason}"))),
         }
+        Ok(())
     }
 
-    /// Holds the Lease while the controllers work and end; `Some` is why it was lost.
-    async fn work(
-        &self,
-        election: Option<&mut Election>,
-        stop: &CancellationToken,
-        ending: &CancellationToken,
-        tasks: &TaskTracker,
-    ) -> Option<String> {
-        let ended = async {
-            stop.cancelled().await;
-            ending.cancel();
-            // A watch that never came up does not notice the end by itself.
-            if tokio::time::timeout(DRAIN, tasks.wait()).await.is_err() {
-                tracing::warn!("some passes did not end within {} s", DRAIN.as_secs());
-            }
-        };
-        match election {
-            None => {
-                ended.await;
-                None
-            }
-            Some(election) => tokio::select! {
-                () = ended => None,
-                lost = election.hold() => Some(lost),
-            },
+    /// Runs the controllers until `stop`, and lets the passes under way end.
+    async fn work(&self, stop: &CancellationToken) {
+        self.metrics.leads(true);
+        tracing::info!("this process leads");
+        let tasks = self.start(stop);
+        stop.cancelled().await;
+        // A watch that never came up does not notice the end by itself.
+        if tokio::time::timeout(DRAIN, tasks.wait()).await.is_err() {
+            tracing::warn!("some passes did not end within {} s", DRAIN.as_secs());
         }
+        self.metrics.leads(false);
     }
 
     /// Starts every controller.
@@ -260,34 +219,5 @@ impl Controller {
                 engine::run(kind, &*contracts, due, &metrics, &ending).await;
             }
         }
-    }
-}
-
-/// Tries until the Lease is ours. Whoever waits is ready: there is nothing else for it to do.
-async fn acquire(election: &mut Election, check: &Check) {
-    let mut told = String::new();
-    loop {
-        match election.attempt().await {
-            Ok(Attempt::Acquired) => {
-                check.pass();
-                return;
-            }
-            Ok(Attempt::HeldBy(holder)) => {
-                check.pass();
-                if told != holder {
-                    tracing::info!("waiting for the Lease, which {holder:?} holds");
-                    told = holder;
-                }
-            }
-            Err(error) => {
-                let text = error.to_string();
-                check.fail(text.clone());
-                if told != text {
-                    tracing::warn!(error = text, "the Lease cannot be taken, trying again");
-                    told = text;
-                }
-            }
-        }
-        tokio::time::sleep(lease::RETRY).await;
     }
 }

@@ -1,6 +1,5 @@
 //! One certificate as it stands in a bundle: what it may do, and what it signed.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,11 +13,13 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 /// A certificate that could be read. Two are equal when they are the same, byte by byte.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
-    der: CertificateDer<'static>,
-    not_before: Timestamp,
-    not_after: Timestamp,
+    pub(super) der: CertificateDer<'static>,
+    /// The first instant at which it is valid.
+    pub not_before: Timestamp,
+    /// The last instant at which it is valid.
+    pub not_after: Timestamp,
 }
 
 impl Certificate {
@@ -38,24 +39,10 @@ impl Certificate {
         Some(Self { der, not_before, not_after })
     }
 
-    /// The first instant at which it is valid.
-    pub const fn not_before(&self) -> Timestamp {
-        self.not_before
-    }
-
-    /// The last instant at which it is valid.
-    pub const fn not_after(&self) -> Timestamp {
-        self.not_after
-    }
-
     /// The one PEM text for it: 64 letters a line, line feeds, one at the end.
     pub fn pem(&self) -> String {
         let block = Pem::new("CERTIFICATE", self.der.to_vec());
         pem::encode_config(&block, EncodeConfig::new().set_line_ending(LineEnding::LF))
-    }
-
-    pub(super) const fn der(&self) -> &CertificateDer<'static> {
-        &self.der
     }
 
     /// Whether it says that it may sign other certificates.
@@ -99,12 +86,5 @@ impl Certificate {
 
     fn parsed(&self, look: impl FnOnce(&X509Certificate<'_>) -> bool) -> bool {
         X509Certificate::from_der(&self.der).is_ok_and(|(_, parsed)| look(&parsed))
-    }
-}
-
-/// Shows until when it is valid; the rest is of no use to a reader.
-impl fmt::Debug for Certificate {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Certificate").field("not_after", &self.not_after).finish_non_exhaustive()
     }
 }

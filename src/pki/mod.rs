@@ -34,10 +34,10 @@ use rcgen::{
 use zeroize::Zeroizing;
 
 pub use certificate::Certificate;
-pub use serving::{Places, ServingError, ServingPair};
+pub use serving::{Places, ServingPair};
 
-/// Why a certificate could not be made, for a person. The text never quotes key material.
-#[derive(Debug, thiserror::Error)]
+/// Why a certificate cannot be made or used, for a person. The text never quotes key material.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Error(String);
 
@@ -69,22 +69,6 @@ pub struct Pair {
     pub key_pem: PrivateKey,
 }
 
-/// A key without a certificate, for example to sign service-account tokens.
-pub struct SigningKey {
-    /// The public key in PEM (`SubjectPublicKeyInfo`): what verifies signatures.
-    pub public_pem: String,
-    /// The private key in PEM.
-    pub key_pem: PrivateKey,
-}
-
-impl SigningKey {
-    /// Makes a new ECDSA P-256 key.
-    pub fn generate() -> Result<Self, Error> {
-        let key = generate("signing key")?;
-        Ok(Self { public_pem: key.public_key_pem(), key_pem: PrivateKey::of(&key) })
-    }
-}
-
 /// What a leaf certificate shall say.
 #[derive(Clone, Debug)]
 pub struct LeafRequest {
@@ -101,29 +85,23 @@ impl LeafRequest {
     /// A certificate that a server shows. Clients look at the names and addresses added with
     /// [`Self::dns_name`] and [`Self::ip_address`], never at the common name.
     pub fn serving(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Self {
-        Self::new(common_name, ExtendedKeyUsagePurpose::ServerAuth, not_before, not_after)
+        Self {
+            common_name: common_name.to_owned(),
+            organizations: Vec::new(),
+            usage: ExtendedKeyUsagePurpose::ServerAuth,
+            dns_names: Vec::new(),
+            ip_addresses: Vec::new(),
+            not_before,
+            not_after,
+        }
     }
 
     /// A certificate that a client shows. To Kubernetes the common name is the user, each
     /// [`Self::organization`] a group.
     pub fn client(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Self {
-        Self::new(common_name, ExtendedKeyUsagePurpose::ClientAuth, not_before, not_after)
-    }
-
-    fn new(
-        common_name: &str,
-        usage: ExtendedKeyUsagePurpose,
-        not_before: Timestamp,
-        not_after: Timestamp,
-    ) -> Self {
         Self {
-            common_name: common_name.to_owned(),
-            organizations: Vec::new(),
-            usage,
-            dns_names: Vec::new(),
-            ip_addresses: Vec::new(),
-            not_before,
-            not_after,
+            usage: ExtendedKeyUsagePurpose::ClientAuth,
+            ..Self::serving(common_name, not_before, not_after)
         }
     }
 
@@ -180,7 +158,7 @@ impl Authority {
         if !certificate.has_public_key(&key.subject_public_key_info()) {
             return Err(refused("the private key does not belong to the certificate"));
         }
-        let issuer = Issuer::from_ca_cert_der(certificate.der(), key)
+        let issuer = Issuer::from_ca_cert_der(&certificate.der, key)
             .map_err(|_| refused("the certificate cannot be read"))?;
         Ok(Self { cert_pem: certificate.pem(), issuer })
     }

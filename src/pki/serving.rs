@@ -10,7 +10,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
 
-use super::Certificate;
+use super::{Certificate, Error};
 
 /// What the two halves of a pair are called in messages, such as two file names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,12 +21,7 @@ pub struct Places {
     pub key: String,
 }
 
-/// Why a pair cannot be used, for a person. The text never holds a byte of a key.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct ServingError(String);
-
-impl ServingError {
+impl Error {
     /// `place` cannot be read, or is not there.
     pub fn unreadable(place: impl fmt::Display, reason: impl fmt::Display) -> Self {
         Self(format!("cannot read {place}: {reason}"))
@@ -58,41 +53,41 @@ pub struct ServingPair {
 
 impl ServingPair {
     /// The pair in two PEM texts. The first certificate is the leaf; others are its chain.
-    pub fn from_pem(cert_pem: &[u8], key_pem: &[u8], places: &Places) -> Result<Self, ServingError> {
+    pub fn from_pem(cert_pem: &[u8], key_pem: &[u8], places: &Places) -> Result<Self, Error> {
         let Places { certificate, key } = places;
-        let no_certificate = || ServingError::no_certificate(certificate);
-        let malformed = || ServingError::malformed(certificate);
+        let no_certificate = || Error::no_certificate(certificate);
+        let malformed = || Error::malformed(certificate);
         let chain: Result<Vec<CertificateDer<'static>>, _> =
             CertificateDer::pem_slice_iter(cert_pem).collect();
         let chain = chain.map_err(|_| no_certificate())?;
         let leaf = chain.first().ok_or_else(no_certificate)?;
         let leaf = Certificate::of(leaf.clone()).ok_or_else(malformed)?;
         let der = PrivateKeyDer::from_pem_slice(key_pem)
-            .map_err(|_| ServingError(format!("{key} holds no PEM private key (PKCS#8, SEC1 or PKCS#1)")))?;
+            .map_err(|_| Error(format!("{key} holds no PEM private key (PKCS#8, SEC1 or PKCS#1)")))?;
         let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(&der).map_err(|_| {
-            ServingError(format!(
+            Error(format!(
                 "the private key in {key} is of a kind that is not supported (use ECDSA P-256 or RSA)"
             ))
         })?;
         let certified = CertifiedKey::new(chain, signing);
         certified.keys_match().map_err(|error| match error {
-            rustls::Error::InconsistentKeys(_) => ServingError(format!(
-                "the private key in {key} does not belong to the certificate in {certificate}"
-            )),
+            rustls::Error::InconsistentKeys(_) => {
+                Error(format!("the private key in {key} does not belong to the certificate in {certificate}"))
+            }
             _ => malformed(),
         })?;
-        let (not_before, not_after) = (leaf.not_before(), leaf.not_after());
+        let (not_before, not_after) = (leaf.not_before, leaf.not_after);
         let may_serve = leaf.may_serve();
         Ok(Self { key: Arc::new(certified), place: certificate.clone(), not_before, not_after, may_serve })
     }
 
     /// Sees that a client which asks for `name` accepts the pair at the instant `now`, as far as the pair itself says.
-    pub fn check(&self, name: &str, now: Timestamp) -> Result<(), ServingError> {
+    pub fn check(&self, name: &str, now: Timestamp) -> Result<(), Error> {
         let Self { place, not_before, not_after, .. } = self;
-        let refused = |fault: &str| ServingError(format!("the certificate in {place} {fault}"));
+        let refused = |fault: &str| Error(format!("the certificate in {place} {fault}"));
         let wrong_name = || refused(&format!("does not name {name} (subjectAltName)"));
-        let leaf = self.key.end_entity_cert().map_err(|_| ServingError::malformed(place))?;
-        let parsed = ParsedCertificate::try_from(leaf).map_err(|_| ServingError::malformed(place))?;
+        let leaf = self.key.end_entity_cert().map_err(|_| Error::malformed(place))?;
+        let parsed = ParsedCertificate::try_from(leaf).map_err(|_| Error::malformed(place))?;
         let server_name = ServerName::try_from(name).map_err(|_| wrong_name())?;
         rustls::client::verify_server_name(&parsed, &server_name).map_err(|_| wrong_name())?;
         if !self.may_serve {

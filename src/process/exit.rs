@@ -6,11 +6,6 @@ use std::process::ExitCode;
 
 use super::telemetry;
 
-/// Exit code of a process that was started wrongly: a flag, a file, a port. Nothing was done.
-pub const CONFIGURATION: u8 = 2;
-/// Exit code of a process that ran and had to stop by itself, for example because it lost its leadership.
-pub const STOPPED: u8 = 1;
-
 /// The most cores that are worked on. A machine with many more would only cost memory: each thread keeps some.
 const CORES: usize = 8;
 /// The most threads for work that blocks. More than reviews are judged at once by default, so that one is left for files and
@@ -40,8 +35,8 @@ impl StartError {
     /// The process's exit code.
     pub const fn code(&self) -> u8 {
         match self {
-            Self::Configuration(_) => CONFIGURATION,
-            Self::Stopped(_) => STOPPED,
+            Self::Configuration(_) => 2,
+            Self::Stopped(_) => 1,
             Self::Printed(_) => 0,
         }
     }

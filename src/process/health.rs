@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Path, RawQuery, State};
@@ -20,13 +20,14 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, put};
 use clap::ValueEnum as _;
+use prometheus_client::registry::Registry;
 
-use super::metrics::{self, Metrics};
+use super::metrics;
 use super::telemetry::{self, LogLevel};
 
 /// The named checks of a process. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Readiness(Arc<RwLock<BTreeMap<String, Result<(), String>>>>);
+pub struct Readiness(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
 
 /// The checks of `/livez`: the same, for what only a restart can mend.
 pub type Liveness = Readiness;
@@ -53,41 +54,40 @@ impl Readiness {
 
     /// Whether every check passes.
     pub fn is_ready(&self) -> bool {
-        self.read(|checks| checks.values().all(Result::is_ok))
+        self.checks().values().all(Result::is_ok)
     }
 
     /// Why the check `name` fails; `Ok(())` when it passes, `None` when there is no such check.
     pub fn state(&self, name: &str) -> Option<Result<(), String>> {
-        self.read(|checks| checks.get(name).cloned())
+        self.checks().get(name).cloned()
     }
 
-    fn read<T>(&self, look: impl FnOnce(&BTreeMap<String, Result<(), String>>) -> T) -> T {
-        look(&self.0.read().unwrap_or_else(PoisonError::into_inner))
+    fn checks(&self) -> MutexGuard<'_, BTreeMap<String, Result<(), String>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Sets the state of a check; true if it had another.
     fn write(&self, name: &str, state: Result<(), String>) -> bool {
-        let mut checks = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        if checks.get(name) == Some(&state) {
-            return false;
-        }
-        checks.insert(name.to_owned(), state);
-        true
+        self.checks().insert(name.to_owned(), state.clone()) != Some(state)
     }
 
-    /// One line for each check, as Kubernetes' components write them, and the verdict.
-    fn report(&self, endpoint: &str) -> (bool, String) {
-        self.read(|checks| {
-            let mut text = String::new();
-            for (name, state) in checks {
-                let _ = match state {
-                    Ok(()) => writeln!(text, "[+]{name} ok"),
-                    Err(reason) => writeln!(text, "[-]{name} failed: {reason}"),
-                };
-            }
-            let ready = checks.values().all(Result::is_ok);
-            let _ = writeln!(text, "{endpoint} check {}", if ready { "passed" } else { "failed" });
-            (ready, text)
-        })
+    /// The verdict. On failure or with `?verbose` it has one line for each check, as Kubernetes' components write them.
+    fn answer(&self, endpoint: &str, RawQuery(query): RawQuery) -> Response {
+        let checks = self.checks();
+        let mut text = String::new();
+        for (name, state) in &*checks {
+            let _ = match state {
+                Ok(()) => writeln!(text, "[+]{name} ok"),
+                Err(reason) => writeln!(text, "[-]{name} failed: {reason}"),
+            };
+        }
+        if checks.values().any(Result::is_err) {
+            (StatusCode::SERVICE_UNAVAILABLE, format!("{text}{endpoint} check failed\n")).into_response()
+        } else if query.unwrap_or_default().split('&').any(|part| part.split('=').next() == Some("verbose")) {
+            format!("{text}{endpoint} check passed\n").into_response()
+        } else {
+            "ok".into_response()
+        }
     }
 }
 
@@ -108,41 +108,18 @@ impl Check {
     }
 }
 
-#[derive(Clone)]
-struct Shared {
-    liveness: Liveness,
-    readiness: Readiness,
-    metrics: Metrics,
-}
-
 /// The endpoints `/livez`, `/readyz`, `/readyz/<name>` and `/metrics`; `liveness` holds the checks of the first.
-pub fn router(liveness: Liveness, readiness: Readiness, metrics: Metrics) -> Router {
+pub fn router(liveness: Liveness, readiness: Readiness, registry: Registry) -> Router {
     Router::new()
-        .route("/livez", get(livez))
-        .route("/readyz", get(readyz))
-        .route("/readyz/{name}", get(one_check))
-        .route("/metrics", get(metrics_text))
+        .route("/livez", get(|query| async move { liveness.answer("livez", query) }))
+        .route("/readyz/{name}", get(one_check).with_state(readiness.clone()))
+        .route("/readyz", get(|query| async move { readiness.answer("readyz", query) }))
+        .route("/metrics", get(metrics_text).with_state(Arc::new(registry)))
         .route("/debug/flags/log-level", put(log_level))
-        .with_state(Shared { liveness, readiness, metrics })
 }
 
-async fn livez(State(shared): State<Shared>) -> Response {
-    let (is_live, report) = shared.liveness.report("livez");
-    if is_live { "ok".into_response() } else { (StatusCode::SERVICE_UNAVAILABLE, report).into_response() }
-}
-
-async fn readyz(State(shared): State<Shared>, RawQuery(query): RawQuery) -> Response {
-    let verbose =
-        query.is_some_and(|query| query.split('&').any(|part| part.split('=').next() == Some("verbose")));
-    match shared.readiness.report("readyz") {
-        (true, text) if verbose => text.into_response(),
-        (true, _) => "ok".into_response(),
-        (false, text) => (StatusCode::SERVICE_UNAVAILABLE, text).into_response(),
-    }
-}
-
-async fn one_check(State(shared): State<Shared>, Path(name): Path<String>) -> Response {
-    match shared.readiness.state(&name) {
+async fn one_check(State(readiness): State<Readiness>, Path(name): Path<String>) -> Response {
+    match readiness.state(&name) {
         Some(Ok(())) => "ok".into_response(),
         Some(Err(reason)) => (StatusCode::SERVICE_UNAVAILABLE, reason).into_response(),
         None => (StatusCode::NOT_FOUND, "no such check; /readyz?verbose lists them").into_response(),
@@ -167,8 +144,8 @@ async fn log_level(ConnectInfo(peer): ConnectInfo<SocketAddr>, body: String) -> 
     }
 }
 
-async fn metrics_text(State(shared): State<Shared>) -> Response {
-    ([(CONTENT_TYPE, metrics::CONTENT_TYPE)], shared.metrics.text()).into_response()
+async fn metrics_text(State(registry): State<Arc<Registry>>) -> Response {
+    ([(CONTENT_TYPE, metrics::CONTENT_TYPE)], metrics::text(&registry)).into_response()
 }
 
 #[cfg(test)]
@@ -177,13 +154,12 @@ mod tests {
     use axum::extract::connect_info::MockConnectInfo;
     use http::Request;
     use http_body_util::BodyExt as _;
-    use prometheus_client::registry::Registry;
     use tower::ServiceExt as _;
 
     use super::*;
 
     async fn ask(readiness: &Readiness, path: &str) -> (u16, String) {
-        let app = router(Liveness::new(), readiness.clone(), Metrics::new(Registry::default()));
+        let app = router(Liveness::new(), readiness.clone(), Registry::default());
         let answer = app.oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap();
         let status = answer.status().as_u16();
         let body = answer.into_body().collect().await.unwrap().to_bytes();
@@ -221,7 +197,7 @@ mod tests {
     async fn the_log_level_is_changed_from_here_alone() {
         let ask = async |from: [u8; 4], level: &'static str| {
             let request = Request::put("/debug/flags/log-level").body(Body::from(level)).unwrap();
-            let app = router(Liveness::new(), Readiness::new(), Metrics::new(Registry::default()));
+            let app = router(Liveness::new(), Readiness::new(), Registry::default());
             let app = app.layer(MockConnectInfo(SocketAddr::from((from, 40_000))));
             app.oneshot(request).await.unwrap().status().as_u16()
         };
@@ -235,7 +211,7 @@ mod tests {
     async fn liveness_fails_for_its_own_checks_alone() {
         let liveness = Liveness::new();
         liveness.register("judging", "a review does not end");
-        let app = router(liveness, Readiness::new(), Metrics::new(Registry::default()));
+        let app = router(liveness, Readiness::new(), Registry::default());
         let ask = async |path: &str| {
             let request = Request::get(path).body(Body::empty()).unwrap();
             app.clone().oneshot(request).await.unwrap().status().as_u16()

@@ -4,7 +4,6 @@ use std::net::SocketAddr;
 
 use axum::Router;
 use tokio::net::{TcpListener, TcpSocket};
-use tokio_util::sync::CancellationToken;
 
 use super::exit::StartError;
 
@@ -31,13 +30,9 @@ fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
     socket.listen(QUEUE)
 }
 
-/// Serves `router` on `listener` until `stop` is cancelled.
-pub async fn serve(listener: TcpListener, router: Router, stop: CancellationToken) {
-    let router = router.into_make_service_with_connect_info::<SocketAddr>();
-    tokio::select! {
-        () = stop.cancelled() => {}
-        _ = axum::serve(listener, router) => {}
-    }
+/// Serves `router` on `listener` until the process ends.
+pub async fn serve(listener: TcpListener, router: Router) {
+    let _ = axum::serve(listener, router.into_make_service_with_connect_info::<SocketAddr>()).await;
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use rustls::{RootCertStore, ServerConfig};
 use super::metrics::{Metrics, ResultLabels};
 use super::trust::Trust;
 use crate::cluster::stored_secret;
-use crate::pki::{Places, ServingError, ServingPair};
+use crate::pki::{Error, Places, ServingPair};
 use crate::process::clock;
 use crate::process::exit::StartError;
 use crate::process::health::Check;
@@ -40,7 +40,7 @@ pub(super) enum Source {
 }
 
 impl Source {
-    async fn load(&self) -> Result<ServingPair, ServingError> {
+    async fn load(&self) -> Result<ServingPair, Error> {
         match self {
             Self::Files { certificate, key } => {
                 let places =
@@ -65,14 +65,14 @@ impl Source {
                     Lookup::Failed(failure) => failure.to_string(),
                     Lookup::NotInInput | Lookup::NotServed => "the API server does not serve it".to_owned(),
                 };
-                Err(ServingError::unreadable(place, reason))
+                Err(Error::unreadable(place, reason))
             }
         }
     }
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, ServingError> {
-    std::fs::read(path).map_err(|error| ServingError::unreadable(path.display(), error))
+fn read(path: &Path) -> Result<Vec<u8>, Error> {
+    std::fs::read(path).map_err(|error| Error::unreadable(path.display(), error))
 }
 
 /// The authorities whose certificates clients must show.
@@ -83,17 +83,17 @@ struct ClientAuthorities {
 }
 
 impl ClientAuthorities {
-    fn load(file: &Path) -> Result<Self, ServingError> {
+    fn load(file: &Path) -> Result<Self, Error> {
         let pem = read(file)?;
         let mut roots = RootCertStore::empty();
         for certificate in CertificateDer::pem_slice_iter(&pem) {
-            let certificate = certificate.map_err(|_| ServingError::no_certificate(file.display()))?;
-            roots.add(certificate).map_err(|_| ServingError::malformed(file.display()))?;
+            let certificate = certificate.map_err(|_| Error::no_certificate(file.display()))?;
+            roots.add(certificate).map_err(|_| Error::malformed(file.display()))?;
         }
         // It refuses to be built without a root.
         let verifier = WebPkiClientVerifier::builder(Arc::new(roots))
             .build()
-            .map_err(|_| ServingError::no_certificate(file.display()))?;
+            .map_err(|_| Error::no_certificate(file.display()))?;
         Ok(Self { pem, verifier })
     }
 }

@@ -15,7 +15,6 @@ use crate::cluster::client;
 use crate::cluster::view::View;
 use crate::process::exit::StartError;
 use crate::process::health::{Liveness, Readiness};
-use crate::process::metrics::Metrics as Exposition;
 use crate::process::{health, listener, signals, telemetry};
 
 /// Runs the webhook until the first signal to stop, then drains; a second signal stops at once.
@@ -57,8 +56,8 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     tokio::spawn(
         certificates.run(Trust::new(client, metrics), readiness.register("certificate", "not checked yet")),
     );
-    let health = health::router(liveness, readiness, Exposition::new(registry));
-    tokio::spawn(listener::serve(health_listener, health, signals.stop_now.clone()));
+    let health = health::router(liveness, readiness, registry);
+    tokio::spawn(listener::serve(health_listener, health));
 
     tracing::info!(listen = %arguments.listen, version = env!("CARGO_PKG_VERSION"), "serving admission reviews");
     serving.pass();

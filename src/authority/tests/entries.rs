@@ -19,7 +19,7 @@ fn a_settled_world_needs_nothing() {
     let due_in = Some(days(59) + SignedDuration::from_millis(1));
     assert_eq!(
         pass,
-        Pass { step: Step::Idle, problems: Vec::new(), is_in_sync: true, is_right: true, due_in },
+        Pass { step: Step::Idle, problem: None, is_in_sync: true, is_right: true, due_in },
         "the leaf's renewal"
     );
 }
@@ -32,7 +32,7 @@ fn a_bundle_that_was_changed_is_put_right_with_all_else_in_one_write() {
         assert!(!plan(&observed).is_in_sync);
     }
     let observed = settled().with(|observed| {
-        observed.configuration = Ok(Some(configuration("", "Ignore")));
+        observed.configuration = Some(configuration("", "Ignore"));
         observed.memory = Memory { is_proven: true, ..Memory::default() };
     });
     assert_eq!(applied(&observed), all("a;", "Fail"), "an apply of the shipped file takes both away");
@@ -42,7 +42,7 @@ fn a_bundle_that_was_changed_is_put_right_with_all_else_in_one_write() {
 fn fail_comes_with_the_canary_and_is_never_taken_back() {
     let shipped = |memory| {
         settled().with(|observed| {
-            observed.configuration = Ok(Some(configuration("a;", "Ignore")));
+            observed.configuration = Some(configuration("a;", "Ignore"));
             observed.memory = memory;
         })
     };
@@ -52,7 +52,7 @@ fn fail_comes_with_the_canary_and_is_never_taken_back() {
     let strict = settled().with(|observed| observed.memory = Memory::default());
     assert_eq!(strict.step(), Step::SendCanary, "only to know that it is in sync");
     let bare = settled().with(|observed| {
-        observed.configuration = Ok(Some(configuration("", "Ignore")));
+        observed.configuration = Some(configuration("", "Ignore"));
         observed.memory = Memory::default();
     });
     assert_eq!(applied(&bare), all("a;", "Ignore"), "the bundle comes first");
@@ -84,15 +84,15 @@ fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
     let external = |bundle, judging, memory| {
         settled().with(|observed| {
             observed.mode = Mode::External;
-            observed.configuration = Ok(Some(configuration(bundle, judging)));
+            observed.configuration = Some(configuration(bundle, judging));
             observed.memory = memory;
         })
     };
     let passed = Memory { canary_after: Some(SignedDuration::ZERO), ..Memory::default() };
     let without = plan(&external("", "Ignore", Memory::default()));
     assert_eq!(
-        (without.step, without.problems),
-        (Step::Idle, vec![Problem::NoBundle]),
+        (without.step, without.problem),
+        (Step::Idle, Some(Problem::NoBundle)),
         "nobody can be reached"
     );
     assert_eq!(external("x;", "Ignore", Memory::default()).step(), Step::SendCanary);
@@ -103,32 +103,17 @@ fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
 
 #[test]
 fn without_a_configuration_nothing_fails_and_the_secrets_are_kept_all_the_same() {
-    let observed = settled().with(|observed| observed.configuration = Ok(None));
+    let observed = settled().with(|observed| observed.configuration = None);
     let pass = plan(&observed);
-    assert_eq!(
-        (pass.step, pass.problems, pass.is_in_sync),
-        (Step::Idle, vec![Problem::NoConfiguration], false)
-    );
-    let observed = observed.with(|observed| observed.secrets().1.leaf = None);
-    assert_eq!(observed.name(), Some(StepName::IssueLeaf));
+    assert_eq!((pass.step, pass.problem, pass.is_in_sync), (Step::Idle, None, false));
+    let observed = observed.with(|observed| *observed.secrets().1 = None);
+    assert_eq!(observed.name(), Some("IssueLeaf"));
 }
 
 #[test]
 fn a_secret_that_is_not_there_or_not_known_changes_no_bundle() {
-    for (lookup, problem) in [
-        (Ok(None), Problem::NoSecret { name: names::AUTHORITY_SECRET }),
-        (
-            Err("away".to_owned()),
-            Problem::Unread { what: "Secret \"covenant-webhook-ca\"", reason: "away".to_owned() },
-        ),
-    ] {
-        let observed = settled().with(|observed| {
-            let Mode::SelfManaged(secrets) = &mut observed.mode else { panic!("self-managed") };
-            secrets.authority = lookup;
-        });
-        let pass = plan(&observed);
-        assert_eq!((pass.step, pass.problems), (Step::Idle, vec![problem]));
-        let observed = observed.with(|observed| observed.entries()[0].failure_policy = "Ignore".to_owned());
-        assert_eq!(applied(&observed), all("a;", "Fail"), "the policy is kept, and so is the bundle");
-    }
+    let observed = settled().with(|observed| observed.mode = Mode::SelfManaged(None));
+    assert_eq!(observed.step(), Step::Idle);
+    let observed = observed.with(|observed| observed.entries()[0].failure_policy = "Ignore".to_owned());
+    assert_eq!(applied(&observed), all("a;", "Fail"), "the policy is kept, and so is the bundle");
 }

@@ -57,35 +57,29 @@ fn settled() -> Observed {
         now: noon() + days(1),
         lifetimes: Lifetimes::default(),
         namespace: names::NAMESPACE.to_owned(),
-        configuration: Ok(Some(configuration(&a.pem, "Fail"))),
+        configuration: Some(configuration(&a.pem, "Fail")),
         last_right: Some(configuration(&a.pem, "Fail")),
-        mode: Mode::SelfManaged(Box::new(Secrets {
-            leaf: Ok(Some(LeafSecret { leaf: Some(leaf(&a, noon())) })),
-            authority: Ok(Some(AuthoritySecret {
+        mode: Mode::SelfManaged(Some(Box::new(Secrets {
+            leaf: Some(leaf(&a, noon())),
+            authority: AuthoritySecret {
                 trusted: vec![a.clone()],
                 signing: Some(a),
                 announced: None,
                 former_until: None,
-            })),
-        })),
+            },
+        }))),
         memory: Memory { held_for: days(1), canary_after: Some(days(1)), is_proven: true },
     }
 }
 
 impl Observed {
-    fn secrets(&mut self) -> (&mut AuthoritySecret, &mut LeafSecret) {
-        let Mode::SelfManaged(secrets) = &mut self.mode else { panic!("self-managed") };
-        let Secrets { authority: Ok(Some(authority)), leaf: Ok(Some(leaf)) } = &mut **secrets else {
-            panic!("both Secrets are there")
-        };
-        (authority, leaf)
+    fn secrets(&mut self) -> (&mut AuthoritySecret, &mut Option<Leaf>) {
+        let Mode::SelfManaged(Some(secrets)) = &mut self.mode else { panic!("both Secrets are there") };
+        (&mut secrets.authority, &mut secrets.leaf)
     }
 
     fn entries(&mut self) -> &mut Vec<Entry> {
-        match &mut self.configuration {
-            Ok(Some(configuration)) => &mut configuration.entries,
-            _ => panic!("the configuration is there"),
-        }
+        &mut self.configuration.as_mut().unwrap().entries
     }
 
     fn with(mut self, change: impl FnOnce(&mut Self)) -> Self {
@@ -98,7 +92,7 @@ impl Observed {
     }
 
     /// The name of the step.
-    fn name(&self) -> Option<StepName> {
+    fn name(&self) -> Option<&'static str> {
         self.step().name()
     }
 }

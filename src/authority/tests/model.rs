@@ -27,7 +27,7 @@ struct Pending {
 pub(super) struct Model {
     pub now: Timestamp,
     pub authority: AuthoritySecret,
-    pub leaf: LeafSecret,
+    pub leaf: Option<Leaf>,
     pub configuration: Configuration,
     pub lifetimes: Lifetimes,
     pub webhook_is_up: bool,
@@ -59,7 +59,7 @@ impl Model {
                 trusted: Vec::new(),
                 former_until: None,
             },
-            leaf: LeafSecret { leaf: None },
+            leaf: None,
             configuration,
             lifetimes: Lifetimes { authority: days(30), leaf: days(3), ..Lifetimes::default() },
             webhook_is_up: true,
@@ -76,7 +76,7 @@ impl Model {
 
     pub fn tick(&mut self, time: SignedDuration) {
         self.now += time;
-        let shown = self.leaf.leaf.as_ref();
+        let shown = self.leaf.as_ref();
         self.is_lost |= shown.is_some_and(|leaf| leaf.not_after < self.now);
     }
 
@@ -94,7 +94,7 @@ impl Model {
                 *pending = None;
             }
         }
-        let issuer = self.leaf.leaf.as_ref().map(|leaf| leaf.issuer.clone());
+        let issuer = self.leaf.as_ref().map(|leaf| leaf.issuer.clone());
         self.leaves.retain(|leaf| Some(&leaf.issuer) == issuer.as_ref());
         self.authority.signing = None;
         self.authority.announced = None;
@@ -123,18 +123,15 @@ impl Model {
                 || self.authority.trusted.contains(issuer)
                 || now_there.iter().any(|bundle| bundle.contains(&issuer.pem))
         };
-        if let Some(leaf) = &mut leaf.leaf {
+        if let Some(leaf) = &mut leaf {
             leaf.issuer = leaf.issuer.take().filter(known);
         }
         Observed {
             now: self.now,
             lifetimes: self.lifetimes,
-            mode: Mode::SelfManaged(Box::new(Secrets {
-                authority: Ok(Some(self.authority.clone())),
-                leaf: Ok(Some(leaf)),
-            })),
+            mode: Mode::SelfManaged(Some(Box::new(Secrets { authority: self.authority.clone(), leaf }))),
             namespace: names::NAMESPACE.to_owned(),
-            configuration: Ok(Some(self.configuration.clone())),
+            configuration: Some(self.configuration.clone()),
             last_right: None,
             memory: Memory {
                 held_for: self.now.duration_since(since),
@@ -190,7 +187,7 @@ impl Model {
             Step::IssueLeaf(Validity { not_before, not_after }) => {
                 assert!(self.now < not_after, "a leaf that is never valid");
                 let leaf = Leaf { not_before, not_after, issuer: signing };
-                self.leaf.leaf = Some(leaf.clone());
+                self.leaf = Some(leaf.clone());
                 self.leaf_version += 1;
                 self.leaves.push(leaf);
             }
@@ -203,7 +200,7 @@ impl Model {
                 }
             }
             Step::SendCanary => {
-                let is_accepted = self.leaf.leaf.as_ref().is_some_and(|leaf| {
+                let is_accepted = self.leaf.as_ref().is_some_and(|leaf| {
                     let issuer = leaf.issuer.as_ref().unwrap();
                     leaf.not_after >= self.now && bundles.iter().all(|bundle| bundle.contains(&issuer.pem))
                 });

@@ -145,13 +145,13 @@ fn an_entry_that_was_taken_out_comes_back_as_its_sibling_is_reached() {
 fn a_configuration_without_entries_was_taken_out_of_the_way() {
     let observed = settled().with(|observed| observed.entries().clear());
     let pass = plan(&observed);
-    assert_eq!((pass.step.name(), pass.problems), (None, vec![Problem::NoEntries]));
+    assert_eq!((pass.step.name(), pass.problem), (None, Some(Problem::NoEntries)));
 }
 
 #[test]
 fn a_new_bundle_and_the_first_fail_are_no_repairs() {
     let observed = settled().with(|observed| {
-        observed.configuration = Ok(Some(configuration("", "Ignore")));
+        observed.configuration = Some(configuration("", "Ignore"));
         observed.last_right = None;
     });
     let Step::ApplyConfiguration { changes, .. } = observed.step() else { panic!("{:?}", observed.step()) };

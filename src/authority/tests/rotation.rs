@@ -5,8 +5,8 @@ use super::*;
 fn empty() -> Observed {
     settled().with(|observed| {
         let (authority, leaf) = observed.secrets();
-        (authority.signing, authority.trusted, leaf.leaf) = (None, Vec::new(), None);
-        observed.configuration = Ok(Some(configuration("", "Ignore")));
+        (authority.signing, authority.trusted, *leaf) = (None, Vec::new(), None);
+        observed.configuration = Some(configuration("", "Ignore"));
         observed.memory = Memory::default();
     })
 }
@@ -25,13 +25,13 @@ fn from_nothing_it_goes_authority_leaf_bundle_canary_fail() {
     });
     let validity = Validity { not_before: now - SignedDuration::from_hours(1), not_after: now + days(90) };
     assert_eq!(observed.step(), Step::IssueLeaf(validity));
-    let observed = observed.with(|observed| observed.secrets().1.leaf = Some(leaf(&a, now)));
-    assert_eq!(observed.name(), Some(StepName::ApplyConfiguration));
-    let observed = observed.with(|observed| observed.configuration = Ok(Some(configuration("a;", "Ignore"))));
+    let observed = observed.with(|observed| *observed.secrets().1 = Some(leaf(&a, now)));
+    assert_eq!(observed.name(), Some("ApplyConfiguration"));
+    let observed = observed.with(|observed| observed.configuration = Some(configuration("a;", "Ignore")));
     assert_eq!(observed.step(), Step::SendCanary);
     let observed = observed.with(|observed| observed.memory.canary_after = Some(SignedDuration::ZERO));
-    assert_eq!(observed.name(), Some(StepName::ApplyConfiguration));
-    let observed = observed.with(|observed| observed.configuration = Ok(Some(configuration("a;", "Fail"))));
+    assert_eq!(observed.name(), Some("ApplyConfiguration"));
+    let observed = observed.with(|observed| observed.configuration = Some(configuration("a;", "Fail")));
     assert_eq!(observed.step(), Step::Idle);
 }
 
@@ -45,7 +45,7 @@ fn a_leaf_is_renewed_when_a_third_of_its_life_is_left_without_waiting_for_anybod
     };
     let minute = SignedDuration::from_mins(1);
     assert_eq!(at(days(60) - minute).step(), Step::SendCanary);
-    assert_eq!(at(days(60) + minute).name(), Some(StepName::IssueLeaf));
+    assert_eq!(at(days(60) + minute).name(), Some("IssueLeaf"));
 }
 
 #[test]
@@ -57,9 +57,9 @@ fn an_authority_that_ends_with_its_leaf_does_not_sign_the_same_again_and_again()
         let short = authority.signing.clone().unwrap();
         (authority.trusted, authority.announced) =
             (vec![short.clone()], Some(super::authority("b", noon() + days(1))));
-        let shown = leaf.leaf.as_mut().unwrap();
+        let shown = leaf.as_mut().unwrap();
         (shown.not_after, shown.issuer) = (end, Some(short));
-        observed.configuration = Ok(Some(configuration("a;b;", "Fail")));
+        observed.configuration = Some(configuration("a;b;", "Fail"));
         observed.memory.held_for = SignedDuration::ZERO;
     });
     assert_eq!(observed.step(), Step::Idle);
@@ -71,23 +71,19 @@ fn a_pair_that_no_api_server_accepts_is_replaced_at_once() {
     let stranger = authority("stranger", noon());
     let expired = settled().with(|observed| observed.now = noon() + days(91));
     let early = settled().with(|observed| {
-        observed.secrets().1.leaf.as_mut().unwrap().not_before = noon() + days(2);
+        observed.secrets().1.as_mut().unwrap().not_before = noon() + days(2);
     });
-    let damaged = settled().with(|observed| observed.secrets().1.leaf = None);
-    let foreign = settled().with(|observed| observed.secrets().1.leaf.as_mut().unwrap().issuer = None);
+    let damaged = settled().with(|observed| *observed.secrets().1 = None);
+    let foreign = settled().with(|observed| observed.secrets().1.as_mut().unwrap().issuer = None);
     for observed in [expired, early, damaged, foreign] {
         let observed = observed.with(|observed| observed.memory = Memory::default());
-        assert_eq!(observed.name(), Some(StepName::IssueLeaf), "{observed:#?}");
+        assert_eq!(observed.name(), Some("IssueLeaf"), "{observed:#?}");
     }
     let trusted = settled().with(|observed| {
-        observed.secrets().1.leaf = Some(leaf(&stranger, noon()));
-        observed.configuration = Ok(Some(configuration("stranger;", "Fail")));
+        *observed.secrets().1 = Some(leaf(&stranger, noon()));
+        observed.configuration = Some(configuration("stranger;", "Fail"));
     });
-    assert_eq!(
-        trusted.name(),
-        Some(StepName::ApplyConfiguration),
-        "API servers accept it: nothing is broken"
-    );
+    assert_eq!(trusted.name(), Some("ApplyConfiguration"), "API servers accept it: nothing is broken");
 }
 
 #[test]
@@ -96,14 +92,14 @@ fn the_authority_is_changed_in_two_phases() {
     let (a, b) = (authority("a", noon()), authority("b", noon() + day));
     let observed = settled().with(|observed| {
         observed.now = noon() + day;
-        observed.secrets().1.leaf = Some(leaf(&a, observed.now - days(1)));
+        *observed.secrets().1 = Some(leaf(&a, observed.now - days(1)));
     });
-    assert_eq!(observed.name(), Some(StepName::AnnounceAuthority));
+    assert_eq!(observed.name(), Some("AnnounceAuthority"));
 
     let observed = observed.with(|observed| observed.secrets().0.announced = Some(b.clone()));
-    assert_eq!(observed.name(), Some(StepName::ApplyConfiguration));
+    assert_eq!(observed.name(), Some("ApplyConfiguration"));
     let observed = observed.with(|observed| {
-        observed.configuration = Ok(Some(configuration("a;b;", "Fail")));
+        observed.configuration = Some(configuration("a;b;", "Fail"));
         observed.memory = Memory { is_proven: true, ..Memory::default() };
     });
     assert_eq!(observed.step(), Step::SendCanary);
@@ -126,25 +122,21 @@ fn the_authority_is_changed_in_two_phases() {
         (kept.trusted, kept.announced) = (vec![a.clone(), b.clone()], None);
         kept.former_until = Some(until);
     });
-    assert_eq!(
-        observed.name(),
-        Some(StepName::IssueLeaf),
-        "the bundle has not changed by that, so it is still seen"
-    );
+    assert_eq!(observed.name(), Some("IssueLeaf"), "the bundle has not changed by that, so it is still seen");
     let restarted = observed.clone().with(|observed| observed.memory = Memory::default());
     assert_eq!(restarted.step(), Step::SendCanary, "after a restart all is to be seen again");
 
     let observed = observed.with(|observed| {
-        observed.secrets().1.leaf = Some(leaf(&b, observed.now));
+        *observed.secrets().1 = Some(leaf(&b, observed.now));
         observed.now = until;
     });
-    assert_eq!(observed.name(), Some(StepName::IssueLeaf), "its own renewal");
-    let observed = observed.with(|observed| observed.secrets().1.leaf = Some(leaf(&b, observed.now)));
+    assert_eq!(observed.name(), Some("IssueLeaf"), "its own renewal");
+    let observed = observed.with(|observed| *observed.secrets().1 = Some(leaf(&b, observed.now)));
     assert_eq!(observed.step(), Step::Idle, "an old leaf may still be shown");
     let observed = observed.with(|observed| observed.now = until + SignedDuration::from_secs(1));
     let Step::ApplyConfiguration { entries, .. } = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!(entries[0].bundle, "b;");
-    let observed = observed.with(|observed| observed.configuration = Ok(Some(configuration("b;", "Fail"))));
+    let observed = observed.with(|observed| observed.configuration = Some(configuration("b;", "Fail")));
     let recorded = Step::RecordAuthorities(Former { authorities: Vec::new(), until: None });
     assert_eq!(observed.step(), recorded);
     let observed = observed.with(|observed| {
@@ -169,7 +161,7 @@ fn a_lost_authority_is_replaced_and_trusted_until_its_leaf_has_expired() {
     });
     let Step::ApplyConfiguration { entries, .. } = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!(entries[0].bundle, "a;b;");
-    let observed = observed.with(|observed| observed.configuration = Ok(Some(configuration("a;b;", "Fail"))));
+    let observed = observed.with(|observed| observed.configuration = Some(configuration("a;b;", "Fail")));
     let recorded = Step::RecordAuthorities(Former { authorities: vec![a], until: Some(noon() + days(90)) });
     assert_eq!(observed.step(), recorded);
 }
@@ -192,7 +184,7 @@ fn an_announced_authority_that_is_damaged_is_announced_anew() {
         observed.now = noon() + days(300);
         observed.secrets().0.announced = None;
     });
-    assert_eq!(observed.name(), Some(StepName::AnnounceAuthority));
+    assert_eq!(observed.name(), Some("AnnounceAuthority"));
     let in_time = settled().with(|observed| observed.secrets().0.announced = None);
     assert_eq!(in_time.step(), Step::Idle);
 }

@@ -67,7 +67,7 @@ proptest! {
         let signing = model.authority.signing.clone().unwrap();
         prop_assert!(model.configuration.entries[0].bundle.contains(&signing.pem));
         prop_assert!(model.configuration.is_strict());
-        prop_assert_eq!(model.leaf.leaf.as_ref().unwrap().issuer.as_ref(), Some(&signing));
+        prop_assert_eq!(model.leaf.as_ref().unwrap().issuer.as_ref(), Some(&signing));
         if model.authority.announced.is_none() && model.authority.former_until.is_none() {
             prop_assert_eq!(&model.authority.trusted, &vec![signing]);
         }
@@ -83,7 +83,7 @@ fn over_a_year_authorities_and_leaves_are_replaced_and_forgotten() {
         live(&mut model, 1);
         assert!(!model.is_lost);
         authorities.insert(model.authority.signing.clone().unwrap().pem);
-        leaves.insert(model.leaf.leaf.clone().unwrap().not_after);
+        leaves.insert(model.leaf.clone().unwrap().not_after);
         assert!(model.authority.trusted.len() <= 2);
     }
     // 20 of 30 days each, two of three days each.

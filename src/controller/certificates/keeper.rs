@@ -1,6 +1,5 @@
 //! One pass after the other: read, decide, do, and wait for what comes next.
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use futures::{FutureExt as _, StreamExt as _};
@@ -8,10 +7,10 @@ use futures::{FutureExt as _, StreamExt as _};
 use super::Process;
 use super::execute::{Executor, Outcome};
 use super::memory::Remembered;
-use super::observe;
+use super::observe::{self, Stored};
 use super::repairs::{self, Repairs};
 use crate::api::names;
-use crate::authority::{Mode, Observed, Problem, Step, StepName, plan};
+use crate::authority::{Mode, Observed, Step, plan};
 use crate::controller::flags::Certificates;
 use crate::process::clock;
 
@@ -23,14 +22,13 @@ const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 /// After so many steps without a rest somebody works against us, and there is time.
 const STEPS_IN_A_ROW: u32 = 10;
+
 /// What goes from one pass to the next. Nothing of it is needed to go on after a restart.
+#[derive(Default)]
 pub(super) struct Keeper {
-    process: Process,
-    /// The name that API servers ask for.
-    service_name: String,
     remembered: Remembered,
     /// What was told to a person and is not put right yet.
-    told: BTreeSet<String>,
+    told: Vec<String>,
     /// Failures in a row.
     failures: u32,
     /// Steps in a row.
@@ -41,25 +39,11 @@ pub(super) struct Keeper {
 }
 
 impl Keeper {
-    pub(super) fn new(process: Process) -> Self {
-        let service_name = format!("{}.{}.svc", names::WEBHOOK, process.namespace);
-        Self {
-            process,
-            service_name,
-            remembered: Remembered::default(),
-            told: BTreeSet::new(),
-            failures: 0,
-            steps: 0,
-            repairs: Repairs::new(Instant::now()),
-            failure: None,
-        }
-    }
-
     /// Goes on for ever.
-    pub(super) async fn run(mut self) {
-        let mut changes = self.process.changes();
+    pub(super) async fn run(mut self, process: Process) {
+        let mut changes = process.changes();
         loop {
-            let pause = self.pass().await;
+            let pause = self.pass(&process).await;
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 Some(()) = changes.next() => {
@@ -71,34 +55,38 @@ impl Keeper {
     }
 
     /// One pass; how long to wait until the next.
-    async fn pass(&mut self) -> Duration {
-        let client = self.process.client.clone();
-        let configuration = observe::configuration(&client).await;
-        let memory = self.remembered.look(&configuration, Instant::now());
-        let (mode, stored) = match self.process.certificates {
+    async fn pass(&mut self, process: &Process) -> Duration {
+        let Process { client, namespace, .. } = process;
+        let service_name = format!("{}.{namespace}.svc", names::WEBHOOK);
+        let mut problems = Vec::new();
+        let configuration = observe::configuration(client, &mut self.remembered, &mut problems).await;
+        let memory = self.remembered.look(configuration.as_ref(), Instant::now());
+        let (mode, stored) = match process.certificates {
             Certificates::External => (Mode::External, None),
             Certificates::SelfManaged => {
-                let namespace = &self.process.namespace;
-                let now = clock::now();
-                observe::secrets(&client, namespace, &self.service_name, &configuration, now).await
+                let stored = Stored::read(client, namespace, &mut problems).await;
+                let parse =
+                    |stored: &Stored| stored.parse(&service_name, configuration.as_ref(), clock::now());
+                (Mode::SelfManaged(stored.as_ref().map(parse).map(Box::new)), stored)
             }
         };
-        let lifetimes = self.process.lifetimes;
-        let last_right = self.remembered.last_right(&configuration);
-        let namespace = self.process.namespace.clone();
-        let now = clock::now();
-        let observed = Observed { now, lifetimes, mode, namespace, configuration, last_right, memory };
+        let observed = Observed {
+            now: clock::now(),
+            lifetimes: process.lifetimes,
+            mode,
+            namespace: namespace.clone(),
+            configuration,
+            last_right: self.remembered.last_right.clone(),
+            memory,
+        };
         let pass = plan(&observed);
-        if let Ok(Some(configuration)) = &observed.configuration
-            && pass.is_right
-        {
-            self.remembered.is_right(configuration);
+        if pass.is_right {
+            self.remembered.last_right.clone_from(&observed.configuration);
         }
-        self.process.metrics.bundle_in_sync(pass.is_in_sync);
-        let problems: BTreeSet<String> = pass.problems.iter().map(ToString::to_string).collect();
-        // What is not there tells by its watch when it is; what could not be read may be readable in a moment.
-        let is_unread = pass.problems.iter().any(|problem| matches!(problem, Problem::Unread { .. }));
-        let longest = if is_unread { LONGEST_PAUSE } else { POLL };
+        process.metrics.bundle_in_sync(pass.is_in_sync);
+        // What could not be read may be readable in a moment.
+        let longest = if problems.is_empty() { POLL } else { LONGEST_PAUSE };
+        problems.extend(pass.problem.map(|problem| problem.to_string()));
         self.tell(problems);
         let Some(name) = pass.step.name() else {
             self.steps = 0;
@@ -107,27 +95,27 @@ impl Keeper {
             let due = pass.due_in.and_then(|due| Duration::try_from(due).ok());
             return due.map_or(longest, |due| due.min(longest));
         };
-        if name == StepName::ApplyConfiguration
+        if matches!(pass.step, Step::ApplyConfiguration { .. })
             && let Err(pause) = self.repairs.take(Instant::now())
         {
             return pause;
         }
-        let executor = Executor { client: &client, service_name: &self.service_name, stored };
+        let executor = Executor { client, service_name: &service_name, stored };
         let outcome = executor.execute(&pass.step, &mut self.remembered).await;
         let outcome = outcome.unwrap_or_else(|error| Outcome::Failed(error.to_string()));
-        self.process.metrics.certificate_step(name, outcome.as_str());
-        if let Ok(Some(configuration)) = &observed.configuration
+        process.metrics.certificate_step(name, outcome.as_str());
+        if let Some(configuration) = &observed.configuration
             && outcome == Outcome::Done
             && !pass.step.changes().is_empty()
         {
-            repairs::tell(&self.process, configuration, pass.step.changes());
+            repairs::tell(process, configuration, pass.step.changes());
         }
         self.after(&pass.step, &outcome)
     }
 
     /// Tells what came of a step; how long to wait until the next pass.
     fn after(&mut self, step: &Step, outcome: &Outcome) -> Duration {
-        let name = step.name().map(StepName::as_str).unwrap_or_default();
+        let name = step.name().unwrap_or_default();
         match outcome {
             Outcome::Done => {
                 self.failures = 0;
@@ -174,11 +162,11 @@ impl Keeper {
     }
 
     /// Tells each problem once, and once that it is over.
-    fn tell(&mut self, problems: BTreeSet<String>) {
-        for problem in problems.difference(&self.told) {
+    fn tell(&mut self, problems: Vec<String>) {
+        for problem in problems.iter().filter(|problem| !self.told.contains(problem)) {
             tracing::warn!("certificates: {problem}");
         }
-        for problem in self.told.difference(&problems) {
+        for problem in self.told.iter().filter(|problem| !problems.contains(problem)) {
             tracing::info!("certificates: put right: {problem}");
         }
         self.told = problems;

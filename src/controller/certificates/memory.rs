@@ -3,90 +3,45 @@
 
 use std::time::Instant;
 
-use jiff::SignedDuration;
-
 use crate::authority::{Configuration, Memory};
+use crate::controller::flags::signed;
 
-/// What was seen so far.
+/// What was seen of the configuration with one UID. One that is deleted and made again has another.
 #[derive(Debug, Default)]
 pub(super) struct Remembered {
-    seen: Option<Seen>,
-    /// The UID of the configuration that has had Fail, or through which a canary has come back.
-    proven: Option<String>,
-    /// The configuration when it was last as it should be.
-    right: Option<Configuration>,
-}
-
-#[derive(Debug)]
-struct Seen {
     uid: String,
     bundles: Vec<String>,
-    since: Instant,
+    /// When these bundles were first seen.
+    since: Option<Instant>,
+    /// When the last canary that came back with them was sent.
     canary: Option<Instant>,
+    /// It has had Fail, or a canary has come back through it.
+    is_proven: bool,
+    /// The configuration when it was last as it should be.
+    pub(super) last_right: Option<Configuration>,
 }
 
 impl Remembered {
     /// What is known of the configuration that was read just now.
-    pub(super) fn look(
-        &mut self,
-        configuration: &Result<Option<Configuration>, String>,
-        now: Instant,
-    ) -> Memory {
-        let configuration = match configuration {
-            Ok(Some(configuration)) => configuration,
-            Ok(None) => {
-                *self = Self::default();
-                return Memory::default();
-            }
-            Err(_) => return Memory::default(),
-        };
-        let uid = &configuration.version.uid;
-        if configuration.is_strict() {
-            self.proven = Some(uid.clone());
+    pub(super) fn look(&mut self, configuration: Option<&Configuration>, now: Instant) -> Memory {
+        let Some(configuration) = configuration else { return Memory::default() };
+        if self.uid != configuration.version.uid {
+            *self = Self { uid: configuration.version.uid.clone(), ..Self::default() };
         }
-        let bundles = || configuration.entries.iter().map(|entry| &entry.bundle);
-        let is_same = |seen: &Seen| seen.uid == *uid && seen.bundles.iter().eq(bundles());
-        let seen = match self.seen.take().filter(is_same) {
-            Some(seen) => seen,
-            None => {
-                Seen { uid: uid.clone(), bundles: bundles().cloned().collect(), since: now, canary: None }
-            }
-        };
-        let after = |time: Instant| {
-            let time = time.saturating_duration_since(seen.since);
-            SignedDuration::try_from(time).unwrap_or(SignedDuration::MAX)
-        };
-        let memory = Memory {
-            held_for: after(now),
-            canary_after: seen.canary.map(after),
-            is_proven: self.proven.as_ref() == Some(uid),
-        };
-        self.seen = Some(seen);
-        memory
-    }
-
-    /// This configuration is as it should be.
-    pub(super) fn is_right(&mut self, configuration: &Configuration) {
-        if self.right.as_ref() != Some(configuration) {
-            self.right = Some(configuration.clone());
+        let bundles: Vec<_> = configuration.entries.iter().map(|entry| entry.bundle.clone()).collect();
+        if self.bundles != bundles {
+            (self.bundles, self.since, self.canary) = (bundles, None, None);
         }
-    }
-
-    /// This very configuration as it was when it was last as it should be.
-    pub(super) fn last_right(
-        &self,
-        configuration: &Result<Option<Configuration>, String>,
-    ) -> Option<Configuration> {
-        let Ok(Some(configuration)) = configuration else { return None };
-        self.right.clone().filter(|right| right.version.uid == configuration.version.uid)
+        self.is_proven |= configuration.is_strict();
+        let since = *self.since.get_or_insert(now);
+        let after = |time: Instant| signed(time.saturating_duration_since(since));
+        Memory { held_for: after(now), canary_after: self.canary.map(after), is_proven: self.is_proven }
     }
 
     /// A canary that was sent at `sent` has come back through the configuration that was looked at last.
     pub(super) fn canary_came_back(&mut self, sent: Instant) {
-        if let Some(seen) = &mut self.seen {
-            seen.canary = Some(sent);
-            self.proven = Some(seen.uid.clone());
-        }
+        self.canary = Some(sent);
+        self.is_proven = true;
     }
 }
 
@@ -114,28 +69,28 @@ mod tests {
     fn a_bundle_counts_from_when_it_was_first_seen_and_a_canary_counts_for_it_alone() {
         let (mut remembered, start) = (Remembered::default(), Instant::now());
         let at = |seconds| start + Duration::from_secs(seconds);
-        let seconds = SignedDuration::from_secs;
-        let shipped = Ok(Some(configuration("u", "a", "Ignore")));
-        assert_eq!(remembered.look(&shipped, at(0)), Memory::default());
+        let seconds = jiff::SignedDuration::from_secs;
+        let shipped = configuration("u", "a", "Ignore");
+        assert_eq!(remembered.look(Some(&shipped), at(0)), Memory::default());
         remembered.canary_came_back(at(5));
         let known = Memory { held_for: seconds(7), canary_after: Some(seconds(5)), is_proven: true };
-        assert_eq!(remembered.look(&shipped, at(7)), known);
+        assert_eq!(remembered.look(Some(&shipped), at(7)), known);
         // Not to be able to read is to know nothing, and to forget nothing.
-        assert_eq!(remembered.look(&Err("away".into()), at(8)), Memory::default());
-        assert_eq!(remembered.look(&shipped, at(7)), known);
-        let changed = remembered.look(&Ok(Some(configuration("u", "b", "Ignore"))), at(9));
+        assert_eq!(remembered.look(None, at(8)), Memory::default());
+        assert_eq!(remembered.look(Some(&shipped), at(7)), known);
+        let changed = remembered.look(Some(&configuration("u", "b", "Ignore")), at(9));
         assert_eq!(changed, Memory { is_proven: true, ..Memory::default() });
-        let back = remembered.look(&shipped, at(10));
+        let back = remembered.look(Some(&shipped), at(10));
         assert_eq!(back, Memory { is_proven: true, ..Memory::default() });
-        let another = remembered.look(&Ok(Some(configuration("v", "a", "Ignore"))), at(11));
+        let another = remembered.look(Some(&configuration("v", "a", "Ignore")), at(11));
         assert_eq!(another, Memory::default(), "installed anew");
-        assert!(remembered.look(&Ok(Some(configuration("v", "a", "Fail"))), at(12)).is_proven);
+        assert!(remembered.look(Some(&configuration("v", "a", "Fail")), at(12)).is_proven);
         let found = configuration("v", "a", "Fail");
-        remembered.is_right(&found);
-        assert_eq!(remembered.last_right(&Ok(Some(configuration("v", "", "Ignore")))), Some(found));
-        assert_eq!(remembered.last_right(&Ok(Some(configuration("w", "a", "Fail")))), None, "installed anew");
-        remembered.look(&Ok(None), at(13));
-        assert_eq!(remembered.last_right(&Ok(Some(configuration("v", "a", "Fail")))), None);
-        assert!(!remembered.look(&Ok(Some(configuration("v", "a", "Ignore"))), at(14)).is_proven);
+        remembered.last_right = Some(found.clone());
+        remembered.look(Some(&configuration("v", "", "Ignore")), at(13));
+        assert_eq!(remembered.last_right, Some(found));
+        remembered.look(None, at(14));
+        assert!(!remembered.look(Some(&configuration("w", "a", "Ignore")), at(15)).is_proven);
+        assert_eq!(remembered.last_right, None, "installed anew");
     }
 }

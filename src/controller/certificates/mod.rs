@@ -50,13 +50,7 @@ impl Process {
 
     /// Starts it; it works until `ending`.
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
-        let ending = ending.clone();
-        tasks.spawn(async move {
-            tokio::select! {
-                () = ending.cancelled() => {}
-                () = Keeper::new(self).run() => {}
-            }
-        });
+        tasks.spawn(ending.clone().run_until_cancelled_owned(Keeper::default().run(self)));
     }
 
     /// Something each time that one of the objects may have changed.

@@ -6,14 +6,13 @@ use jiff::Timestamp;
 use kube::Client;
 use serde_json::Value;
 
+use super::memory::Remembered;
 use crate::api::{names, raw};
-use crate::authority::{
-    AuthoritySecret, Certificate, Configuration, Entry, Leaf, LeafSecret, Mode, Secrets, Version,
-};
+use crate::authority::{AuthoritySecret, Certificate, Configuration, Entry, Leaf, Secrets, Version};
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::pki::{self, Authority, Places, ServingPair};
-use crate::rules::facts;
+use crate::rules::facts::{Lookup, ReadFailure};
 
 /// The authority's certificate; of the other Secret the leaf with its chain.
 pub(super) const CERTIFICATE: &str = "tls.crt";
@@ -34,63 +33,74 @@ pub(super) struct Stored {
     pub(super) leaf: StoredSecret,
 }
 
-/// The configuration as it is now.
-pub(super) async fn configuration(client: &Client) -> Result<Option<Configuration>, String> {
-    let found = objects::read(client, WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
-    let read = |value| entries_of(&value).ok_or_else(|| "the answer could not be understood".to_owned());
-    lookup(found)?.map(read).transpose()
+/// The configuration as it is now. One that is gone is forgotten; one that cannot be read is not.
+pub(super) async fn configuration(
+    client: &Client,
+    remembered: &mut Remembered,
+    problems: &mut Vec<String>,
+) -> Option<Configuration> {
+    let read = objects::read(client, WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
+    if matches!(read, Lookup::Absent) {
+        *remembered = Remembered::default();
+    }
+    let what = format!("ValidatingWebhookConfiguration {:?}", names::WEBHOOK_CONFIGURATION);
+    let absent = "so that the webhook is not asked; apply the manifests of this installation again";
+    let configuration = entries_of(&found(read, &what, absent, problems)?);
+    found(
+        configuration.map_or(Lookup::Failed(ReadFailure::Malformed), Lookup::Found),
+        &what,
+        absent,
+        problems,
+    )
 }
 
-/// The two Secrets in `namespace` as they are now. `service_name` is what the leaf must name; `bundles` are what API
-/// servers trust.
-pub(super) async fn secrets(
+impl Stored {
+    /// The two Secrets in `namespace` as they are now.
+    pub(super) async fn read(client: &Client, namespace: &str, problems: &mut Vec<String>) -> Option<Self> {
+        let authority = secret(client, namespace, names::AUTHORITY_SECRET, problems).await;
+        let leaf = secret(client, namespace, names::WEBHOOK_SECRET, problems).await;
+        Some(Self { authority: authority?, leaf: leaf? })
+    }
+
+    /// What the plan needs of them. The leaf must be for `name`; `configuration` says whom API servers trust.
+    pub(super) fn parse(&self, name: &str, configuration: Option<&Configuration>, now: Timestamp) -> Secrets {
+        let kept =
+            [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE].map(|key| self.authority.value(key).unwrap_or_default());
+        let bundles =
+            configuration.iter().flat_map(|found| &found.entries).map(|entry| entry.bundle.as_bytes());
+        let known: Vec<_> = kept.into_iter().chain(bundles).flat_map(pki::Certificate::all_in).collect();
+        Secrets { authority: authority_of(&self.authority), leaf: leaf_of(&self.leaf, name, &known, now) }
+    }
+}
+
+async fn secret(
     client: &Client,
     namespace: &str,
-    service_name: &str,
-    bundles: &Result<Option<Configuration>, String>,
-    now: Timestamp,
-) -> (Mode, Option<Stored>) {
-    let authority = lookup(stored_secret::read(client, namespace, names::AUTHORITY_SECRET).await);
-    let mut known = Vec::new();
-    if let Ok(Some(secret)) = &authority {
-        for key in [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE] {
-            known.extend(pki::Certificate::all_in(secret.value(key).unwrap_or_default()));
-        }
-    }
-    if let Ok(Some(configuration)) = bundles {
-        known.extend(
-            configuration.entries.iter().flat_map(|entry| pki::Certificate::all_in(entry.bundle.as_bytes())),
-        );
-    }
-    let leaf = lookup(stored_secret::read(client, namespace, names::WEBHOOK_SECRET).await);
-    let secrets = Secrets {
-        authority: parsed(&authority, authority_of),
-        leaf: parsed(&leaf, |secret| leaf_of(secret, service_name, &known, now)),
-    };
-    let both = authority.ok().flatten().zip(leaf.ok().flatten());
-    (Mode::SelfManaged(Box::new(secrets)), both.map(|(authority, leaf)| Stored { authority, leaf }))
+    name: &str,
+    problems: &mut Vec<String>,
+) -> Option<StoredSecret> {
+    let absent = "and no certificate can be kept; apply manifests/rbac/certificates";
+    found(stored_secret::read(client, namespace, name).await, &format!("Secret {name:?}"), absent, problems)
 }
 
-fn parsed<T, U>(read: &Result<Option<T>, String>, parse: impl FnOnce(&T) -> U) -> Result<Option<U>, String> {
-    Ok(read.as_ref()?.as_ref().map(parse))
-}
-
-fn lookup<T>(found: facts::Lookup<T>) -> Result<Option<T>, String> {
-    let unknown = |reason: &str| Err(reason.to_owned());
-    match found {
-        facts::Lookup::Found(found) => Ok(Some(found)),
-        facts::Lookup::Absent => Ok(None),
-        facts::Lookup::Forbidden => unknown("the controller's account may not get it; apply manifests/rbac"),
-        facts::Lookup::Failed(failure) => unknown(&failure.to_string()),
-        facts::Lookup::NotServed | facts::Lookup::NotInInput => unknown("the API server does not serve it"),
-    }
+/// The object; or else a problem that names it and the remedy.
+fn found<T>(lookup: Lookup<T>, what: &str, absent: &str, problems: &mut Vec<String>) -> Option<T> {
+    let unread = |reason: &str| format!("{what} cannot be read: {reason}");
+    problems.push(match lookup {
+        Lookup::Found(found) => return Some(found),
+        Lookup::Absent => format!("{what} does not exist, {absent}"),
+        Lookup::Forbidden => unread("the controller's account may not get it; apply manifests/rbac"),
+        Lookup::Failed(failure) => unread(&failure.to_string()),
+        Lookup::NotServed | Lookup::NotInInput => unread("the API server does not serve it"),
+    });
+    None
 }
 
 fn certificate(certificate: &pki::Certificate) -> Certificate {
     Certificate {
         pem: certificate.pem(),
-        not_before: certificate.not_before(),
-        not_after: certificate.not_after(),
+        not_before: certificate.not_before,
+        not_after: certificate.not_after,
     }
 }
 
@@ -111,22 +121,14 @@ fn whole(cert_pem: &[u8], key_pem: &[u8]) -> Option<Certificate> {
     pki::Certificate::all_in(authority.cert_pem().as_bytes()).first().map(certificate)
 }
 
-fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: Timestamp) -> LeafSecret {
+fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: Timestamp) -> Option<Leaf> {
     let places = Places { certificate: CERTIFICATE.to_owned(), key: KEY.to_owned() };
     let value = |key| secret.value(key).unwrap_or_default();
-    let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places)
-        .ok()
-        // Only the name is asked about: it is for the plan to say what time means.
-        .filter(|pair| pair.check(name, pair.not_after).is_ok());
-    let leaf = pair.map(|pair| Leaf {
-        not_before: pair.not_before,
-        not_after: pair.not_after,
-        issuer: known
-            .iter()
-            .find(|one| one.may_sign() && one.vouches_for(pair.chain(), name, now))
-            .map(certificate),
-    });
-    LeafSecret { leaf }
+    let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places).ok()?;
+    // Only the name is asked about: it is for the plan to say what time means.
+    pair.check(name, pair.not_after).ok()?;
+    let issuer = known.iter().find(|one| one.may_sign() && one.vouches_for(pair.chain(), name, now));
+    Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })
 }
 
 /// What is said of the entries of a configuration; `None` when it is none.
@@ -158,6 +160,29 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[tokio::test]
+    async fn what_cannot_be_read_is_named_and_what_is_absent_is_also_forgotten() {
+        for (code, fault) in [(404, "does not exist, "), (500, "cannot be read: ")] {
+            let service = tower::service_fn(move |_| async move {
+                let status = br#"{"details":{"name":"x"}}"#.to_vec();
+                http::Response::builder().status(code).body(kube::client::Body::from(status))
+            });
+            let (client, mut problems) = (Client::new(service, "n"), Vec::new());
+            let known = entries_of(&json!({"metadata": {"uid": "u", "resourceVersion": "7"}}));
+            let (mut remembered, now) = (Remembered::default(), std::time::Instant::now());
+            remembered.look(known.as_ref(), now);
+            remembered.canary_came_back(now);
+            remembered.last_right.clone_from(&known);
+            assert!(configuration(&client, &mut remembered, &mut problems).await.is_none());
+            assert_eq!(remembered.look(known.as_ref(), now).is_proven, code != 404);
+            assert_eq!(remembered.last_right.is_some(), code != 404);
+            assert!(Stored::read(&client, "n", &mut problems).await.is_none());
+            assert!(problems[0].starts_with(&format!("ValidatingWebhookConfiguration \"covenant\" {fault}")));
+            assert!(problems[1].starts_with(&format!("Secret \"covenant-webhook-ca\" {fault}")));
+            assert_eq!(problems.len(), 3);
+        }
+    }
 
     #[test]
     fn a_damaged_next_authority_reads_as_none() {

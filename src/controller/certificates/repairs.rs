@@ -20,33 +20,22 @@ const REASON: &str = "DriftCorrected";
 const ACTION: &str = "Restore";
 
 /// How often the configuration may still be put right now.
+#[derive(Default)]
 pub(super) struct Repairs {
-    left: u32,
-    counted: Instant,
+    /// When all repairs will be available again.
+    full_at: Option<Instant>,
 }
 
 impl Repairs {
-    /// All of them.
-    pub(super) fn new(now: Instant) -> Self {
-        Self { left: REPAIRS, counted: now }
-    }
-
     /// Takes one; where there is none, how long to wait for it.
     pub(super) fn take(&mut self, now: Instant) -> Result<(), Duration> {
-        while self.left < REPAIRS && now.saturating_duration_since(self.counted) >= REPAIR_EVERY {
-            self.counted += REPAIR_EVERY;
-            self.left += 1;
+        let full_at = self.full_at.unwrap_or(now).max(now) + REPAIR_EVERY;
+        let wait = full_at.saturating_duration_since(now + REPAIRS * REPAIR_EVERY);
+        if !wait.is_zero() {
+            return Err(wait);
         }
-        if self.left == REPAIRS {
-            self.counted = now;
-        }
-        match self.left.checked_sub(1) {
-            Some(left) => {
-                self.left = left;
-                Ok(())
-            }
-            None => Err(REPAIR_EVERY.saturating_sub(now.saturating_duration_since(self.counted))),
-        }
+        self.full_at = Some(full_at);
+        Ok(())
     }
 }
 
@@ -74,7 +63,7 @@ mod tests {
     fn whoever_writes_against_us_is_answered_in_turns_and_not_without_end() {
         let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
-        let mut repairs = Repairs::new(start);
+        let mut repairs = Repairs::default();
         let at_once = (0..1000).filter(|_| repairs.take(at(60)).is_ok()).count();
         assert_eq!(at_once, 100);
         assert_eq!(repairs.take(at(61)), Err(Duration::from_secs(2)));
