@@ -6,11 +6,11 @@
 
 use std::net::IpAddr;
 
-use serde::Deserialize;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::Credential;
+use super::metadata::Metadata;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::{Kind, names};
 use crate::cluster::stored_secret::StoredSecret;
@@ -65,34 +65,6 @@ pub(super) enum Step {
     Leave(String),
 }
 
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Metadata {
-    deletion_timestamp: Option<String>,
-    #[serde(default)]
-    owner_references: Vec<Value>,
-    #[serde(default)]
-    labels: Labels,
-    #[serde(default)]
-    annotations: Annotations,
-}
-
-#[derive(Default, Deserialize)]
-struct Labels {
-    #[serde(rename = "app.kubernetes.io/managed-by")]
-    managed_by: Option<String>,
-    #[serde(rename = "database.ayatori.ddupan.top/tenant-uid")]
-    tenant_uid: Option<String>,
-    #[serde(rename = "database.ayatori.ddupan.top/database-uid")]
-    database_uid: Option<String>,
-}
-
-#[derive(Default, Deserialize)]
-struct Annotations {
-    #[serde(rename = "secrets.codepop.tech/rotated-at")]
-    rotated_at: Option<String>,
-}
-
 impl Delivery<'_> {
     /// Every key with its value.
     pub(super) fn data(&self) -> Vec<(&'static str, Zeroizing<Vec<u8>>)> {
@@ -135,7 +107,7 @@ impl Delivery<'_> {
     /// The metadata, which keeps the owners that others have added to `found`.
     pub(super) fn metadata(&self, found: Option<&StoredSecret>) -> Value {
         let mut owners =
-            found.and_then(StoredSecret::metadata::<Metadata>).unwrap_or_default().owner_references;
+            found.and_then(StoredSecret::metadata::<Metadata<'_>>).unwrap_or_default().owner_references;
         owners.retain(|owner| owner["uid"] != self.tenant_uid);
         owners.push(self.owner());
         json!({"labels": self.labels(), "annotations": self.annotations(), "ownerReferences": owners})
@@ -167,19 +139,20 @@ impl Delivery<'_> {
     /// What to do about the Secret that was found under the name.
     pub(super) fn step(&self, found: Option<&StoredSecret>) -> Step {
         let Some(found) = found else { return Step::Create };
-        let metadata: Metadata = found.metadata().unwrap_or_default();
-        let labels = &metadata.labels;
-        let is_labelled = labels.managed_by.as_deref() == Some(names::MANAGED_BY);
-        let is_for_tenant = is_labelled && labels.tenant_uid.as_deref() == Some(self.tenant_uid);
+        let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
+        let label = |name| metadata.labels.get(name).map(String::as_str);
+        let is_labelled = label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY);
+        let is_for_tenant = is_labelled && label(names::TENANT_UID_LABEL) == Some(self.tenant_uid);
         if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_for_tenant) {
-            return Step::Leave(self.why_not_ours(is_labelled && labels.tenant_uid.is_some()));
+            return Step::Leave(self.why_not_ours(is_labelled && label(names::TENANT_UID_LABEL).is_some()));
         }
         if metadata.deletion_timestamp.is_some() {
             return Step::Wait;
         }
         let is_same = is_for_tenant
-            && labels.database_uid.as_deref() == Some(self.database_uid)
-            && metadata.annotations.rotated_at == Some(self.credential.changed_at.to_string())
+            && label(names::DATABASE_UID_LABEL) == Some(self.database_uid)
+            && metadata.annotation(names::ROTATED_AT_ANNOTATION)
+                == Some(self.credential.changed_at.to_string())
             && metadata.owner_references.contains(&self.owner())
             && self.is_held_by(found);
         match (is_same, found.immutable) {
@@ -207,7 +180,7 @@ impl Delivery<'_> {
 
 /// Whether the object with this UID is among the owners of a Secret.
 pub(super) fn is_owned(secret: &StoredSecret, uid: &str) -> bool {
-    let metadata: Metadata = secret.metadata().unwrap_or_default();
+    let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
     metadata.owner_references.iter().any(|owner| owner["uid"] == uid)
 }
 

@@ -1,8 +1,8 @@
 //! The credential that `spec.credentialRef` of an imported database names. It is only read, never written or deleted.
 
 use kube::Client;
-use serde::Deserialize;
 
+use super::metadata::Metadata;
 use super::store::Origin;
 use super::{Store, StoreFault, Stored, record, secrets};
 use crate::api::{Kind, names, raw};
@@ -11,18 +11,6 @@ use crate::rules::facts::Lookup;
 
 /// The mount that stands for the cluster itself.
 pub const CLUSTER_MOUNT: &str = "kubernetes";
-
-#[derive(Deserialize)]
-struct Metadata {
-    #[serde(default)]
-    annotations: Annotations,
-}
-
-#[derive(Default, Deserialize)]
-struct Annotations {
-    #[serde(rename = "database.ayatori.ddupan.top/database-name")]
-    database_name: Option<String>,
-}
 
 impl Store {
     /// The credential that an import names by `mount` and `path`.
@@ -67,8 +55,8 @@ pub(super) fn no_login(place: &str, wrong: &str) -> StoreFault {
 pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<String>, StoreFault> {
     let owner = match &stored.origin {
         Origin::Secret(secret) => {
-            let name = secret.metadata().and_then(|metadata: Metadata| metadata.annotations.database_name);
-            name.map(|name| (name, secret.name()))
+            let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
+            metadata.annotation(names::DATABASE_NAME_ANNOTATION).map(|name| (name, secret.name()))
         }
         Origin::Entry(entry) => entry.owner().map(|owner| (owner.name.to_owned(), owner.uid)),
     };

@@ -11,6 +11,7 @@ mod delivery;
 mod external;
 mod guard;
 mod import;
+mod metadata;
 mod openbao;
 mod record;
 mod secrets;

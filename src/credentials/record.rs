@@ -1,8 +1,8 @@
 //! How a credential is written down in its Secret, so that a person with kubectl understands it.
 
-use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::metadata::Metadata;
 use super::store::Owner;
 use super::{Credential, Password};
 use crate::api::names;
@@ -55,49 +55,21 @@ pub(super) fn metadata(database: &Owner<'_>, credential: &Credential) -> Value {
     })
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Metadata {
-    creation_timestamp: String,
-    #[serde(default)]
-    annotations: Annotations,
-}
-
-// Named one by one, so that no other annotation is copied.
-#[derive(Default, Deserialize)]
-struct Annotations {
-    #[serde(rename = "secrets.codepop.tech/rotated-at")]
-    rotated_at: Option<String>,
-    #[serde(rename = "database.ayatori.ddupan.top/rotation-request")]
-    rotation: Option<String>,
-    #[serde(rename = "database.ayatori.ddupan.top/system-identifier")]
-    server: Option<String>,
-    #[serde(rename = "database.ayatori.ddupan.top/database-oid")]
-    database: Option<String>,
-    #[serde(rename = "database.ayatori.ddupan.top/role-oid")]
-    role: Option<String>,
-}
-
 /// Reads a credential back. The error says what is wrong with the Secret, and nothing of its content.
 pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
-    let metadata: Metadata = secret.metadata().ok_or("has metadata that cannot be understood")?;
-    let annotations = metadata.annotations;
-    let changed_at =
-        rfc3339::parse(annotations.rotated_at.as_deref().unwrap_or(&metadata.creation_timestamp));
+    let metadata: Metadata<'_> = secret.metadata().ok_or("has metadata that cannot be understood")?;
+    let rotated_at = metadata.annotation(names::ROTATED_AT_ANNOTATION);
+    let changed_at = rfc3339::parse(rotated_at.as_deref().unwrap_or(&metadata.creation_timestamp));
     // Evidence that cannot be read is not the same as none.
-    let evidence = match (annotations.server, annotations.database, annotations.role) {
-        (None, None, None) => None,
-        (server, database, role) => {
+    let parts =
+        [names::SYSTEM_IDENTIFIER_ANNOTATION, names::DATABASE_OID_ANNOTATION, names::ROLE_OID_ANNOTATION];
+    let evidence = match parts.map(|name| metadata.annotation(name)) {
+        [None, None, None] => None,
+        [server, database, role] => {
             let oid = |text: Option<String>| text.and_then(|text| text.parse().ok());
             let evidence = oid(database).zip(oid(role)).zip(server);
-            let ((database, role), server) = evidence.ok_or_else(|| {
-                format!(
-                    "must have all or none of the annotations {}, {} and {}",
-                    names::SYSTEM_IDENTIFIER_ANNOTATION,
-                    names::DATABASE_OID_ANNOTATION,
-                    names::ROLE_OID_ANNOTATION
-                )
-            })?;
+            let ((database, role), server) = evidence
+                .ok_or_else(|| format!("must have all or none of the annotations {}", parts.join(", ")))?;
             Some(Evidence { server, database, role })
         }
     };
@@ -111,7 +83,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
         username: needed(USERNAME)?,
         password: Password::new(needed(PASSWORD)?),
         next: text(NEXT_PASSWORD)?.map(Password::new),
-        rotation: annotations.rotation,
+        rotation: metadata.annotation(names::ROTATION_REQUEST_ANNOTATION),
         evidence,
         changed_at: changed_at
             .ok_or_else(|| format!("has an annotation {} that is no time", names::ROTATED_AT_ANNOTATION))?,

@@ -60,9 +60,6 @@ pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(),
 
 /// The Secret `name` among the credentials.
 pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecret>, StoreFault> {
-    if !objects::is_segment(name) {
-        return Ok(None);
-    }
     let namespace = names::CREDENTIALS_NAMESPACE;
     match stored_secret::read(client, namespace, name).await {
         Lookup::Found(secret) => Ok(Some(secret)),
