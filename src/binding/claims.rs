@@ -9,9 +9,10 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::observed::Database;
+use super::observed::{Database, Metadata, Resource};
+use super::read::annotation;
 use super::step::{Operation, Step, StepName};
-use crate::api::{Kind, names};
+use crate::api::{Kind, names, raw};
 
 /// What is claimed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,12 +55,8 @@ pub(super) fn lease_name(kind: ClaimKind, instance_uid: &str, name: &str) -> Str
 /// The Lease of a claim, as it is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lease {
-    /// Its name.
-    pub name: String,
-    /// Its UID.
-    pub uid: String,
-    /// Its version.
-    pub resource_version: String,
+    /// Its metadata.
+    pub metadata: Metadata,
     /// `holderIdentity`: the UID of the Database that holds it.
     pub holder: String,
     /// The name of that Database, by an annotation.
@@ -69,15 +66,10 @@ pub struct Lease {
 impl Lease {
     /// Reads a stored Lease; none where its metadata is not whole.
     pub fn of_object(lease: &Value) -> Option<Self> {
-        let text = |pointer| lease.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
-        let annotations = lease.pointer("/metadata/annotations");
-        let database = annotations.and_then(|all| all.get(names::DATABASE_NAME_ANNOTATION));
         Some(Self {
-            name: text("/metadata/name")?,
-            uid: text("/metadata/uid")?,
-            resource_version: text("/metadata/resourceVersion")?,
-            holder: text("/spec/holderIdentity").unwrap_or_default(),
-            database: database.and_then(Value::as_str).map(str::to_owned),
+            metadata: Metadata::of_object(Resource::Lease, lease)?,
+            holder: raw::text(lease.get("spec"), "holderIdentity").unwrap_or_default().to_owned(),
+            database: annotation(lease, names::DATABASE_NAME_ANNOTATION),
         })
     }
 }
@@ -90,7 +82,7 @@ pub enum Standing {
     /// It is the Database's own.
     Held,
     /// Its holder is gone.
-    Stale(Lease),
+    Stale(Metadata),
     /// Somebody else has it, or may have it: whoever exists keeps what it has, also where it never took it.
     Taken(Holder),
 }
@@ -120,28 +112,25 @@ pub struct Claim {
 /// The claims that a Database needs: that on its name, and that on its role's. None where its Instance does not exist.
 pub type Claims = Option<[Claim; 2]>;
 
-/// What stands between a Database and its claims.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Hold {
-    /// Both are held.
-    Both,
-    /// This is to be done first.
-    Do(Step),
-    /// Somebody else has one of them.
-    Lost(Claim, Holder),
-}
-
-/// What the holder-to-be has to do next.
-pub(super) fn hold(claims: &[Claim; 2], database: &Database) -> Hold {
+/// The next step towards holding both claims, as `Err`. Where none is left: the claim that somebody else has, if any.
+pub(super) fn hold<'a>(
+    claims: &'a [Claim; 2],
+    database: &Database,
+) -> Result<Option<(&'a Claim, &'a Holder)>, Step> {
     for claim in claims {
         match &claim.standing {
             Standing::Held => {}
-            Standing::Free => return Hold::Do(take(claim, database)),
-            Standing::Stale(lease) => return Hold::Do(drop_stale(lease)),
-            Standing::Taken(holder) => return Hold::Lost(claim.clone(), holder.clone()),
+            Standing::Free => return Err(take(claim, database)),
+            Standing::Stale(lease) => {
+                return Err(Step::write(
+                    StepName::DropStaleClaim,
+                    Operation::Delete { object: lease.clone() },
+                ));
+            }
+            Standing::Taken(holder) => return Ok(Some((claim, holder))),
         }
     }
-    Hold::Both
+    Ok(None)
 }
 
 /// The claim that somebody else has, if there is one.
@@ -173,11 +162,7 @@ fn take(claim: &Claim, database: &Database) -> Step {
         },
         "spec": {"holderIdentity": database.metadata.uid},
     });
-    Step::write(StepName::TakeClaim, Operation::CreateLease { body })
-}
-
-fn drop_stale(lease: &Lease) -> Step {
-    Step::write(StepName::DropStaleClaim, Operation::DeleteLease(lease.clone()))
+    Step::write(StepName::TakeClaim, Operation::Create { resource: Resource::Lease, body })
 }
 
 #[cfg(test)]

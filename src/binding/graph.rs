@@ -9,22 +9,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde_json::Value;
 
 use super::claims::{Claim, ClaimKind, Holder, Lease, Standing, lease_name};
-use super::observed::{Database, Instance, Metadata, ObservedDatabase, Target, Tenant, is_newer};
-use super::world::{DatabaseWorld, InstanceWorld, TenantWorld};
-use crate::api::Kind;
+use super::observed::{
+    Database, Instance, Metadata, NamespacedName, ObjectKey, ObservedDatabase, Resource, Target, Tenant,
+};
+use super::world::{DatabaseWorld, TenantWorld};
 use crate::api::phases::TenantPhase;
-use crate::rules::finding::Findings;
-
-/// Namespace and name; the namespace is empty for a kind without one.
-pub type NamespacedName = (String, String);
-
-/// What names an object.
-pub type ObjectKey = (Kind, NamespacedName);
-
-/// The key of a kind without namespaces.
-pub(super) fn cluster_key(kind: Kind, name: &str) -> ObjectKey {
-    (kind, (String::new(), name.to_owned()))
-}
+use crate::rules::{Installation, shape, spec_of};
 
 /// An object of the protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,23 +25,20 @@ pub enum Object {
     Database(Box<Database>),
     /// An Instance.
     Instance(Box<Instance>),
+    /// The Lease of a claim.
+    Lease(Box<Lease>),
 }
 
 impl Object {
-    /// Reads a stored object; `findings` are those of SHAPE. None where its metadata is not whole.
-    pub fn of_stored(kind: Kind, object: &Value, findings: &Findings) -> Option<Self> {
-        match kind {
-            Kind::PostgreSQLTenant => {
-                Tenant::of_object(object, findings).map(|tenant| Self::Tenant(tenant.into()))
-            }
-            Kind::PostgreSQLDatabase => {
-                Database::of_object(object, findings).map(|database| Self::Database(database.into()))
-            }
-            Kind::PostgreSQLInstance => {
-                Instance::of_object(object, findings).map(|instance| Self::Instance(instance.into()))
-            }
-            Kind::SecretContract => None,
-        }
+    /// Reads a stored object; none where its metadata is not whole.
+    pub fn of_stored(resource: Resource, object: &Value, installation: &Installation) -> Option<Self> {
+        let findings = resource.kind().map(|kind| shape(kind, &spec_of(object), installation));
+        Some(match resource {
+            Resource::Tenant => Self::Tenant(Tenant::of_object(object, &findings?)?.into()),
+            Resource::Database => Self::Database(Database::of_object(object, &findings?)?.into()),
+            Resource::Instance => Self::Instance(Instance::of_object(object, &findings?)?.into()),
+            Resource::Lease => Self::Lease(Lease::of_object(object)?.into()),
+        })
     }
 
     /// Its metadata.
@@ -60,18 +47,8 @@ impl Object {
             Self::Tenant(tenant) => &tenant.metadata,
             Self::Database(database) => &database.metadata,
             Self::Instance(instance) => &instance.metadata,
+            Self::Lease(lease) => &lease.metadata,
         }
-    }
-
-    /// What names it.
-    pub fn key(&self) -> ObjectKey {
-        let kind = match self {
-            Self::Tenant(_) => Kind::PostgreSQLTenant,
-            Self::Database(_) => Kind::PostgreSQLDatabase,
-            Self::Instance(_) => Kind::PostgreSQLInstance,
-        };
-        let metadata = self.metadata();
-        (kind, (metadata.namespace.clone().unwrap_or_default(), metadata.name.clone()))
     }
 
     /// Whether the plan for one of the two may look at the other.
@@ -85,8 +62,7 @@ impl Object {
                     || record.is_some_and(|record| record.name == metadata.name || record.uid == metadata.uid)
                     || database.carries(&tenant.metadata.uid)
                     || database.named_tenant().is_some_and(|(namespace, name)| {
-                        tenant.metadata.namespace.as_deref() == Some(namespace)
-                            && tenant.metadata.name == name
+                        tenant.metadata.namespace == namespace && tenant.metadata.name == name
                     })
                     || matches!(&tenant.target, Target::Provision { instance, database: name, login_role }
                         if database.shares_names(instance, name, login_role))
@@ -103,7 +79,7 @@ impl Object {
             | (Self::Tenant(tenant), Self::Instance(instance)) => {
                 tenant.instance() == Some(&instance.metadata.name)
             }
-            (Self::Tenant(_), Self::Tenant(_)) | (Self::Instance(_), Self::Instance(_)) => false,
+            _ => false,
         }
     }
 }
@@ -118,7 +94,7 @@ impl Tenant {
     }
 
     /// Whether it needs an Instance for a Database that it does not have yet. Who has lost one gets no other.
-    fn waits_for(&self, instance: &str) -> bool {
+    pub(super) fn waits_for(&self, instance: &str) -> bool {
         self.instance().is_some_and(|name| name == instance)
             && !self.metadata.is_deleting
             && self.recorded_database().is_none()
@@ -144,7 +120,6 @@ const GONE: usize = 256;
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     objects: BTreeMap<ObjectKey, Object>,
-    leases: BTreeMap<String, Lease>,
     /// The UIDs of the last that are gone. The answer to a read or a write may come after that was seen.
     gone: VecDeque<String>,
 }
@@ -152,87 +127,59 @@ pub struct Graph {
 impl Graph {
     /// Takes in a version of an object, unless a newer one is known. Gives the others whose plans may change by it.
     pub fn put(&mut self, object: Object) -> BTreeSet<ObjectKey> {
-        let key = object.key();
+        let key = object.metadata().key();
         let before = self.objects.get(&key);
         let is_old = before.is_some_and(|before| !object.metadata().is_newer_than(before.metadata()));
         if is_old || self.gone.contains(&object.metadata().uid) {
             return BTreeSet::new();
         }
-        let mut concerned = self.concerned(&object);
-        if let Some(before) = self.objects.insert(key, object) {
-            concerned.extend(self.concerned(&before));
-        }
+        let concerned = match (&object, before) {
+            // The name of a Lease is a hash, which does not tell who needs it.
+            (Object::Lease(lease), Some(Object::Lease(before))) if lease.holder != before.holder => {
+                self.keys()
+            }
+            (Object::Lease(_), _) => BTreeSet::new(),
+            _ => [&object].into_iter().chain(before).flat_map(|version| self.concerned(version)).collect(),
+        };
+        self.objects.insert(key, object);
         concerned
     }
 
-    /// The object with this UID is gone. Gives the others whose plans may change by it.
+    /// The object with this UID is gone, and a UID does not come back. Gives the others whose plans may change by it.
     pub fn remove(&mut self, key: &ObjectKey, uid: &str) -> BTreeSet<ObjectKey> {
-        self.bury(uid);
+        self.gone.push_front(uid.to_owned());
+        self.gone.truncate(GONE);
         if self.objects.get(key).is_none_or(|known| known.metadata().uid != uid) {
             return BTreeSet::new();
         }
-        self.objects.remove(key).map(|gone| self.concerned(&gone)).unwrap_or_default()
+        match self.objects.remove(key) {
+            // Where its holder is gone too, they have heard of that already.
+            Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
+                self.keys()
+            }
+            Some(Object::Lease(_)) | None => BTreeSet::new(),
+            Some(gone) => self.concerned(&gone),
+        }
     }
 
-    /// A UID does not come back.
-    fn bury(&mut self, uid: &str) {
-        self.gone.push_back(uid.to_owned());
-        if self.gone.len() > GONE {
-            self.gone.pop_front();
-        }
+    /// All but the Leases, which come last.
+    fn planned(&self) -> impl Iterator<Item = (&ObjectKey, &Object)> {
+        self.objects.range(..Resource::Lease.key(""))
     }
 
     fn concerned(&self, object: &Object) -> BTreeSet<ObjectKey> {
-        self.objects.iter().filter(|(_, other)| object.concerns(other)).map(|(key, _)| key.clone()).collect()
+        self.planned().filter(|(_, other)| object.concerns(other)).map(|(key, _)| key.clone()).collect()
     }
 
-    /// Takes in a version of a claim's Lease, unless a newer one is known. Gives the objects whose plans may change by it.
-    pub fn put_lease(&mut self, lease: Lease) -> BTreeSet<ObjectKey> {
-        let before = self.leases.get(&lease.name);
-        let is_old =
-            before.is_some_and(|before| !is_newer(&lease.resource_version, &before.resource_version));
-        if is_old || self.gone.contains(&lease.uid) {
-            return BTreeSet::new();
-        }
-        let has_changed_hands = before.is_some_and(|before| before.holder != lease.holder);
-        self.leases.insert(lease.name.clone(), lease);
-        if has_changed_hands { self.keys() } else { BTreeSet::new() }
-    }
-
-    /// The Lease of a claim with this UID is gone. Gives the objects whose plans may change by it: where its holder is gone too, they
-    /// have heard of that already.
-    pub fn remove_lease(&mut self, name: &str, uid: &str) -> BTreeSet<ObjectKey> {
-        self.bury(uid);
-        if self.leases.get(name).is_none_or(|known| known.uid != uid) {
-            return BTreeSet::new();
-        }
-        let gone = self.leases.remove(name);
-        if gone.is_some_and(|lease| self.holder(&lease) != Some(None)) {
-            self.keys()
-        } else {
-            BTreeSet::new()
-        }
-    }
-
-    /// The Leases that are known.
-    pub fn leases(&self) -> impl Iterator<Item = &Lease> {
-        self.leases.values()
-    }
-
-    /// The Lease of this name.
-    pub fn lease(&self, name: &str) -> Option<&Lease> {
-        self.leases.get(name)
-    }
-
-    /// Every object.
+    /// Every object that has a plan.
     pub fn keys(&self) -> BTreeSet<ObjectKey> {
-        self.objects.keys().cloned().collect()
+        self.planned().map(|(key, _)| key.clone()).collect()
     }
 
     /// Every object of one kind.
-    pub fn objects(&self, kind: Kind) -> impl Iterator<Item = &Object> {
-        let from_first = self.objects.range(cluster_key(kind, "")..);
-        from_first.take_while(move |(key, _)| key.0 == kind).map(|(_, object)| object)
+    pub fn objects(&self, resource: Resource) -> impl Iterator<Item = &Object> {
+        let from_first = self.objects.range(resource.key("")..);
+        from_first.take_while(move |(key, _)| key.0 == resource).map(|(_, object)| object)
     }
 
     /// The object of this key.
@@ -241,35 +188,43 @@ impl Graph {
     }
 
     pub(super) fn tenants(&self) -> impl Iterator<Item = &Tenant> {
-        self.objects(Kind::PostgreSQLTenant).filter_map(|object| match object {
+        self.objects(Resource::Tenant).filter_map(|object| match object {
             Object::Tenant(tenant) => Some(tenant.as_ref()),
             _ => None,
         })
     }
 
     pub(super) fn databases(&self) -> impl Iterator<Item = &Database> {
-        self.objects(Kind::PostgreSQLDatabase).filter_map(|object| match object {
+        self.objects(Resource::Database).filter_map(|object| match object {
             Object::Database(database) => Some(database.as_ref()),
             _ => None,
         })
     }
 
     pub(super) fn tenant(&self, name: &NamespacedName) -> Option<&Tenant> {
-        match self.objects.get(&(Kind::PostgreSQLTenant, name.clone())) {
+        match self.objects.get(&(Resource::Tenant, name.clone())) {
             Some(Object::Tenant(tenant)) => Some(tenant),
             _ => None,
         }
     }
 
     pub(super) fn database(&self, name: &str) -> Option<&Database> {
-        match self.objects.get(&cluster_key(Kind::PostgreSQLDatabase, name)) {
+        match self.objects.get(&Resource::Database.key(name)) {
             Some(Object::Database(database)) => Some(database),
             _ => None,
         }
     }
 
-    pub(super) fn instance(&self, name: &str) -> Option<&Instance> {
-        match self.objects.get(&cluster_key(Kind::PostgreSQLInstance, name)) {
+    pub(super) fn lease(&self, name: &str) -> Option<&Lease> {
+        match self.objects.get(&Resource::Lease.key(name)) {
+            Some(Object::Lease(lease)) => Some(lease),
+            _ => None,
+        }
+    }
+
+    /// The Instance of this name.
+    pub fn instance(&self, name: &str) -> Option<&Instance> {
+        match self.objects.get(&Resource::Instance.key(name)) {
             Some(Object::Instance(instance)) => Some(instance),
             _ => None,
         }
@@ -290,11 +245,9 @@ impl Graph {
         ObservedDatabase { database: database.clone(), referrers }
     }
 
-    /// The Database that holds a Lease: `None` where the Lease names none, `Some(None)` where it is gone.
-    #[expect(clippy::option_option, reason = "not named and gone are different things")]
-    fn holder(&self, lease: &Lease) -> Option<Option<&Database>> {
-        let name = lease.database.as_ref()?;
-        Some(self.database(name).filter(|found| found.metadata.uid == lease.holder))
+    /// The Database that holds a Lease, unless it is gone or the Lease names none.
+    fn holder(&self, lease: &Lease) -> Option<&Database> {
+        self.database(lease.database.as_ref()?).filter(|found| found.metadata.uid == lease.holder)
     }
 
     /// The claims that a Database on this Instance needs. `own` is that Database, if it was made already.
@@ -310,15 +263,15 @@ impl Graph {
             let lease = lease_name(kind, &instance.metadata.uid, name);
             let needs_it =
                 |other: &Database| other.instance == instance.metadata.name && kind.name_of(other) == name;
-            let standing = match self.leases.get(&lease) {
+            let standing = match self.lease(&lease) {
                 Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => Standing::Held,
                 Some(lease) => match self.holder(lease) {
-                    None => Standing::Taken(Holder::Nameless),
-                    Some(None) => Standing::Stale(lease.clone()),
-                    Some(Some(holder)) if needs_it(holder) => {
+                    None if lease.database.is_none() => Standing::Taken(Holder::Nameless),
+                    None => Standing::Stale(lease.metadata.clone()),
+                    Some(holder) if needs_it(holder) => {
                         Standing::Taken(Holder::Rival(holder.metadata.name.clone()))
                     }
-                    Some(Some(holder)) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
+                    Some(holder) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
                 },
                 // Claims that were lost go back to whose they were, not to who comes first.
                 None if own.is_some_and(Database::keeps_its_names) => Standing::Free,
@@ -353,6 +306,7 @@ impl Graph {
             claims,
             named,
             tenant: Some(tenant.clone()),
+            delivered: Some(Vec::new()),
             ..TenantWorld::default()
         }
     }
@@ -367,7 +321,9 @@ impl Graph {
         let siblings = bound.into_iter().flat_map(|uid| self.carrying(uid));
         let siblings = siblings.map(|sibling| &sibling.metadata.name).filter(|sibling| *sibling != name);
         let asking = self.tenants().filter(|tenant| database.becomes_free() && tenant.names(name));
-        let owned = self.leases.values().filter(|lease| lease.holder == database.metadata.uid);
+        let owned = self
+            .objects(Resource::Lease)
+            .filter(|object| matches!(object, Object::Lease(lease) if lease.holder == database.metadata.uid));
         DatabaseWorld {
             database: Some(self.observed(database)),
             tenant: record.and_then(|name| self.tenant(&name)).cloned(),
@@ -377,21 +333,8 @@ impl Graph {
                 self.claims(instance, &database.database, &database.login_role, Some(database))
             }),
             instance: instance.cloned(),
-            owned_claims: owned.map(|lease| lease.name.clone()).collect(),
+            owned_claims: owned.map(|lease| lease.metadata().name.clone()).collect(),
             ..DatabaseWorld::default()
         }
-    }
-
-    /// What the plan for an Instance looks at, by what is known here. Who refers to it matters only while it is being deleted.
-    pub fn instance_world(&self, name: &str) -> InstanceWorld {
-        let Some(instance) = self.instance(name) else { return InstanceWorld::default() };
-        let mut world = InstanceWorld { instance: Some(instance.clone()), ..InstanceWorld::default() };
-        if instance.metadata.is_deleting {
-            let databases = self.databases().filter(|database| database.instance == name);
-            world.databases = databases.map(|database| database.metadata.name.clone()).collect();
-            let waiting = self.tenants().filter(|tenant| tenant.waits_for(name)).map(Tenant::identity);
-            world.waiting = waiting.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name)).collect();
-        }
-        world
     }
 }

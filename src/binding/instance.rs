@@ -2,46 +2,56 @@
 
 use jiff::Timestamp;
 
-use super::observed::Instance;
+use super::graph::Graph;
+use super::observed::{Instance, Tenant};
 use super::report::Ready;
 use super::servers::InstanceObservation;
-use super::step::{Act, Step, add_finalizer, remove_finalizer};
+use super::step::{Act, Step, StepName, add_finalizer, remove_finalizer};
 use super::texts;
-use super::world::InstanceWorld;
 use crate::api::conditions::InstanceReason;
+use crate::api::names;
 use crate::api::phases::InstancePhase;
-use crate::api::{Kind, names};
 
 /// The longest version, in bytes, and system identifier that the definition takes.
 const VERSION_BYTES: usize = 128;
 const IDENTIFIER_LETTERS: usize = 64;
 
 /// The one step for an Instance.
-pub fn plan(world: &InstanceWorld, now: Timestamp) -> Step {
-    let Some(instance) = &world.instance else { return Step::Idle };
+pub fn plan(instance: &Instance, graph: &Graph, observation: &InstanceObservation, now: Timestamp) -> Step {
     let is_protected = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
     match (instance.metadata.is_deleting, is_protected) {
-        (true, true) => deleting(world, instance, now),
+        (true, true) => deleting(graph, instance, now),
         (true, false) => Step::Idle,
-        (false, false) => add_finalizer(Kind::PostgreSQLInstance, &instance.metadata),
-        (false, true) => observed(world, instance, now),
+        (false, false) => {
+            add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER)
+        }
+        (false, true) => observed(observation, instance, now),
     }
 }
 
 /// It goes only when nothing refers to it.
-fn deleting(world: &InstanceWorld, instance: &Instance, now: Timestamp) -> Step {
-    if world.databases.is_empty() && world.waiting.is_empty() {
-        return remove_finalizer(Kind::PostgreSQLInstance, &instance.metadata);
+fn deleting(graph: &Graph, instance: &Instance, now: Timestamp) -> Step {
+    let name = &instance.metadata.name;
+    let databases = graph.databases().filter(|database| database.instance == *name);
+    let databases: Vec<_> = databases.map(|database| database.metadata.name.clone()).collect();
+    let waiting = graph.tenants().filter(|tenant| tenant.waits_for(name)).map(Tenant::identity);
+    let waiting: Vec<_> = waiting.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name)).collect();
+    if databases.is_empty() && waiting.is_empty() {
+        return remove_finalizer(
+            StepName::RemoveInstanceFinalizer,
+            &instance.metadata,
+            names::INSTANCE_FINALIZER,
+        );
     }
-    let message = texts::instance::instance_in_use(&world.databases, &world.waiting);
+    let message = texts::instance::instance_in_use(&databases, &waiting);
     let ready = Ready::no(InstanceReason::DeletionBlocked, message);
     instance.report(InstancePhase::Deleting, instance.status.clone(), ready, now)
 }
 
-fn observed(world: &InstanceWorld, instance: &Instance, now: Timestamp) -> Step {
+fn observed(observation: &InstanceObservation, instance: &Instance, now: Timestamp) -> Step {
     let note = instance.note.as_deref();
     let mut fields = instance.status.clone();
-    let (phase, ready) = match (&instance.fault, &world.observation) {
+    let (phase, ready) = match (&instance.fault, observation) {
         (None, InstanceObservation::Due) => return Step::Act(Act::LookAtServer),
         (
             None,
@@ -63,19 +73,11 @@ fn observed(world: &InstanceWorld, instance: &Instance, now: Timestamp) -> Step 
         // Only a look at the server, or at a confirmed one, ends the doubt.
         _ if instance.is_another_server() => doubt(instance.message().unwrap_or_default().to_owned()),
         (Some(fault), _) => (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, fault.clone())),
-        (None, InstanceObservation::NotYet | InstanceObservation::Ready { .. }) if is_current(instance) => {
-            return Step::Idle;
-        }
         (None, InstanceObservation::Failed { reason, message }) => {
             let message = texts::instance::with_note(&texts::from_server(message), note);
             (InstancePhase::Pending, Ready::no(*reason, message))
         }
-        (
-            None,
-            InstanceObservation::NotObserved
-            | InstanceObservation::NotYet
-            | InstanceObservation::Ready { .. },
-        ) => {
+        (None, InstanceObservation::NotObserved | InstanceObservation::Ready { .. }) => {
             let message = texts::instance::with_note(texts::instance::SERVER_UNOBSERVED, note);
             (InstancePhase::Pending, Ready::no(InstanceReason::ServerNotObserved, message))
         }
@@ -97,10 +99,4 @@ fn other_on_record<'a>(instance: &'a Instance, found: &str) -> Option<&'a str> {
     let known = instance.status.system_identifier.as_deref().unwrap_or_default();
     let is_confirmed = instance.confirmed_server.as_deref() == Some(found);
     (!known.is_empty() && known != found && !is_confirmed).then_some(known)
-}
-
-fn is_current(instance: &Instance) -> bool {
-    instance.status.observed_generation == Some(instance.metadata.generation)
-        && instance.status.phase.as_deref() == Some(InstancePhase::Ready.as_str())
-        && instance.reason() == Some(InstanceReason::Ready)
 }

@@ -1,10 +1,10 @@
 //! What a pass reads live before it writes, and how long that is good for.
 
 use super::claims::{ClaimKind, lease_name};
-use super::graph::{Graph, NamespacedName, Object, ObjectKey, cluster_key};
-use super::observed::{Database, Target, Tenant};
+use super::graph::{Graph, Object};
+use super::observed::{Database, NamespacedName, ObjectKey, Resource, Target, Tenant};
 use super::step::{StepName, Write};
-use crate::api::{Kind, names};
+use crate::api::names;
 
 /// One live read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,9 +12,7 @@ pub enum Read {
     /// An object.
     Object(ObjectKey),
     /// All objects of a kind whose field, which the definitions let be selected, has this value.
-    List(Kind, &'static str, String),
-    /// The Lease of a claim.
-    Lease(String),
+    List(Resource, &'static str, String),
     /// Whether a namespace is being deleted.
     Namespace(String),
     /// The ExternalSecrets that were delivered to the Tenant with this UID, in its namespace.
@@ -54,10 +52,10 @@ impl LiveReads {
             Some(Object::Database(database)) => self.of_database(graph, database, &mut reads),
             Some(Object::Instance(instance)) if instance.metadata.is_deleting => {
                 let name = &instance.metadata.name;
-                reads.push(list(Kind::PostgreSQLDatabase, "spec.instanceRef.name", name));
-                reads.push(list(Kind::PostgreSQLTenant, "spec.provision.instanceRef.name", name));
+                reads.push(list(Resource::Database, "spec.instanceRef.name", name));
+                reads.push(list(Resource::Tenant, "spec.provision.instanceRef.name", name));
             }
-            Some(Object::Instance(_)) | None => {}
+            Some(Object::Instance(_) | Object::Lease(_)) | None => {}
         }
         reads.into_iter().find(|read| !self.done.contains(read))
     }
@@ -106,18 +104,18 @@ impl LiveReads {
     fn of_tenant(&self, graph: &Graph, tenant: &Tenant, reads: &mut Vec<Read>) {
         let Tenant { metadata, .. } = tenant;
         if metadata.is_deleting {
-            reads.push(list(Kind::PostgreSQLDatabase, "spec.tenantRef.uid", &metadata.uid));
+            reads.push(list(Resource::Database, "spec.tenantRef.uid", &metadata.uid));
         }
         let mut databases: Vec<String> = tenant.named_database().into_iter().collect();
         databases.extend(tenant.recorded_database().map(str::to_owned));
         databases.extend(graph.carrying(&metadata.uid).map(|database| database.metadata.name.clone()));
         for name in databases {
-            reads.push(Read::Object(cluster_key(Kind::PostgreSQLDatabase, &name)));
+            reads.push(Read::Object(Resource::Database.key(&name)));
             if let Some(database) = graph.database(&name).filter(|database| database.may_change_hands()) {
-                reads.push(list(Kind::PostgreSQLTenant, "status.databaseRef.uid", &database.metadata.uid));
+                reads.push(list(Resource::Tenant, "status.databaseRef.uid", &database.metadata.uid));
             }
         }
-        let namespace = metadata.namespace.clone().unwrap_or_default();
+        let namespace = metadata.namespace.clone();
         if metadata.is_deleting {
             reads.push(Read::Delivered(namespace, metadata.uid.clone()));
             return;
@@ -141,26 +139,30 @@ impl LiveReads {
         let Database { metadata, instance, database: name, login_role, .. } = database;
         let mut tenants: Vec<NamespacedName> = Vec::new();
         if database.may_change_hands() {
-            reads.push(list(Kind::PostgreSQLTenant, "status.databaseRef.uid", &metadata.uid));
+            reads.push(list(Resource::Tenant, "status.databaseRef.uid", &metadata.uid));
         }
-        tenants.extend(graph.referring(database).map(place));
+        tenants.extend(graph.referring(database).map(|tenant| tenant.metadata.key().1));
         let record = database.named_tenant();
         tenants.extend(record.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())));
         if database.becomes_free() {
-            reads.push(list(Kind::PostgreSQLTenant, "spec.databaseRef.name", &metadata.name));
+            reads.push(list(Resource::Tenant, "spec.databaseRef.name", &metadata.name));
             let made_for = metadata.name.strip_prefix(names::TENANT_DATABASE_PREFIX);
-            tenants
-                .extend(graph.tenants().filter(|tenant| made_for == Some(&tenant.metadata.uid)).map(place));
+            tenants.extend(
+                graph
+                    .tenants()
+                    .filter(|tenant| made_for == Some(&tenant.metadata.uid))
+                    .map(|tenant| tenant.metadata.key().1),
+            );
         }
-        reads.extend(tenants.into_iter().map(|tenant| Read::Object((Kind::PostgreSQLTenant, tenant))));
+        reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
         // While its Tenant lives, whoever carries that one too is woken when it changes. Who lets go of something asks.
         if let Some(bound) = &database.tenant_ref {
             let tenant = graph.tenant(&(bound.namespace.clone(), bound.name.clone()));
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
             if !tenant.is_some_and(lives) {
-                reads.push(list(Kind::PostgreSQLDatabase, "spec.tenantRef.uid", &bound.uid));
+                reads.push(list(Resource::Database, "spec.tenantRef.uid", &bound.uid));
                 let siblings = graph.carrying(&bound.uid).map(|sibling| &sibling.metadata.name);
-                reads.extend(siblings.map(|name| Read::Object(cluster_key(Kind::PostgreSQLDatabase, name))));
+                reads.extend(siblings.map(|name| Read::Object(Resource::Database.key(name))));
             }
         }
         self.of_claims(graph, instance, [name, login_role], Some(database), reads);
@@ -182,10 +184,10 @@ impl LiveReads {
             let known = graph.lease(&lease);
             let is_own = known.zip(own).is_some_and(|(known, own)| known.holder == own.metadata.uid);
             if self.doubts || (known.is_some() && !is_own) {
-                reads.push(Read::Lease(lease));
+                reads.push(Read::Object(Resource::Lease.key(&lease)));
             }
             if let Some(holder) = known.filter(|_| !is_own).and_then(|known| known.database.as_deref()) {
-                reads.push(Read::Object(cluster_key(Kind::PostgreSQLDatabase, holder)));
+                reads.push(Read::Object(Resource::Database.key(holder)));
             }
         }
     }
@@ -195,10 +197,6 @@ fn version(graph: &Graph, key: &ObjectKey) -> Option<String> {
     graph.get(key).map(|object| object.metadata().resource_version.clone())
 }
 
-fn list(kind: Kind, field: &'static str, value: &str) -> Read {
-    Read::List(kind, field, value.to_owned())
-}
-
-fn place(tenant: &Tenant) -> NamespacedName {
-    (tenant.metadata.namespace.clone().unwrap_or_default(), tenant.metadata.name.clone())
+fn list(resource: Resource, field: &'static str, value: &str) -> Read {
+    Read::List(resource, field, value.to_owned())
 }

@@ -53,14 +53,15 @@ mod world;
 
 pub use claims::{Claim, ClaimKind, Claims, Holder, Lease, Standing};
 pub use database::plan as plan_database;
-pub use graph::{Graph, NamespacedName, Object, ObjectKey};
+pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
 pub use observed::{
-    Database, DeliveredObject, Instance, Metadata, ObservedDatabase, Target, Tenant, tenant_database,
+    Database, DeliveredObject, Instance, Metadata, NamespacedName, ObjectKey, ObservedDatabase, Resource,
+    Target, Tenant, tenant_database, tenant_key,
 };
 pub use outcome::{Outcome, Tried};
 pub use servers::{Delivery, InstanceObservation, Observation, Proof};
-pub use step::{Act, Event, EventReason, ObjectVersion, Operation, Status, Step, StepName, Write};
+pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;
-pub use world::{DatabaseWorld, Delivered, InstanceWorld, TenantWorld};
+pub use world::{DatabaseWorld, TenantWorld};

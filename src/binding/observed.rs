@@ -1,17 +1,60 @@
 //! The objects of the protocol as plain data. Nothing here was judged yet; what belongs together in one pass is in `world`.
 
-use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::TenantRef;
+use crate::api::{Kind, names};
 
-/// The metadata that the protocol needs.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The kinds of object that the protocol reads and writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Resource {
+    /// PostgreSQLInstance.
+    Instance,
+    /// PostgreSQLDatabase.
+    Database,
+    /// PostgreSQLTenant.
+    Tenant,
+    /// The Lease of a claim, in the controller's namespace.
+    Lease,
+}
+
+impl Resource {
+    /// Which of Covenant's kinds it is.
+    pub const fn kind(self) -> Option<Kind> {
+        match self {
+            Self::Instance => Some(Kind::PostgreSQLInstance),
+            Self::Database => Some(Kind::PostgreSQLDatabase),
+            Self::Tenant => Some(Kind::PostgreSQLTenant),
+            Self::Lease => None,
+        }
+    }
+
+    /// The key of an object other than a Tenant.
+    pub fn key(self, name: &str) -> ObjectKey {
+        (self, (String::new(), name.to_owned()))
+    }
+}
+
+/// Namespace and name; the namespace is empty for all but Tenants.
+pub type NamespacedName = (String, String);
+
+/// What names an object.
+pub type ObjectKey = (Resource, NamespacedName);
+
+/// The key of the Tenant that a reference locates.
+pub fn tenant_key(tenant: &TenantRef) -> ObjectKey {
+    (Resource::Tenant, (tenant.namespace.clone(), tenant.name.clone()))
+}
+
+/// The metadata that the protocol needs. A write to the object carries its UID and resourceVersion as preconditions.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metadata {
-    /// The namespace of a namespaced object.
-    pub namespace: Option<String>,
+    /// What kind of object it is.
+    pub resource: Resource,
+    /// The namespace of a Tenant; else empty.
+    pub namespace: String,
     /// The name: it only locates.
     pub name: String,
     /// The UID: it alone identifies.
@@ -32,17 +75,18 @@ impl Metadata {
         self.finalizers.iter().any(|present| present == finalizer)
     }
 
-    /// Whether this version was stored later than another one, which may be that of a former object of the same name.
-    pub fn is_newer_than(&self, other: &Self) -> bool {
-        is_newer(&self.resource_version, &other.resource_version)
+    /// What names the object.
+    pub fn key(&self) -> ObjectKey {
+        (self.resource, (self.namespace.clone(), self.name.clone()))
     }
-}
 
-/// Whether a resourceVersion is later than another one. They are numbers that grow with every write to the cluster.
-pub(super) fn is_newer(version: &str, than: &str) -> bool {
-    match (version.parse::<u64>(), than.parse::<u64>()) {
-        (Ok(version), Ok(than)) => version > than,
-        _ => version != than,
+    /// Whether this version was stored later than another one, which may be that of a former object of the same name.
+    /// resourceVersions are numbers that grow with every write to the cluster.
+    pub(super) fn is_newer_than(&self, other: &Self) -> bool {
+        match (self.resource_version.parse::<u64>(), other.resource_version.parse::<u64>()) {
+            (Ok(version), Ok(other)) => version > other,
+            _ => self.resource_version != other.resource_version,
+        }
     }
 }
 
@@ -208,7 +252,7 @@ impl Tenant {
     /// The Tenant's full identity.
     pub fn identity(&self) -> TenantRef {
         TenantRef {
-            namespace: self.metadata.namespace.clone().unwrap_or_default(),
+            namespace: self.metadata.namespace.clone(),
             name: self.metadata.name.clone(),
             uid: self.metadata.uid.clone(),
         }

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::observed::{Database, Instance, Metadata, Target, Tenant};
+use super::observed::{Database, Instance, Metadata, Resource, Target, Tenant};
 use crate::api::postgresql_database::CredentialRef;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
 use crate::api::postgresql_instance::effective::EffectiveInstance;
@@ -17,11 +17,12 @@ use crate::rules::id::RuleId;
 impl Metadata {
     /// The metadata of a stored object; none where name, UID or resourceVersion is missing, which the API server always
     /// gives.
-    pub fn of_object(object: &Value) -> Option<Self> {
+    pub fn of_object(resource: Resource, object: &Value) -> Option<Self> {
         let metadata = raw::object(Some(object), "metadata");
         let text = |name| raw::text(metadata, name).filter(|text| !text.is_empty()).map(str::to_owned);
         Some(Self {
-            namespace: text("namespace"),
+            resource,
+            namespace: text("namespace").filter(|_| resource == Resource::Tenant).unwrap_or_default(),
             name: text("name")?,
             uid: text("uid")?,
             resource_version: text("resourceVersion")?,
@@ -57,7 +58,7 @@ impl Tenant {
         let unread =
             || (target == Target::Invalid).then(|| "spec: Invalid value: names no target".to_owned());
         Some(Self {
-            metadata: Metadata::of_object(object)?,
+            metadata: Metadata::of_object(Resource::Tenant, object)?,
             extensions: effective.extensions.iter().map(|extension| extension.value.to_owned()).collect(),
             secret_name: effective.declared_secret_name.map(str::to_owned),
             asks_for_rotation: annotation(object, names::ROTATE_ANNOTATION).is_some(),
@@ -79,7 +80,7 @@ impl Database {
             uid: text(tenant.uid),
         });
         Some(Self {
-            metadata: Metadata::of_object(object)?,
+            metadata: Metadata::of_object(Resource::Database, object)?,
             instance: text(effective.instance),
             database: text(effective.database),
             login_role: text(effective.login_role),
@@ -105,7 +106,7 @@ impl Instance {
         let mut notes =
             findings.warnings().filter(|finding| finding.rule == RuleId::InstanceInsecureTransport);
         Some(Self {
-            metadata: Metadata::of_object(object)?,
+            metadata: Metadata::of_object(Resource::Instance, object)?,
             fault: fault(findings),
             note: notes.next().map(Finding::line),
             spec: object.get("spec").and_then(|spec| Deserialize::deserialize(spec).ok()).unwrap_or_default(),
@@ -116,7 +117,7 @@ impl Instance {
     }
 }
 
-fn annotation(object: &Value, name: &str) -> Option<String> {
+pub(super) fn annotation(object: &Value, name: &str) -> Option<String> {
     raw::text(object.pointer("/metadata/annotations"), name).map(str::to_owned)
 }
 

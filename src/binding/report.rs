@@ -4,9 +4,8 @@ use jiff::Timestamp;
 
 use super::observed::{Database, Instance, Metadata, Tenant};
 use super::servers::Observation;
-use super::step::{EventReason, ObjectVersion, Operation, Status, Step, StepName};
+use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
-use crate::api::Kind;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, DatabaseReason, InstanceReason, READY, TenantReason,
 };
@@ -55,8 +54,8 @@ fn is_same<S: Clone + PartialEq>(stored: &S, new: &S, conditions: fn(&mut S) -> 
 }
 
 /// The write of a status.
-fn write(step: StepName, kind: Kind, metadata: &Metadata, status: Status) -> Step {
-    Step::write(step, Operation::ReplaceStatus { object: ObjectVersion::of(kind, metadata), status })
+fn write(step: StepName, metadata: &Metadata, status: Status) -> Step {
+    Step::write(step, Operation::ReplaceStatus { object: metadata.clone(), status })
 }
 
 /// Whether the server of a bound Tenant answers, if that is known.
@@ -128,7 +127,7 @@ impl Tenant {
             TenantReason::DatabaseLost => Some(EventReason::DatabaseLost),
             _ => None,
         };
-        let write = write(step, Kind::PostgreSQLTenant, &self.metadata, Status::Tenant(status.into()));
+        let write = write(step, &self.metadata, Status::Tenant(status.into()));
         ready.announce(write, event, self.reason())
     }
 }
@@ -170,7 +169,7 @@ impl Database {
             DatabaseReason::Released => Some(EventReason::Released),
             _ => None,
         };
-        let write = write(step, Kind::PostgreSQLDatabase, &self.metadata, Status::Database(status.into()));
+        let write = write(step, &self.metadata, Status::Database(status.into()));
         ready.announce(write, event, self.reason())
     }
 }
@@ -212,12 +211,7 @@ impl Instance {
             return Step::Idle;
         }
         let event = (ready.reason == InstanceReason::DeletionBlocked).then_some(EventReason::DeletionBlocked);
-        let write = write(
-            StepName::ReportStatus,
-            Kind::PostgreSQLInstance,
-            &self.metadata,
-            Status::Instance(status.into()),
-        );
+        let write = write(StepName::ReportStatus, &self.metadata, Status::Instance(status.into()));
         ready.announce(write, event, self.reason())
     }
 }

@@ -72,11 +72,9 @@ pub struct Proof {
 /// What is known of an Instance's server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum InstanceObservation {
-    /// Nothing looks at servers.
+    /// It was not looked at.
     #[default]
     NotObserved,
-    /// Something does, but has not come to this object since the process began: what is stored stays.
-    NotYet,
     /// It is to be looked at now.
     Due,
     /// The server was reached, identified, and grants what is needed.
@@ -104,14 +102,12 @@ pub enum InstanceObservation {
 /// What is known of the Secret that a Tenant gets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Delivery {
-    /// Nothing is delivered by this process.
-    #[default]
-    NotObserved,
     /// It is to be compared with what should be there.
     Due,
     /// The API server did not say: it is tried again.
     Unknown,
     /// The database has no credential yet that was tried.
+    #[default]
     NotYet,
     /// It is there, whole, under this name.
     Delivered {

@@ -3,14 +3,12 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::claims::Lease;
-use super::observed::{DeliveredObject, Metadata};
+use super::observed::{DeliveredObject, Metadata, Resource};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::TenantRef;
 use crate::api::words::closed_words;
-use crate::api::{Kind, names};
 
 /// The one step of a pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -96,78 +94,37 @@ closed_words! {
     }
 }
 
-/// Exactly this version of exactly this object: both UID and resourceVersion go along with the write.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ObjectVersion {
-    /// Its kind.
-    pub kind: Kind,
-    /// Its namespace, if it has one.
-    pub namespace: Option<String>,
-    /// Its name.
-    pub name: String,
-    /// Its UID.
-    pub uid: String,
-    /// Its resourceVersion.
-    pub resource_version: String,
-}
-
-impl ObjectVersion {
-    /// The version that was read.
-    pub fn of(kind: Kind, metadata: &Metadata) -> Self {
-        Self {
-            kind,
-            namespace: metadata.namespace.clone(),
-            name: metadata.name.clone(),
-            uid: metadata.uid.clone(),
-            resource_version: metadata.resource_version.clone(),
-        }
-    }
-}
-
 /// A request to the API server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// PUT of the object as it was read in this pass, with this list of finalizers.
-    ReplaceFinalizers {
+    /// PUT of the object as it was read in this pass, with these changes.
+    Update {
         /// The object.
-        object: ObjectVersion,
+        object: Metadata,
         /// The whole new list.
         finalizers: Vec<String>,
+        /// The new `spec.tenantRef` of a Database that has none.
+        tenant_ref: Option<TenantRef>,
     },
-    /// PUT of the Database as it was read in this pass, with `spec.tenantRef` and this list of finalizers, in one
-    /// request.
-    Bind {
-        /// The Database.
-        object: ObjectVersion,
-        /// The new `spec.tenantRef`; there was none.
-        tenant_ref: TenantRef,
-        /// The whole new list.
-        finalizers: Vec<String>,
-    },
-    /// POST of a Database.
-    CreateDatabase {
-        /// The whole object.
+    /// POST of a Database or a Lease.
+    Create {
+        /// Which of them.
+        resource: Resource,
+        /// The whole object but for its namespace.
         body: Value,
     },
     /// PUT on the status subresource.
     ReplaceStatus {
         /// The object.
-        object: ObjectVersion,
+        object: Metadata,
         /// The whole new status.
         status: Status,
     },
-    /// DELETE of a Database with both preconditions. Every refusal is tried again.
-    DeleteDatabase {
-        /// The Database.
-        object: ObjectVersion,
+    /// DELETE of a Database or a Lease with both preconditions.
+    Delete {
+        /// The object.
+        object: Metadata,
     },
-    /// POST of a claim Lease in the controller's namespace.
-    CreateLease {
-        /// The whole object but for its namespace.
-        body: Value,
-    },
-    /// DELETE of a claim Lease in the controller's namespace with both preconditions.
-    DeleteLease(Lease),
     /// DELETE of a delivered object with both preconditions.
     DeleteDelivered {
         /// The Tenant's namespace.
@@ -263,36 +220,18 @@ impl Step {
 
 /// The deletion of exactly this version of a Database.
 pub(super) fn delete_database(metadata: &Metadata) -> Step {
-    let object = ObjectVersion::of(Kind::PostgreSQLDatabase, metadata);
-    Step::write(StepName::DeleteDatabase, Operation::DeleteDatabase { object })
+    Step::write(StepName::DeleteDatabase, Operation::Delete { object: metadata.clone() })
 }
 
-/// Our finalizer on the objects of a kind, and the steps that put it on and take it off.
-const fn finalizer(kind: Kind) -> (&'static str, StepName, StepName) {
-    match kind {
-        Kind::PostgreSQLTenant => {
-            (names::TENANT_FINALIZER, StepName::AddTenantFinalizer, StepName::RemoveTenantFinalizer)
-        }
-        Kind::PostgreSQLDatabase => {
-            (names::DATABASE_FINALIZER, StepName::AddDatabaseFinalizer, StepName::RemoveDatabaseFinalizer)
-        }
-        Kind::PostgreSQLInstance | Kind::SecretContract => {
-            (names::INSTANCE_FINALIZER, StepName::AddInstanceFinalizer, StepName::RemoveInstanceFinalizer)
-        }
-    }
-}
-
-/// Our finalizer put at the end of the list.
-pub(super) fn add_finalizer(kind: Kind, metadata: &Metadata) -> Step {
-    let (finalizer, name, _) = finalizer(kind);
-    let mut finalizers = metadata.finalizers.clone();
+/// The write that puts our finalizer at the end of the list.
+pub(super) fn add_finalizer(step: StepName, object: &Metadata, finalizer: &str) -> Step {
+    let mut finalizers = object.finalizers.clone();
     finalizers.push(finalizer.to_owned());
-    Step::write(name, Operation::ReplaceFinalizers { object: ObjectVersion::of(kind, metadata), finalizers })
+    Step::write(step, Operation::Update { object: object.clone(), finalizers, tenant_ref: None })
 }
 
-/// Our finalizer taken out of the list, and no other.
-pub(super) fn remove_finalizer(kind: Kind, metadata: &Metadata) -> Step {
-    let (finalizer, _, name) = finalizer(kind);
-    let finalizers = metadata.finalizers.iter().filter(|present| *present != finalizer).cloned().collect();
-    Step::write(name, Operation::ReplaceFinalizers { object: ObjectVersion::of(kind, metadata), finalizers })
+/// The write that takes our finalizer out of the list, and no other.
+pub(super) fn remove_finalizer(step: StepName, object: &Metadata, finalizer: &str) -> Step {
+    let finalizers = object.finalizers.iter().filter(|present| *present != finalizer).cloned().collect();
+    Step::write(step, Operation::Update { object: object.clone(), finalizers, tenant_ref: None })
 }

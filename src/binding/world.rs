@@ -3,7 +3,7 @@
 use super::claims::Claims;
 use super::observed::{DeliveredObject, Instance, ObservedDatabase, Tenant};
 use super::outcome::Tried;
-use super::servers::{Delivery, InstanceObservation, Observation};
+use super::servers::{Delivery, Observation};
 
 /// What the plan for a Tenant looks at.
 #[derive(Clone, Debug, Default)]
@@ -26,25 +26,11 @@ pub struct TenantWorld {
     pub observation: Observation,
     /// What is known of the Tenant's Secret.
     pub delivery: Delivery,
-    /// The ExternalSecrets that were delivered to the Tenant; only needed while it is being deleted.
-    pub delivered: Delivered,
+    /// The ExternalSecrets that were delivered to the Tenant; none where they cannot be listed. Only needed while it is being
+    /// deleted.
+    pub delivered: Option<Vec<DeliveredObject>>,
     /// What became of the step that this very pass has tried, if it was not done.
     pub tried: Option<Tried>,
-}
-
-/// The ExternalSecrets that were delivered to a Tenant.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Delivered {
-    /// All that are still there.
-    Known(Vec<DeliveredObject>),
-    /// They cannot be listed.
-    Unknown,
-}
-
-impl Default for Delivered {
-    fn default() -> Self {
-        Self::Known(Vec::new())
-    }
 }
 
 /// What the plan for a Database looks at.
@@ -68,19 +54,6 @@ pub struct DatabaseWorld {
     pub observation: Observation,
     /// What became of the step that this very pass has tried, if it was not done.
     pub tried: Option<Tried>,
-}
-
-/// What the plan for an Instance looks at.
-#[derive(Clone, Debug, Default)]
-pub struct InstanceWorld {
-    /// The Instance.
-    pub instance: Option<Instance>,
-    /// The names of all Databases on it.
-    pub databases: Vec<String>,
-    /// The Tenants that wait for a Database on it, as `namespace/name`.
-    pub waiting: Vec<String>,
-    /// What is known of the server.
-    pub observation: InstanceObservation,
 }
 
 impl DatabaseWorld {

@@ -18,7 +18,7 @@ mod retry;
 mod run;
 mod servers;
 
-pub use binding::{Observe, Process as BindingProcess, Wakes, Work};
+pub use binding::{Observe, Process as BindingProcess};
 pub use certificates::Process as CertificatesProcess;
 pub use flags::{Certificates, Flags};
 pub use run::run;

@@ -8,9 +8,7 @@ use tokio_postgres::{Client, GenericClient, Row};
 use super::session::{SHORT, Session};
 use super::{Fault, FaultKind, statements};
 use crate::api::postgresql_instance::AvailableExtension;
-use crate::provision::{
-    Found, FoundDatabase, FoundRole, ListedDatabase, MarkedRole, Survey, marker, parked_name,
-};
+use crate::provision::{Found, FoundDatabase, FoundRole, MarkedRole, Survey, marker, parked_name};
 
 impl Session {
     /// Looks at the whole server, as the administrator.
@@ -106,13 +104,8 @@ fn available_extension(row: &Row) -> Result<AvailableExtension, tokio_postgres::
     Ok(AvailableExtension { name: row.try_get(0)?, version: row.try_get(1)?, trusted: row.try_get(2)? })
 }
 
-fn listed_database(row: &Row) -> Result<ListedDatabase, tokio_postgres::Error> {
-    Ok(ListedDatabase {
-        oid: row.try_get(0)?,
-        name: row.try_get(1)?,
-        owner: row.try_get(2)?,
-        owner_comment: row.try_get(3)?,
-    })
+fn listed_database(row: &Row) -> Result<(String, u32), tokio_postgres::Error> {
+    Ok((row.try_get(0)?, row.try_get(1)?))
 }
 
 fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {

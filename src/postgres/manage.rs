@@ -45,10 +45,9 @@ impl Session {
         .await
     }
 
-    /// Adds an extension to the connected database, as this role or else as the connected one. The team can update and drop
-    /// only what its own role has added.
-    pub async fn create_extension(&self, extension: &str, as_role: Option<&str>) -> Result<(), Fault> {
-        let sql = statements::create_extension(extension, as_role);
+    /// Adds an extension to the connected database. The team can update and drop only what its own role has added.
+    pub async fn create_extension(&self, extension: &str) -> Result<(), Fault> {
+        let sql = statements::create_extension(extension);
         self.run(LONG, &format!("cannot create extension \"{extension}\""), &sql).await
     }
 

@@ -30,9 +30,8 @@ SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
 /// The names of the extensions of the connected database.
 pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 
-/// Every database with its owner.
-pub const DATABASES: &str = "
-SELECT oid, datname::text, pg_get_userbyid(datdba)::text, shobj_description(datdba, 'pg_authid') FROM pg_database";
+/// Every database.
+pub const DATABASES: &str = "SELECT datname::text, oid FROM pg_database";
 
 /// The roles whose comment starts with `$1`, and whether the connected role may manage them. From PostgreSQL 16 on, that
 /// takes the ADMIN OPTION.
@@ -130,13 +129,9 @@ pub fn drop_role(role: &str) -> String {
     format!("DROP ROLE IF EXISTS {}", name(role))
 }
 
-/// Adds an extension with those that it needs, as this role or as the connected one. Who makes it may update and drop it.
-pub fn create_extension(extension: &str, as_role: Option<&str>) -> String {
-    let role = as_role.map(|role| format!("SET LOCAL ROLE {}; ", name(role))).unwrap_or_default();
-    format!(
-        "SET LOCAL search_path = public; {role}CREATE EXTENSION IF NOT EXISTS {} CASCADE",
-        name(extension)
-    )
+/// Adds an extension with those that it needs. Who makes it may update and drop it.
+pub fn create_extension(extension: &str) -> String {
+    format!("SET LOCAL search_path = public; CREATE EXTENSION IF NOT EXISTS {} CASCADE", name(extension))
 }
 
 #[cfg(test)]

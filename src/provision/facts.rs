@@ -1,6 +1,8 @@
 //! What was found on a server, as plain data.
 #![expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 
+use std::collections::BTreeMap;
+
 use crate::api::postgresql_instance::AvailableExtension;
 
 /// What every [`marker`] begins with.
@@ -108,23 +110,10 @@ pub struct Survey {
     pub inherits: bool,
     /// The extensions on offer, by name.
     pub extensions: Vec<AvailableExtension>,
-    /// Every database.
-    pub databases: Vec<ListedDatabase>,
+    /// The OID of every database, by its name.
+    pub databases: BTreeMap<String, u32>,
     /// Every role with a [`marker`].
     pub roles: Vec<MarkedRole>,
-}
-
-/// A database in a [`Survey`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ListedDatabase {
-    /// Its OID.
-    pub oid: u32,
-    /// Its name.
-    pub name: String,
-    /// The name of its owner.
-    pub owner: String,
-    /// The comment on its owner.
-    pub owner_comment: Option<String>,
 }
 
 /// A role in a [`Survey`].

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Survey, marked_uid};
+use crate::api::conditions::InstanceReason;
 
 /// The oldest and the newest major version that is tested.
 const OLDEST: i32 = 14;
@@ -10,30 +11,19 @@ const NEWEST: i32 = 18;
 /// How many names a note lists.
 const NAMES: usize = 5;
 
-/// Why a server cannot be used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unfit {
-    /// It is too old.
-    Version,
-    /// It takes no writes.
-    ReadOnly,
-    /// The administrator lacks rights.
-    Rights,
-}
-
 /// Everything that keeps a server from being used, each with a text for a person.
-pub fn server_faults(survey: &Survey) -> Vec<(Unfit, String)> {
+pub fn server_faults(survey: &Survey) -> Vec<(InstanceReason, String)> {
     let mut faults = Vec::new();
     if survey.version_number < OLDEST * 10_000 {
         let text = format!("PostgreSQL {} is too old: {OLDEST} to {NEWEST} are supported", survey.version);
-        faults.push((Unfit::Version, text));
+        faults.push((InstanceReason::VersionNotSupported, text));
     }
     if survey.is_standby {
         let text = "the server is a standby: spec.endpoint must name the primary".to_owned();
-        faults.push((Unfit::ReadOnly, text));
+        faults.push((InstanceReason::ServerReadOnly, text));
     } else if survey.is_read_only {
         let text = "the server takes no changes (default_transaction_read_only is on)".to_owned();
-        faults.push((Unfit::ReadOnly, text));
+        faults.push((InstanceReason::ServerReadOnly, text));
     }
     let rights = [
         (survey.may_create_databases, "CREATEDB"),
@@ -45,7 +35,7 @@ pub fn server_faults(survey: &Survey) -> Vec<(Unfit, String)> {
     if !missing.is_empty() {
         let (user, missing) = (&survey.user, missing.join(" "));
         let text = format!("the role {user:?} lacks rights: ALTER ROLE {user:?} {missing}");
-        faults.push((Unfit::Rights, text));
+        faults.push((InstanceReason::RightsMissing, text));
     }
     faults
 }

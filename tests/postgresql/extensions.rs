@@ -5,14 +5,15 @@ use crate::server::{Names, kind, servers};
 #[tokio::test]
 async fn the_team_owns_an_extension_that_its_role_may_add() {
     for server in servers() {
-        let names @ Names { database, role, .. } = &Names::of("extended");
+        let names @ Names { database, role, password, .. } = &Names::of("extended");
         let administrator = server.administrator().await;
         server.provision(&administrator, names).await;
 
         let inside =
             server.login(&server.administrator, &server.administrator_password, database).await.unwrap();
+        let team = server.login(role, password, database).await.unwrap();
         for _ in 0..2 {
-            inside.create_extension("pg_trgm", Some(role)).await.unwrap();
+            team.create_extension("pg_trgm").await.unwrap();
         }
         let installed = inside.installed_extensions().await.unwrap();
         assert!(installed.contains("pg_trgm") && installed.contains("plpgsql"), "{installed:?}");
@@ -22,11 +23,11 @@ async fn the_team_owns_an_extension_that_its_role_may_add() {
         let schema = "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_trgm'";
         assert_eq!(server.sql(database, schema), "public");
 
-        let refused = inside.create_extension("postgres_fdw", Some(role)).await;
+        let refused = team.create_extension("postgres_fdw").await;
         assert_eq!(kind(refused), FaultKind::NotPermitted);
-        assert_eq!(kind(inside.create_extension("postgres_fdw", None).await), FaultKind::NotPermitted);
-        assert_eq!(kind(inside.create_extension("no such", Some(role)).await), FaultKind::NotAvailable);
-        server.superuser(database).await.create_extension("earthdistance", None).await.unwrap();
+        assert_eq!(kind(inside.create_extension("postgres_fdw").await), FaultKind::NotPermitted);
+        assert_eq!(kind(team.create_extension("no such").await), FaultKind::NotAvailable);
+        server.superuser(database).await.create_extension("earthdistance").await.unwrap();
         assert!(inside.installed_extensions().await.unwrap().contains("cube"), "what it needs comes along");
     }
 }

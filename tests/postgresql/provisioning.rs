@@ -90,9 +90,7 @@ async fn a_survey_tells_what_the_server_is_and_holds() {
             (Some(true), Some(false), None)
         );
 
-        let database = survey.databases.iter().find(|found| found.name == names.database).unwrap();
-        assert_eq!((database.oid, &database.owner), (evidence.database, &names.role));
-        assert_eq!(database.owner_comment, Some(marker(&names.uid)));
+        assert_eq!(survey.databases[&names.database], evidence.database);
         let role = survey.roles.iter().find(|found| found.oid == evidence.role).unwrap();
         assert_eq!((&role.name, &role.comment), (&names.role, &marker(&names.uid)));
         assert!(role.is_manageable);

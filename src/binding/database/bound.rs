@@ -1,6 +1,6 @@
 //! A Database with a `spec.tenantRef`, not being deleted: bound while its Tenant lives, released once it is gone.
 
-use super::{Claimed, Party, Pass, contested_phase, on_record, record_release, releasing};
+use super::{Party, Pass, contested_phase, on_record, record_release, releasing};
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
@@ -68,39 +68,36 @@ fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Ste
         Ready::no(DatabaseReason::InvalidSpec, fault.clone())
     } else if !pass.world.siblings.is_empty() || has_another(pass, live) {
         pass.contradiction()
+    } else if let Some(obstacle) = claimed {
+        obstacle
     } else {
-        match claimed {
-            Claimed::Lost(ready) | Claimed::NotNow(ready) => ready,
-            Claimed::Both => match (&pass.world.observation, trusted) {
-                (Observation::Due, Some(_)) => return Ok(Step::Act(Act::Provision)),
-                (Observation::Clear, Some(_)) if fields.attempt.is_some() => {
-                    return Ok(Step::Act(Act::Provision));
-                }
-                (Observation::Clear, Some(_)) => {
-                    fields.attempt = pass.begun();
-                    Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING)
-                }
-                (_, Some(instance)) if pass.world.observation.verifies(pass.database, instance) => {
-                    fields = pass.proven(fields);
-                    Ready::yes(DatabaseReason::Bound, pass.with_rotation(texts::BOUND))
-                }
-                (Observation::NotYet, _) if is_current(pass) => return Ok(Step::Idle),
-                (Observation::Away { .. }, _)
-                    if is_current(pass) && pass.database.reason() == Some(DatabaseReason::Bound) =>
-                {
-                    return Ok(pass.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
-                }
-                (Observation::Away { message }, _) => {
-                    Ready::no(DatabaseReason::ServerUnreachable, texts::from_server(message))
-                }
-                (Observation::Failed { reason, message }, _) => {
-                    Ready::no(*reason, texts::from_server(message))
-                }
-                _ => Ready::no(DatabaseReason::ServerNotObserved, texts::BOUND_UNVERIFIED),
-            },
+        match (&pass.world.observation, trusted) {
+            (Observation::Due, Some(_)) => return Ok(Step::Act(Act::Provision)),
+            (Observation::Clear, Some(_)) if fields.attempt.is_some() => {
+                return Ok(Step::Act(Act::Provision));
+            }
+            (Observation::Clear, Some(_)) => {
+                fields.attempt = pass.begun();
+                Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING)
+            }
+            (_, Some(instance)) if pass.world.observation.verifies(pass.database, instance) => {
+                fields = pass.proven(fields);
+                Ready::yes(DatabaseReason::Bound, pass.with_rotation(texts::BOUND))
+            }
+            (Observation::NotYet, _) if is_current(pass) => return Ok(Step::Idle),
+            (Observation::Away { .. }, _)
+                if is_current(pass) && pass.database.reason() == Some(DatabaseReason::Bound) =>
+            {
+                return Ok(pass.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
+            }
+            (Observation::Away { message }, _) => {
+                Ready::no(DatabaseReason::ServerUnreachable, texts::from_server(message))
+            }
+            (Observation::Failed { reason, message }, _) => Ready::no(*reason, texts::from_server(message)),
+            _ => Ready::no(DatabaseReason::ServerNotObserved, texts::BOUND_UNVERIFIED),
         }
     };
-    Ok(pass.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready))
+    Ok(pass.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, pass.now))
 }
 
 /// Whether the Tenant has another Database on record.
@@ -146,11 +143,11 @@ fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, 
         return Ok(delete_database(&database.metadata));
     }
     let claimed = pass.claimed()?;
-    let is_served = matches!(claimed, Claimed::Both);
+    let is_served = claimed.is_none();
     let fields = pass.proven(on_record(database, tenant));
     let ready = match claimed {
-        Claimed::Lost(ready) => ready,
-        Claimed::Both | Claimed::NotNow(_) => {
+        Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
+        _ => {
             let message = texts::released(database, tenant, fields.rotation.as_deref());
             Ready::no(DatabaseReason::Released, pass.with_rotation(&message))
         }
@@ -159,7 +156,7 @@ fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, 
     let policy = captured.filter(|policy| *policy == delete).unwrap_or(ReclaimPolicy::Retain.as_str());
     let release = Release { policy: Some(policy.to_owned()), ..release.clone() };
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
-    let step = pass.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready);
+    let step = pass.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, pass.now);
     // Its password is the one thing that changes before it is re-opened, and only where that is asked for.
     let asks = is_served && pass.wants_rotation() && pass.world.observation == Observation::Due;
     Ok(if asks && database.reason() == Some(DatabaseReason::Released) {

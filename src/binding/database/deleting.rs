@@ -3,14 +3,14 @@
 
 use super::{Party, Pass, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
+use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::refs::TenantRef;
-use crate::api::{Kind, names};
 use crate::binding::observed::Tenant;
 use crate::binding::report::Ready;
 use crate::binding::servers::Observation;
-use crate::binding::step::{Act, EventReason, Step, remove_finalizer};
+use crate::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
 use crate::binding::texts;
 
 /// How many claims a Database has: its name and its role's.
@@ -90,7 +90,8 @@ fn let_go(pass: &Pass<'_>, captured: Option<&str>) -> Step {
     let is_import = database.source == Source::Import.as_str();
     let policy = captured.unwrap_or(&database.reclaim_policy);
     let drops = policy == ReclaimPolicy::Delete.as_str() && (was_begun || (is_import && was_seen));
-    let step = remove_finalizer(Kind::PostgreSQLDatabase, &database.metadata);
+    let step =
+        remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
     if drops && !database.is_abandoned {
         return dropped(pass, step);
     }

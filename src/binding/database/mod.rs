@@ -10,7 +10,7 @@ mod unbound;
 
 use jiff::Timestamp;
 
-use super::claims::{Hold, hold};
+use super::claims::hold;
 use super::observed::{Database, Instance, ObservedDatabase, Tenant};
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
@@ -19,11 +19,11 @@ use super::step::{Step, StepName, add_finalizer};
 use super::texts;
 use super::world::DatabaseWorld;
 use crate::api::conditions::{DatabaseReason, TenantReason};
+use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, is_rotation_pending};
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::{TenantIdentity, TenantRef};
-use crate::api::{Kind, names};
 use crate::rules::conditions::time;
 
 pub(super) use left::binding_left;
@@ -48,15 +48,6 @@ enum Party<'a> {
     Going(&'a Tenant),
     /// There is none, or one with another UID.
     Gone,
-}
-
-/// Whether the Database has its claims.
-enum Claimed {
-    Both,
-    /// Somebody else has one.
-    Lost(Ready<DatabaseReason>),
-    /// There is no Instance that could be trusted to claim on.
-    NotNow(Ready<DatabaseReason>),
 }
 
 /// What the parts share.
@@ -93,7 +84,7 @@ impl<'a> Pass<'a> {
         if self.database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
             return Ok(());
         }
-        Err(add_finalizer(Kind::PostgreSQLDatabase, &self.database.metadata))
+        Err(add_finalizer(StepName::AddDatabaseFinalizer, &self.database.metadata, names::DATABASE_FINALIZER))
     }
 
     /// The Instance, if it is the one that this Database has been on: by its record, and where that was lost by the
@@ -134,23 +125,25 @@ impl<'a> Pass<'a> {
 
     /// Takes the claims one by one. On an Instance that was made anew they are taken too: nobody else is to get the names
     /// there while it is not decided whether it is the same server.
-    fn claimed(&self) -> Result<Claimed, Step> {
+    ///
+    /// Gives what is in the way, if anything: a Conflict with who has a claim, or the want of an Instance that can be trusted.
+    fn claimed(&self) -> Result<Option<Ready<DatabaseReason>>, Step> {
         let (Some(instance), Some(claims)) = (&self.world.instance, &self.world.claims) else {
-            return Ok(Claimed::NotNow(self.no_instance()));
+            return Ok(Some(self.no_instance()));
         };
         match (hold(claims, self.database), self.instance().err()) {
-            (_, Some(obstacle)) if instance.is_another_server() => Ok(Claimed::NotNow(obstacle)),
+            (_, Some(obstacle)) if instance.is_another_server() => Ok(Some(obstacle)),
             // The pass of a Tenant that binds takes the claims, and wakes this one with its next word.
-            (Hold::Do(_), _) if self.is_being_bound() => Err(Step::Idle),
-            (Hold::Do(step), _) => Err(match self.refused(StepName::TakeClaim) {
+            (Err(_), _) if self.is_being_bound() => Err(Step::Idle),
+            (Err(step), _) => Err(match self.refused(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
                 None => step,
             }),
-            (_, Some(obstacle)) => Ok(Claimed::NotNow(obstacle)),
-            (Hold::Both, None) => Ok(Claimed::Both),
-            (Hold::Lost(claim, holder), None) => {
-                let message = texts::claim_lost(&claim, &holder, self.database);
-                Ok(Claimed::Lost(Ready::no(DatabaseReason::Conflict, message)))
+            (_, Some(obstacle)) => Ok(Some(obstacle)),
+            (Ok(None), None) => Ok(None),
+            (Ok(Some((claim, holder))), None) => {
+                let message = texts::claim_lost(claim, holder, self.database);
+                Ok(Some(Ready::no(DatabaseReason::Conflict, message)))
             }
         }
     }
@@ -228,20 +221,9 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Writes the status if it differs; else there is nothing to do.
-    fn report(
-        &self,
-        step: StepName,
-        phase: DatabasePhase,
-        fields: PostgreSQLDatabaseStatus,
-        ready: Ready<DatabaseReason>,
-    ) -> Step {
-        self.database.report(step, phase, fields, ready, self.now)
-    }
-
     /// Says why nothing goes on, with the rest of the status as it is.
     fn stay(&self, phase: DatabasePhase, ready: Ready<DatabaseReason>) -> Step {
-        self.report(StepName::ReportStatus, phase, self.database.status.clone(), ready)
+        self.database.report(StepName::ReportStatus, phase, self.database.status.clone(), ready, self.now)
     }
 }
 

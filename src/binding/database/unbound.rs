@@ -2,7 +2,7 @@
 //!
 //! Free is only what was verified by this process, has no record of a binding, and is named by no Tenant.
 
-use super::{Claimed, Party, Pass, taken_phase};
+use super::{Party, Pass, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
@@ -78,7 +78,7 @@ fn free(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
 /// Our finalizer and both claims; then the status with the Instance on record. `Err` holds what to do instead of going on.
 fn reserve(pass: &Pass<'_>, instance: &Instance) -> Result<PostgreSQLDatabaseStatus, Step> {
     pass.protected()?;
-    if let Claimed::Lost(ready) | Claimed::NotNow(ready) = pass.claimed()? {
+    if let Some(ready) = pass.claimed()? {
         return Err(pass.stay(DatabasePhase::Pending, ready));
     }
     let instance_uid = Some(instance.metadata.uid.clone());
@@ -93,7 +93,7 @@ fn make(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
     }
     fields.attempt = pass.begun();
     let ready = Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING);
-    Ok(pass.report(StepName::ReportStatus, DatabasePhase::Validating, fields, ready))
+    Ok(pass.database.report(StepName::ReportStatus, DatabasePhase::Validating, fields, ready, pass.now))
 }
 
 fn is_current(pass: &Pass<'_>, instance: &Instance) -> bool {
@@ -109,7 +109,13 @@ fn available(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
         return Ok(Step::Wait);
     }
     let ready = Ready::yes(DatabaseReason::Available, pass.with_rotation(texts::AVAILABLE));
-    Ok(pass.report(StepName::ReportStatus, DatabasePhase::Available, pass.proven(fields), ready))
+    Ok(pass.database.report(
+        StepName::ReportStatus,
+        DatabasePhase::Available,
+        pass.proven(fields),
+        ready,
+        pass.now,
+    ))
 }
 
 /// Whether a Tenant that asks for the Database may still record that it has it. Where `spec.tenantRef` was removed past the rules,
@@ -142,7 +148,8 @@ fn reopened(pass: &Pass<'_>, release: &Release) -> Step {
         ..pass.database.status.clone()
     };
     let ready = Ready::no(DatabaseReason::ServerNotObserved, texts::UNVERIFIED);
-    let step = pass.report(StepName::ArchiveRelease, DatabasePhase::Pending, fields, ready);
+    let step =
+        pass.database.report(StepName::ArchiveRelease, DatabasePhase::Pending, fields, ready, pass.now);
     let message = "The database was re-opened: spec.tenantRef was removed. It is verified again before it can be bound.";
     step.with_event(EventReason::Reopened, message.to_owned())
 }

@@ -6,11 +6,11 @@
 use super::judge::{begin, has_fixed};
 use super::{Pass, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
+use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::DatabaseIdentity;
-use crate::api::{Kind, names};
-use crate::binding::claims::{Hold, are_held, hold, taken};
+use crate::binding::claims::{are_held, hold, taken};
 use crate::binding::observed::{Database, ObservedDatabase};
 use crate::binding::outcome::Outcome;
 use crate::binding::report::Ready;
@@ -55,7 +55,7 @@ fn go_on(pass: &Pass<'_>, seen: &ObservedDatabase) -> Result<Step, Step> {
         });
     }
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
-        return Err(add_finalizer(Kind::PostgreSQLDatabase, metadata));
+        return Err(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
     }
     trusted_instance(pass, database, if was_bound { TenantPhase::Bound } else { TenantPhase::Binding })?;
     claims(pass, database, was_bound)?;
@@ -109,17 +109,14 @@ pub(super) fn trusted_instance(pass: &Pass<'_>, database: &Database, phase: Tena
 /// bound before stays as it is.
 fn claims(pass: &Pass<'_>, database: &Database, was_bound: bool) -> Result<(), Step> {
     let Some(claims) = &pass.world.claims else { return Err(Step::Wait) };
-    match hold(claims, database) {
-        Hold::Both => Ok(()),
-        Hold::Do(step) => Err(step),
-        Hold::Lost(lost, _) if was_bound => {
+    match hold(claims, database)? {
+        None => Ok(()),
+        Some((lost, _)) if was_bound => {
             let text = texts::claim_lost_when_bound(lost.kind, database);
             Err(pass.stay(TenantPhase::Bound, TenantReason::Conflict, text))
         }
-        Hold::Lost(..) if stands_for_nothing(pass, database) => Err(delete_database(&database.metadata)),
-        Hold::Lost(lost, _) => {
-            Err(pass.name_is_taken(&lost, lost.kind.name_of(database), &database.instance))
-        }
+        Some(_) if stands_for_nothing(pass, database) => Err(delete_database(&database.metadata)),
+        Some((lost, _)) => Err(pass.name_is_taken(lost, lost.kind.name_of(database), &database.instance)),
     }
 }
 

@@ -78,7 +78,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
         Delivery::Due => return Step::Act(Act::Deliver),
         Delivery::Unknown => return Step::Wait,
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
-        Delivery::NotObserved | Delivery::NotYet => {
+        Delivery::NotYet => {
             let message = match &world.observation {
                 Observation::Away { message } => texts::waits_for_server(message),
                 _ => texts::binding_complete(&database.metadata.name),

@@ -12,10 +12,10 @@ use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, names};
 use crate::binding::claims::{ClaimKind, are_held, taken};
-use crate::binding::observed::{Database, Instance, ObservedDatabase, Target, tenant_database};
+use crate::binding::observed::{Database, Instance, ObservedDatabase, Resource, Target, tenant_database};
 use crate::binding::outcome::Outcome;
 use crate::binding::report::Ready;
-use crate::binding::step::{ObjectVersion, Operation, Step, StepName};
+use crate::binding::step::{Operation, Step, StepName};
 use crate::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
@@ -115,7 +115,8 @@ fn new<'a>(
             "tenantRef": pass.tenant.identity(),
         },
     });
-    let write = Step::write(StepName::CreateDatabase, Operation::CreateDatabase { body });
+    let write =
+        Step::write(StepName::CreateDatabase, Operation::Create { resource: Resource::Database, body });
     Ok(Bindable { write, database, name, login_role })
 }
 
@@ -140,8 +141,8 @@ fn existing<'a>(pass: &Pass<'a>, name: &str) -> Result<Bindable<'a>, Step> {
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
         finalizers.push(names::DATABASE_FINALIZER.to_owned());
     }
-    let object = ObjectVersion::of(Kind::PostgreSQLDatabase, &database.metadata);
-    let operation = Operation::Bind { object, tenant_ref: pass.tenant.identity(), finalizers };
+    let object = database.metadata.clone();
+    let operation = Operation::Update { object, tenant_ref: Some(pass.tenant.identity()), finalizers };
     let write = Step::write(StepName::BindDatabase, operation);
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
     Ok(Bindable { write, database: database.metadata.name.clone(), name, login_role })

@@ -19,10 +19,10 @@ use super::step::{Step, StepName, add_finalizer};
 use super::texts;
 use super::world::TenantWorld;
 use crate::api::conditions::TenantReason;
+use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::api::{Kind, names};
 
 /// The one step for a Tenant. What this very pass has tried in vain is not asked for again.
 pub fn plan(world: &TenantWorld, now: Timestamp) -> Step {
@@ -123,7 +123,7 @@ impl<'a> Pass<'a> {
             return Ok(());
         }
         self.open_namespace()?;
-        Err(add_finalizer(Kind::PostgreSQLTenant, &self.tenant.metadata))
+        Err(add_finalizer(StepName::AddTenantFinalizer, &self.tenant.metadata, names::TENANT_FINALIZER))
     }
 
     /// Whether something may be begun in the namespace. In one that goes, the Tenant is about to be deleted as well: no word of it.

@@ -11,15 +11,14 @@
 
 use super::Pass;
 use crate::api::conditions::TenantReason;
+use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
-use crate::api::{Kind, names};
 use crate::binding::database::{binding_left, record_release};
 use crate::binding::observed::{Database, DeliveredObject, ObservedDatabase};
 use crate::binding::outcome::{Outcome, Tried};
 use crate::binding::step::{Operation, Step, StepName, delete_database, remove_finalizer};
 use crate::binding::texts;
-use crate::binding::world::Delivered;
 
 pub(super) fn plan(pass: &Pass<'_>) -> Step {
     let metadata = &pass.tenant.metadata;
@@ -30,7 +29,7 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
         return going(pass, texts::refused("The tenant is being deleted, and a step of that", message))
             .or_wait();
     }
-    let Delivered::Known(delivered) = &pass.world.delivered else {
+    let Some(delivered) = &pass.world.delivered else {
         return going(pass, texts::RELEASING).or_wait();
     };
     // Where it may not be removed, the garbage collection does it once the Tenant is gone: it owns it.
@@ -49,7 +48,9 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
             return delete_database(&seen.database.metadata);
         }
     }
-    left(pass).unwrap_or_else(|| remove_finalizer(Kind::PostgreSQLTenant, metadata))
+    left(pass).unwrap_or_else(|| {
+        remove_finalizer(StepName::RemoveTenantFinalizer, metadata, names::TENANT_FINALIZER)
+    })
 }
 
 /// Says how it goes. Where the binding was not complete the phase stays, for the release asks how far it had come.
@@ -84,7 +85,7 @@ fn remove_delivery(pass: &Pass<'_>, object: &DeliveredObject) -> Step {
     if pass.tenant.reason() != Some(TenantReason::Releasing) {
         return going(pass, texts::RELEASING);
     }
-    let namespace = pass.tenant.metadata.namespace.clone().unwrap_or_default();
+    let namespace = pass.tenant.metadata.namespace.clone();
     Step::write(StepName::RemoveDelivery, Operation::DeleteDelivered { namespace, object: object.clone() })
 }
 

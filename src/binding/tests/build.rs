@@ -10,18 +10,19 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
 use crate::binding::claims::lease_name;
 use crate::binding::{
-    Claim, ClaimKind, Claims, Database, Delivered, Delivery, Holder, Instance, Lease, Metadata, Observation,
-    ObservedDatabase, Operation, Outcome, Proof, Standing, Status, Step, StepName, Target, Tenant,
-    TenantWorld, Tried, Write, plan_tenant, tenant_database,
+    Claim, ClaimKind, Claims, Database, Delivery, Holder, Instance, Metadata, Observation, ObservedDatabase,
+    Operation, Outcome, Proof, Resource, Standing, Status, Step, StepName, Target, Tenant, TenantWorld,
+    Tried, Write, plan_tenant, tenant_database,
 };
 
 pub(super) fn now() -> Timestamp {
     "2026-10-10T08:30:00Z".parse().unwrap()
 }
 
-pub(super) fn metadata(namespace: Option<&str>, name: &str, uid: &str) -> Metadata {
+pub(super) fn metadata(resource: Resource, name: &str, uid: &str) -> Metadata {
     Metadata {
-        namespace: namespace.map(str::to_owned),
+        resource,
+        namespace: if resource == Resource::Tenant { "team".to_owned() } else { String::new() },
         name: name.to_owned(),
         uid: uid.to_owned(),
         resource_version: "7".to_owned(),
@@ -33,7 +34,7 @@ pub(super) fn metadata(namespace: Option<&str>, name: &str, uid: &str) -> Metada
 
 pub(super) fn instance() -> Instance {
     Instance {
-        metadata: metadata(None, "main", "i1"),
+        metadata: metadata(Resource::Instance, "main", "i1"),
         fault: None,
         note: None,
         spec: PostgreSQLInstanceSpec::default(),
@@ -52,7 +53,7 @@ pub(super) fn connected_to(database: &str) -> Option<Instance> {
 /// A Tenant `team/orders` with UID t1 that asks for a new database `orders`.
 pub(super) fn tenant() -> Tenant {
     Tenant {
-        metadata: metadata(Some("team"), "orders", "t1"),
+        metadata: metadata(Resource::Tenant, "orders", "t1"),
         target: Target::Provision {
             instance: "main".to_owned(),
             database: "orders".to_owned(),
@@ -137,7 +138,7 @@ pub(super) fn made() -> Database {
     Database {
         metadata: Metadata {
             finalizers: vec![names::DATABASE_FINALIZER.to_owned()],
-            ..metadata(None, &tenant_database("t1"), "d1")
+            ..metadata(Resource::Database, &tenant_database("t1"), "d1")
         },
         instance: "main".to_owned(),
         database: "orders".to_owned(),
@@ -163,7 +164,7 @@ pub(super) fn with_uid(mut database: Database, uid: &str) -> Database {
 /// An imported Database `legacy` with UID d9 that nobody has looked at.
 pub(super) fn legacy() -> Database {
     Database {
-        metadata: metadata(None, "legacy", "d9"),
+        metadata: metadata(Resource::Database, "legacy", "d9"),
         source: "Import".to_owned(),
         tenant_ref: None,
         ..made()
@@ -271,13 +272,7 @@ pub(super) fn rival() -> Standing {
 
 /// The holder of a claim is gone.
 pub(super) fn stale() -> Standing {
-    Standing::Stale(Lease {
-        name: "x".to_owned(),
-        uid: "lease-x".to_owned(),
-        resource_version: "3".to_owned(),
-        holder: "d0".to_owned(),
-        database: Some("gone".to_owned()),
-    })
+    Standing::Stale(metadata(Resource::Lease, "x", "lease-x"))
 }
 
 /// The world of one Tenant; the Databases are found by name and by UID as a pass would.
@@ -299,8 +294,8 @@ pub(super) fn world(tenant: Tenant, mut databases: Vec<ObservedDatabase>) -> Ten
         claims: free(),
         is_terminating: false,
         observation: Observation::NotObserved,
-        delivery: Delivery::NotObserved,
-        delivered: Delivered::default(),
+        delivery: Delivery::NotYet,
+        delivered: Some(Vec::new()),
         tried: None,
     }
 }

@@ -3,10 +3,10 @@
 use super::build::*;
 use super::databases::{self, complete};
 use super::tenants;
-use crate::binding::claims::{Hold, hold, lease_name};
+use crate::binding::claims::{hold, lease_name};
 use crate::binding::{
-    Claim, ClaimKind, Claims, Database, DatabaseWorld, Graph, Holder, Lease, Object, Standing, plan_database,
-    plan_tenant,
+    Claim, ClaimKind, Claims, Database, DatabaseWorld, Graph, Holder, Lease, Object, Resource, Standing,
+    plan_database, plan_tenant,
 };
 
 /// A Database that exists, and has other names on the server.
@@ -25,13 +25,12 @@ fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Clai
     for other in others {
         graph.put(Object::Database(other.into()));
     }
-    graph.put_lease(Lease {
-        name: lease_name(ClaimKind::Database, "i1", "orders"),
-        uid: "l1".to_owned(),
-        resource_version: "3".to_owned(),
+    let lease = Lease {
+        metadata: metadata(Resource::Lease, &lease_name(ClaimKind::Database, "i1", "orders"), "l1"),
         holder: holder.to_owned(),
         database: database.map(str::to_owned),
-    });
+    };
+    graph.put(Object::Lease(lease.into()));
     graph.database_world("tenant-t1").claims
 }
 
@@ -44,9 +43,9 @@ fn renamed(name: &str, database: Database) -> Database {
 #[test]
 fn a_holder_is_gone_only_where_it_is_named() {
     let held_up = |claims: Claims| match hold(&claims.unwrap(), &made()) {
-        Hold::Both => "both".to_owned(),
-        Hold::Do(step) => shown(&step),
-        Hold::Lost(_, holder) => format!("{holder:?}"),
+        Ok(None) => "both".to_owned(),
+        Err(step) => shown(&step),
+        Ok(Some((_, holder))) => format!("{holder:?}"),
     };
     assert_eq!(held_up(held()), "both");
     assert_eq!(held_up(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
@@ -143,7 +142,7 @@ fn c05_who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which()
 fn what_is_gone_does_not_come_back_by_a_late_answer() {
     let mut graph = Graph::default();
     let object = || Object::Tenant(tenant().into());
-    let key = object().key();
+    let key = object().metadata().key();
     graph.put(object());
     graph.remove(&key, "t1");
     graph.put(object());

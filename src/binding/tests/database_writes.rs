@@ -4,7 +4,7 @@ use super::build::*;
 use super::databases::{alone, another, complete, done, observed, seen, status, unbound, unclaimed, with};
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
-use crate::binding::{DatabaseWorld, Observation, Operation, Step, plan_database};
+use crate::binding::{DatabaseWorld, Observation, Operation, Resource, Step, plan_database};
 
 #[test]
 fn the_record_holds_the_whole_identity() {
@@ -123,7 +123,7 @@ fn e09_an_import_that_goes_is_said_to_be_kept() {
 #[test]
 fn a_claim_belongs_to_the_database_and_goes_with_it() {
     let step = plan_database(&unclaimed(with(made(), complete())), now());
-    let Operation::CreateLease { body } = &write(&step).operation else { panic!() };
+    let Operation::Create { resource: Resource::Lease, body } = &write(&step).operation else { panic!() };
     let metadata = &body["metadata"];
     assert_eq!(metadata["name"], free().unwrap()[0].lease);
     assert_eq!(metadata["labels"][names::CLAIM_LABEL], "database");

@@ -4,7 +4,7 @@ use super::build::*;
 use crate::api::conditions::{ConditionStatus, InstanceReason};
 use crate::api::names;
 use crate::binding::{
-    Graph, Instance, InstanceObservation, InstanceWorld, Object, Operation, Status, Tenant, plan_instance,
+    Graph, Instance, InstanceObservation, Object, Operation, Status, Step, Tenant, plan_instance,
 };
 
 fn protected() -> Instance {
@@ -13,62 +13,55 @@ fn protected() -> Instance {
     instance
 }
 
-fn deleting(databases: &[&str], waiting: &[&str]) -> InstanceWorld {
+/// The step for an Instance that is being deleted, beside Databases of these names and this Tenant.
+fn deleting(databases: &[&str], tenant: Option<Tenant>) -> Step {
     let mut instance = protected();
     instance.metadata.is_deleting = true;
-    let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-    InstanceWorld {
-        instance: Some(instance),
-        databases: names(databases),
-        waiting: names(waiting),
-        observation: InstanceObservation::NotObserved,
+    let mut graph = Graph::default();
+    for name in databases {
+        let mut database = legacy();
+        (*name).clone_into(&mut database.metadata.name);
+        graph.put(Object::Database(database.into()));
     }
+    if let Some(tenant) = tenant {
+        graph.put(Object::Tenant(tenant.into()));
+    }
+    plan_instance(&instance, &graph, &InstanceObservation::NotObserved, now())
 }
 
-fn step(world: &InstanceWorld) -> String {
-    shown(&plan_instance(world, now()))
+fn observed(instance: Instance, observation: InstanceObservation) -> Step {
+    plan_instance(&instance, &Graph::default(), &observation, now())
 }
 
 #[test]
 fn e14_stays_while_something_refers_to_it() {
-    for (databases, waiting) in
-        [(&["a"][..], &[][..]), (&[][..], &["team/b"][..]), (&["a", "c"][..], &["team/b"][..])]
-    {
-        assert_eq!(step(&deleting(databases, waiting)), "ReportStatus Deleting/DeletionBlocked");
+    for (databases, waiting) in [(&["a"][..], None), (&[], Some(tenant())), (&["a", "c"], Some(tenant()))] {
+        assert_eq!(shown(&deleting(databases, waiting)), "ReportStatus Deleting/DeletionBlocked");
     }
-    let text = message(&plan_instance(&deleting(&["a", "c"], &["team/b"]), now()));
+    let text = message(&deleting(&["a", "c"], Some(tenant())));
     assert!(
-        text.contains("2 PostgreSQLDatabases (\"a\", \"c\") and 1 unbound PostgreSQLTenant (\"team/b\")"),
+        text.contains(
+            "2 PostgreSQLDatabases (\"a\", \"c\") and 1 unbound PostgreSQLTenant (\"team/orders\")"
+        ),
         "{text}"
     );
-    assert_eq!(step(&deleting(&[], &[])), "RemoveInstanceFinalizer");
+    assert_eq!(shown(&deleting(&[], None)), "RemoveInstanceFinalizer");
 }
 
 #[test]
 fn e16_a_lost_or_deleting_tenant_does_not_block() {
-    let waiting = |tenant: Tenant| {
-        let mut graph = Graph::default();
-        let Some(instance) = deleting(&[], &[]).instance else { panic!() };
-        graph.put(Object::Instance(instance.into()));
-        graph.put(Object::Tenant(tenant.into()));
-        graph.instance_world("main").waiting
-    };
-    assert_eq!(waiting(tenant()), ["team/orders"]);
-    assert!(waiting(tenant().deleting()).is_empty());
-    assert!(waiting(tenant().phase("Lost", "DatabaseLost")).is_empty());
-    assert!(waiting(tenant().bound_to("tenant-t1", "d1")).is_empty());
+    for tenant in
+        [tenant().deleting(), tenant().phase("Lost", "DatabaseLost"), tenant().bound_to("tenant-t1", "d1")]
+    {
+        assert_eq!(shown(&deleting(&[], Some(tenant))), "RemoveInstanceFinalizer");
+    }
 }
 
 #[test]
 fn it_is_protected_first_and_then_shown_as_it_was_observed() {
-    let world = |instance, observation| InstanceWorld {
-        instance: Some(instance),
-        observation,
-        ..InstanceWorld::default()
-    };
-    assert_eq!(step(&world(instance(), InstanceObservation::NotObserved)), "AddInstanceFinalizer");
+    assert_eq!(shown(&observed(instance(), InstanceObservation::NotObserved)), "AddInstanceFinalizer");
     assert_eq!(
-        step(&world(protected(), InstanceObservation::NotObserved)),
+        shown(&observed(protected(), InstanceObservation::NotObserved)),
         "ReportStatus Pending/ServerNotObserved"
     );
     let ready = |generation| InstanceObservation::Ready {
@@ -78,10 +71,10 @@ fn it_is_protected_first_and_then_shown_as_it_was_observed() {
         extensions: Vec::new(),
         note: None,
     };
-    assert_eq!(step(&world(protected(), ready(1))), "ReportStatus Ready/Ready");
-    assert_eq!(step(&world(protected(), ready(0))), "ReportStatus Pending/ServerNotObserved");
+    assert_eq!(shown(&observed(protected(), ready(1))), "ReportStatus Ready/Ready");
+    assert_eq!(shown(&observed(protected(), ready(0))), "ReportStatus Pending/ServerNotObserved");
     let invalid = Instance { fault: Some("spec.endpoint.host: bad".to_owned()), ..protected() };
-    assert_eq!(step(&world(invalid, ready(1))), "ReportStatus Pending/InvalidSpec");
+    assert_eq!(shown(&observed(invalid, ready(1))), "ReportStatus Pending/InvalidSpec");
 }
 
 #[test]
@@ -98,21 +91,16 @@ fn f12_f13_another_server_is_not_trusted_before_a_person_confirms_it() {
         extensions: Vec::new(),
         note: None,
     };
-    let world = |instance, observation| InstanceWorld {
-        instance: Some(instance),
-        observation,
-        ..InstanceWorld::default()
-    };
-    assert_eq!(step(&world(known(None), found("7001"))), "ReportStatus Ready/Ready");
-    let doubted = plan_instance(&world(known(None), found("7002")), now());
+    assert_eq!(shown(&observed(known(None), found("7001"))), "ReportStatus Ready/Ready");
+    let doubted = observed(known(None), found("7002"));
     assert_eq!(shown(&doubted), "ReportStatus Pending/InstanceIdentityChanged");
     let text = message(&doubted);
     assert!(text.contains(&format!("main {}=7002", names::CONFIRMED_SERVER_ANNOTATION)), "{text}");
     assert_eq!(
-        step(&world(known(Some("7003")), found("7002"))),
+        shown(&observed(known(Some("7003")), found("7002"))),
         "ReportStatus Pending/InstanceIdentityChanged"
     );
-    assert_eq!(step(&world(known(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
+    assert_eq!(shown(&observed(known(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
     // Once doubted, only a look at a server that is known or confirmed ends it.
     let stored = |confirmed| {
         let mut instance = known(confirmed);
@@ -122,14 +110,13 @@ fn f12_f13_another_server_is_not_trusted_before_a_person_confirms_it() {
         instance
     };
     for silent in [
-        InstanceObservation::NotYet,
         InstanceObservation::NotObserved,
         InstanceObservation::Failed { reason: InstanceReason::ServerUnreachable, message: "no".to_owned() },
     ] {
-        assert_eq!(step(&world(stored(Some("7002")), silent)), "Idle");
+        assert_eq!(shown(&observed(stored(Some("7002")), silent)), "Idle");
     }
-    assert_eq!(step(&world(stored(None), found("7001"))), "ReportStatus Ready/Ready");
-    assert_eq!(step(&world(stored(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
+    assert_eq!(shown(&observed(stored(None), found("7001"))), "ReportStatus Ready/Ready");
+    assert_eq!(shown(&observed(stored(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
 }
 
 #[test]
@@ -141,8 +128,7 @@ fn h09_what_a_server_calls_itself_is_plain_and_fits_the_definition() {
         extensions: Vec::new(),
         note: None,
     };
-    let world = InstanceWorld { instance: Some(protected()), observation, ..InstanceWorld::default() };
-    let step = plan_instance(&world, now());
+    let step = observed(protected(), observation);
     let Operation::ReplaceStatus { status: Status::Instance(status), .. } = &write(&step).operation else {
         panic!()
     };

@@ -5,7 +5,7 @@
 use super::model::Server;
 use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
-use crate::binding::{Lease, Operation, Status, StepName};
+use crate::binding::{Operation, Resource, Status, StepName};
 
 impl Simulation {
     /// The invariants, as far as they bind our writes: what is about to be written to what is stored.
@@ -13,7 +13,7 @@ impl Simulation {
         match operation {
             Operation::ReplaceStatus { object, status } => match status {
                 Status::Tenant(status) => {
-                    let key = format!("{}/{}", object.namespace.as_deref().unwrap(), object.name);
+                    let key = format!("{}/{}", object.namespace, object.name);
                     let stored = &before.tenants[&key].status.database_ref;
                     if stored.as_ref().is_some_and(|record| !record.uid.is_empty()) {
                         assert_eq!(*stored, status.database_ref, "N3: the record never changes");
@@ -48,7 +48,7 @@ impl Simulation {
                 }
                 Status::Instance(_) => {}
             },
-            Operation::Bind { object, tenant_ref, .. } => {
+            Operation::Update { object, tenant_ref: Some(tenant_ref), .. } => {
                 let stored = &before.databases[&object.name];
                 assert_eq!(
                     stored.status.phase.as_deref(),
@@ -63,17 +63,17 @@ impl Simulation {
                     other.is_none_or(|tenant| tenant.recorded_database().is_none() || self.weather.tampering)
                 );
             }
-            Operation::DeleteDatabase { object } => {
+            Operation::Delete { object } if object.resource == Resource::Database => {
                 self.check_nobody_has_alive(before, &object.uid, "deleted, and a living tenant has it");
                 self.check_nobody_alive_is_owed(before, &object.name);
                 assert_eq!(before.databases[&object.name].status.attempt, None);
             }
-            Operation::ReplaceFinalizers { object, .. } if step == StepName::RemoveDatabaseFinalizer => {
+            Operation::Update { object, .. } if step == StepName::RemoveDatabaseFinalizer => {
                 self.check_nobody_has_alive(before, &object.uid, "let go of, and a living tenant has it");
                 self.check_nobody_alive_is_owed(before, &object.name);
             }
-            Operation::DeleteLease(Lease { name, .. }) => {
-                let holder = &before.leases[name].holder;
+            Operation::Delete { object } => {
+                let holder = &before.leases[&object.name].holder;
                 let lives = before.databases.values().any(|database| database.metadata.uid == *holder);
                 assert!(!lives, "N6: a claim was taken away from a living holder");
             }

@@ -6,9 +6,8 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::build::instance;
-use crate::api::Kind;
 use crate::binding::{
-    Database, Graph, Instance, Lease, Metadata, Object, ObjectKey, ObjectVersion, Operation, Outcome, Read,
+    Database, Graph, Instance, Lease, Metadata, Object, ObjectKey, Operation, Outcome, Read, Resource,
     Status, Target, Tenant,
 };
 use crate::rules::finding::Findings;
@@ -23,7 +22,7 @@ pub(super) struct Server {
     count: u64,
 }
 
-fn is_read(stored: &Metadata, read: &ObjectVersion) -> bool {
+fn is_read(stored: &Metadata, read: &Metadata) -> bool {
     stored.uid == read.uid && stored.resource_version == read.resource_version
 }
 
@@ -34,7 +33,7 @@ impl Server {
     }
 
     pub(super) fn key(metadata: &Metadata) -> String {
-        format!("{}/{}", metadata.namespace.as_deref().unwrap_or_default(), metadata.name)
+        format!("{}/{}", metadata.namespace, metadata.name)
     }
 
     fn fresh(&mut self, metadata: &mut Metadata) {
@@ -113,9 +112,6 @@ impl Server {
         for object in self.objects() {
             graph.put(object);
         }
-        for lease in self.leases.values() {
-            graph.put_lease(lease.clone());
-        }
         graph
     }
 
@@ -123,11 +119,12 @@ impl Server {
         let tenants = self.tenants.values().cloned().map(|tenant| Object::Tenant(tenant.into()));
         let databases = self.databases.values().cloned().map(|database| Object::Database(database.into()));
         let instances = self.instances.values().cloned().map(|instance| Object::Instance(instance.into()));
-        tenants.chain(databases).chain(instances)
+        let leases = self.leases.values().cloned().map(|lease| Object::Lease(lease.into()));
+        tenants.chain(databases).chain(instances).chain(leases)
     }
 
     pub(super) fn get(&self, key: &ObjectKey) -> Option<Object> {
-        self.objects().find(|object| object.key() == *key)
+        self.objects().find(|object| object.metadata().key() == *key)
     }
 
     /// Answers a read into a graph.
@@ -142,18 +139,11 @@ impl Server {
                 }
             }
             Read::List(kind, field, value) => {
-                for object in
-                    self.objects().filter(|object| object.key().0 == *kind && has(object, field, value))
+                for object in self
+                    .objects()
+                    .filter(|object| object.metadata().key().0 == *kind && has(object, field, value))
                 {
                     graph.put(object);
-                }
-            }
-            Read::Lease(name) => {
-                let known = graph.lease(name).map(|known| known.uid.clone());
-                if let Some(lease) = self.leases.get(name) {
-                    graph.put_lease(lease.clone());
-                } else if let Some(uid) = known {
-                    graph.remove_lease(name, &uid);
                 }
             }
             Read::Namespace(_) | Read::Delivered(..) => {}
@@ -163,23 +153,16 @@ impl Server {
     /// Whether a step would be done: its preconditions hold.
     pub(super) fn admit(&self, operation: &Operation) -> Result<(), Outcome> {
         match operation {
-            Operation::ReplaceFinalizers { object, finalizers }
-            | Operation::Bind { object, finalizers, .. } => {
+            Operation::Update { object, finalizers, .. } => {
                 let stored = self.metadata(object)?;
                 let adds = finalizers.iter().any(|new| !stored.has_finalizer(new));
                 if stored.is_deleting && adds { Err(Outcome::Changed) } else { Ok(()) }
             }
-            Operation::ReplaceStatus { object, .. } | Operation::DeleteDatabase { object } => {
+            Operation::ReplaceStatus { object, .. } | Operation::Delete { object } => {
                 self.metadata(object).map(drop)
             }
-            Operation::CreateDatabase { body } => exists_not(&self.databases, body),
-            Operation::CreateLease { body } => exists_not(&self.leases, body),
-            Operation::DeleteLease(Lease { name, uid, resource_version, .. }) => self
-                .leases
-                .get(name)
-                .filter(|stored| stored.uid == *uid && stored.resource_version == *resource_version)
-                .map(drop)
-                .ok_or(Outcome::Changed),
+            Operation::Create { resource: Resource::Database, body } => exists_not(&self.databases, body),
+            Operation::Create { body, .. } => exists_not(&self.leases, body),
             Operation::DeleteDelivered { .. } => unreachable!("nothing is delivered"),
         }
     }
@@ -187,10 +170,10 @@ impl Server {
     /// Does what a step says; its preconditions hold.
     pub(super) fn apply(&mut self, operation: &Operation) {
         match operation {
-            Operation::ReplaceFinalizers { object, finalizers } => {
+            Operation::Update { object, finalizers, tenant_ref: None } => {
                 self.change(object, |metadata| metadata.finalizers.clone_from(finalizers));
             }
-            Operation::Bind { object, tenant_ref, finalizers } => {
+            Operation::Update { object, tenant_ref: Some(tenant_ref), finalizers } => {
                 self.edit_database(&object.name, |database| {
                     assert_eq!(
                         database.tenant_ref, None,
@@ -201,7 +184,7 @@ impl Server {
                     database.metadata.generation += 1;
                 });
             }
-            Operation::CreateDatabase { body } => {
+            Operation::Create { resource: Resource::Database, body } => {
                 let mut whole = body.clone();
                 whole["metadata"]["uid"] = json!("new");
                 whole["metadata"]["resourceVersion"] = json!("new");
@@ -209,7 +192,7 @@ impl Server {
             }
             Operation::ReplaceStatus { object, status } => match status {
                 Status::Tenant(status) => {
-                    self.edit_tenant(&key_of(object), |tenant| tenant.status = status.as_ref().clone());
+                    self.edit_tenant(&Self::key(object), |tenant| tenant.status = status.as_ref().clone());
                 }
                 Status::Database(status) => {
                     self.edit_database(&object.name, |database| database.status = status.as_ref().clone());
@@ -218,47 +201,47 @@ impl Server {
                     self.edit_instance(&object.name, |instance| instance.status = status.as_ref().clone());
                 }
             },
-            Operation::DeleteDatabase { object } => {
+            Operation::Delete { object } if object.resource == Resource::Lease => {
+                self.leases.remove(&object.name);
+            }
+            Operation::Delete { object } => {
                 self.edit_database(&object.name, |database| delete(&mut database.metadata));
             }
-            Operation::CreateLease { body } => {
+            Operation::Create { body, .. } => {
                 let mut whole = body.clone();
                 assert_eq!(whole["metadata"]["ownerReferences"][0]["uid"], whole["spec"]["holderIdentity"]);
                 whole["metadata"]["uid"] = self.next().into();
                 whole["metadata"]["resourceVersion"] = self.next().into();
                 let lease = Lease::of_object(&whole).unwrap();
-                self.leases.insert(lease.name.clone(), lease);
-            }
-            Operation::DeleteLease(Lease { name, .. }) => {
-                self.leases.remove(name);
+                self.leases.insert(lease.metadata.name.clone(), lease);
             }
             Operation::DeleteDelivered { .. } => unreachable!("nothing is delivered"),
         }
     }
 
     /// The stored object, if it is exactly the one that was read.
-    fn metadata(&self, object: &ObjectVersion) -> Result<&Metadata, Outcome> {
-        let stored = match object.kind {
-            Kind::PostgreSQLTenant => self.tenants.get(&key_of(object)).map(|found| &found.metadata),
-            Kind::PostgreSQLDatabase => self.databases.get(&object.name).map(|found| &found.metadata),
-            Kind::PostgreSQLInstance => self.instances.get(&object.name).map(|found| &found.metadata),
-            Kind::SecretContract => None,
+    fn metadata(&self, object: &Metadata) -> Result<&Metadata, Outcome> {
+        let stored = match object.resource {
+            Resource::Tenant => self.tenants.get(&Self::key(object)).map(|found| &found.metadata),
+            Resource::Database => self.databases.get(&object.name).map(|found| &found.metadata),
+            Resource::Instance => self.instances.get(&object.name).map(|found| &found.metadata),
+            Resource::Lease => self.leases.get(&object.name).map(|found| &found.metadata),
         };
         stored.filter(|stored| is_read(stored, object)).ok_or(Outcome::Changed)
     }
 
-    fn change(&mut self, object: &ObjectVersion, change: impl FnOnce(&mut Metadata)) {
-        match object.kind {
-            Kind::PostgreSQLTenant => {
-                self.edit_tenant(&key_of(object), |tenant| change(&mut tenant.metadata));
+    fn change(&mut self, object: &Metadata, change: impl FnOnce(&mut Metadata)) {
+        match object.resource {
+            Resource::Tenant => {
+                self.edit_tenant(&Self::key(object), |tenant| change(&mut tenant.metadata));
             }
-            Kind::PostgreSQLDatabase => {
+            Resource::Database => {
                 self.edit_database(&object.name, |database| change(&mut database.metadata));
             }
-            Kind::PostgreSQLInstance => {
+            Resource::Instance => {
                 self.edit_instance(&object.name, |instance| change(&mut instance.metadata));
             }
-            Kind::SecretContract => {}
+            Resource::Lease => {}
         }
     }
 }
@@ -302,8 +285,4 @@ pub(super) fn delete(metadata: &mut Metadata) {
 
 fn is_kept(metadata: &Metadata) -> bool {
     !metadata.is_deleting || !metadata.finalizers.is_empty()
-}
-
-fn key_of(object: &ObjectVersion) -> String {
-    format!("{}/{}", object.namespace.as_deref().unwrap_or_default(), object.name)
 }

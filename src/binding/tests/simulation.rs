@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 
 use super::build::now;
 use super::model::Server;
-use crate::api::Kind;
 use crate::binding::{
-    Graph, Lease, LiveReads, ObjectKey, Observation, Operation, Outcome, Proof, Read, Step, StepName, Tried,
-    Write, plan_database, plan_instance, plan_tenant,
+    Graph, InstanceObservation, LiveReads, ObjectKey, Observation, Operation, Outcome, Proof, Read, Resource,
+    Step, StepName, Tried, Write, plan_database, plan_instance, plan_tenant,
 };
 
 /// A small generator, so that a failure is repeated by its seed.
@@ -163,31 +162,33 @@ impl Simulation {
 
     fn plan(&self, graph: &Graph, key: &ObjectKey, tried: Option<Tried>) -> Step {
         match key.0 {
-            Kind::PostgreSQLTenant => {
+            Resource::Tenant => {
                 let mut world = graph.tenant_world(&key.1);
                 let generation = world.named.as_ref().map(|seen| seen.database.metadata.generation);
                 world.observation = self.observation(generation.unwrap_or_default());
                 world.tried = tried;
                 plan_tenant(&world, now())
             }
-            Kind::PostgreSQLDatabase => {
+            Resource::Database => {
                 let mut world = graph.database_world(&key.1.1);
                 let generation = world.database.as_ref().map(|seen| seen.database.metadata.generation);
                 world.observation = self.observation(generation.unwrap_or_default());
                 world.tried = tried;
                 plan_database(&world, now())
             }
-            _ => plan_instance(&graph.instance_world(&key.1.1), now()),
+            _ => graph.instance(&key.1.1).map_or(Step::Idle, |instance| {
+                plan_instance(instance, graph, &InstanceObservation::NotObserved, now())
+            }),
         }
     }
 
     pub(super) fn pass_tenant(&mut self, key: &str) -> Step {
         let (namespace, name) = key.split_once('/').unwrap();
-        self.pass(&(Kind::PostgreSQLTenant, (namespace.to_owned(), name.to_owned())))
+        self.pass(&(Resource::Tenant, (namespace.to_owned(), name.to_owned())))
     }
 
     pub(super) fn pass_database(&mut self, name: &str) -> Step {
-        self.pass(&(Kind::PostgreSQLDatabase, (String::new(), name.to_owned())))
+        self.pass(&(Resource::Database, (String::new(), name.to_owned())))
     }
 
     /// One pass of one of the controllers, as the real one makes it; its last step.
@@ -244,20 +245,8 @@ impl Simulation {
     /// The answer to a write goes into the graph of the controller that has made it.
     fn take_in(&mut self, controller: usize, write: &Write) {
         let key = match &write.operation {
-            Operation::ReplaceFinalizers { object, .. }
-            | Operation::Bind { object, .. }
-            | Operation::ReplaceStatus { object, .. } => {
-                (object.kind, (object.namespace.clone().unwrap_or_default(), object.name.clone()))
-            }
-            Operation::CreateDatabase { body } => {
-                let name = body["metadata"]["name"].as_str().unwrap().to_owned();
-                (Kind::PostgreSQLDatabase, (String::new(), name))
-            }
-            Operation::CreateLease { body } => {
-                let lease = &self.server.leases[body["metadata"]["name"].as_str().unwrap()];
-                self.graphs[controller].put_lease(lease.clone());
-                return;
-            }
+            Operation::Update { object, .. } | Operation::ReplaceStatus { object, .. } => object.key(),
+            Operation::Create { resource, body } => resource.key(body["metadata"]["name"].as_str().unwrap()),
             _ => return,
         };
         self.server.answer(&Read::Object(key), &mut self.graphs[controller]);
@@ -297,14 +286,10 @@ impl Simulation {
 
 fn target(operation: &Operation) -> String {
     match operation {
-        Operation::ReplaceFinalizers { object, .. }
-        | Operation::Bind { object, .. }
+        Operation::Update { object, .. }
         | Operation::ReplaceStatus { object, .. }
-        | Operation::DeleteDatabase { object } => format!("{}/{}", object.name, object.uid),
-        Operation::CreateDatabase { body } | Operation::CreateLease { body } => {
-            body["metadata"]["name"].to_string()
-        }
-        Operation::DeleteLease(Lease { name, .. }) => name.clone(),
+        | Operation::Delete { object } => format!("{}/{}", object.name, object.uid),
+        Operation::Create { body, .. } => body["metadata"]["name"].to_string(),
         Operation::DeleteDelivered { object, .. } => object.name.clone(),
     }
 }

@@ -5,7 +5,7 @@ use super::tenants::{after, alone, bound, claimed, other, refused, role_taken, w
 use crate::api::refs::DatabaseIdentity;
 use crate::api::{Kind, names};
 use crate::binding::{
-    Database, Delivered, DeliveredObject, Delivery, Observation, Operation, Outcome, Standing, Status, Step,
+    Database, DeliveredObject, Delivery, Observation, Operation, Outcome, Resource, Standing, Status, Step,
     StepName, TenantWorld, Tried, plan_tenant,
 };
 use crate::rules::Installation;
@@ -25,7 +25,9 @@ fn p02_the_finalizer_is_in_the_list_once_and_others_stay() {
     let mut tenant = tenant();
     tenant.metadata.finalizers.push("foreign/one".to_owned());
     let step = plan_tenant(&alone(tenant), now());
-    let Operation::ReplaceFinalizers { object, finalizers } = &write(&step).operation else { panic!() };
+    let Operation::Update { object, finalizers, tenant_ref: None } = &write(&step).operation else {
+        panic!()
+    };
     assert_eq!(*finalizers, ["foreign/one", names::TENANT_FINALIZER]);
     assert_eq!((object.uid.as_str(), object.resource_version.as_str()), ("t1", "7"));
 }
@@ -86,7 +88,9 @@ fn p16_a_refusal_that_was_said_is_not_written_again() {
 #[test]
 fn r08_r09_the_binding_is_guarded_by_the_version_that_was_judged() {
     let step = plan_tenant(&wanting_legacy(tenant_for_legacy().binding(), available()), now());
-    let Operation::Bind { object, tenant_ref: bound, finalizers } = &write(&step).operation else { panic!() };
+    let Operation::Update { object, tenant_ref: Some(bound), finalizers } = &write(&step).operation else {
+        panic!()
+    };
     assert_eq!((object.uid.as_str(), object.resource_version.as_str()), ("d9", "7"));
     assert_eq!(*bound, tenant_ref("t1"));
     assert_eq!(*finalizers, [names::DATABASE_FINALIZER]);
@@ -95,7 +99,7 @@ fn r08_r09_the_binding_is_guarded_by_the_version_that_was_judged() {
 #[test]
 fn the_binding_for_a_new_database_carries_everything_in_its_first_write() {
     let step = plan_tenant(&alone(tenant().binding()), now());
-    let Operation::CreateDatabase { body } = &write(&step).operation else { panic!() };
+    let Operation::Create { resource: Resource::Database, body } = &write(&step).operation else { panic!() };
     assert_eq!(body["metadata"]["name"], "tenant-t1");
     assert_eq!(body["metadata"]["finalizers"][0], names::DATABASE_FINALIZER);
     assert_eq!(body["metadata"].get("ownerReferences"), None);
@@ -179,7 +183,7 @@ fn d20_d23_other_finalizers_stay_in_the_list() {
     let mut tenant = tenant().binding().deleting();
     tenant.metadata.finalizers.push("foregroundDeletion".to_owned());
     let step = plan_tenant(&alone(tenant), now());
-    let Operation::ReplaceFinalizers { finalizers, .. } = &write(&step).operation else { panic!() };
+    let Operation::Update { finalizers, .. } = &write(&step).operation else { panic!() };
     assert_eq!(*finalizers, ["foregroundDeletion"]);
 }
 
@@ -191,18 +195,18 @@ fn delivered(world: TenantWorld) -> TenantWorld {
         uid: "e1".to_owned(),
         resource_version: "9".to_owned(),
     };
-    TenantWorld { delivered: Delivered::Known(vec![object]), ..world }
+    TenantWorld { delivered: Some(vec![object]), ..world }
 }
 
 #[test]
 fn removing_a_delivery_leaves_a_half_made_binding_half_made() {
     let world = delivered(with(tenant().binding().deleting(), made()));
-    let unread = TenantWorld { delivered: Delivered::Unknown, ..world.clone() };
+    let unread = TenantWorld { delivered: None, ..world.clone() };
     let step = plan_tenant(&unread, now());
     assert_eq!(tenant_step(&done(unread, &step)), "Wait", "that it cannot be read is said once");
     let mut world = done(world.clone(), &plan_tenant(&world, now()));
     assert_eq!(tenant_step(&world), "RemoveDelivery");
-    world.delivered = Delivered::default();
+    world.delivered = Some(Vec::new());
     assert_eq!(release(&plan_tenant(&world, now())), ("Retain".to_owned(), Some(false)));
 }
 

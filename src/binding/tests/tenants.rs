@@ -1,7 +1,7 @@
 //! The scenarios that a Tenant's plan alone decides: a world as a crash, a race or an edit leaves it, and the one step.
 
 use super::build::*;
-use crate::binding::{Database, Delivered, Outcome, Standing, StepName, Tenant, TenantWorld};
+use crate::binding::{Database, Outcome, Standing, StepName, Tenant, TenantWorld};
 
 macro_rules! scenarios {
     ($($name:ident: $world:expr => $step:expr;)+) => {
@@ -228,7 +228,7 @@ scenarios! {
         ..with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
     } => "RecordRelease Releasing/Releasing";
     d18_delivery_that_cannot_be_read_waits: TenantWorld {
-        delivered: Delivered::Unknown, ..alone(tenant().binding().deleting())
+        delivered: None, ..alone(tenant().binding().deleting())
     } => "ReportStatus Binding/Releasing";
     d19_never_owned: wanting_legacy(
         tenant_for_legacy().protected().phase("Pending", "Conflict").deleting(), other()

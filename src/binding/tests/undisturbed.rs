@@ -112,7 +112,7 @@ fn r18_fifty_tenants_for_one_database() {
 fn r16_two_tenants_for_one_name_on_the_server() {
     let mut simulation = quiet(false);
     let mut second = tenant();
-    second.metadata.namespace = Some("other".to_owned());
+    second.metadata.namespace = "other".to_owned();
     simulation.server.create_tenant(tenant());
     simulation.server.create_tenant(second);
     // Both judge before either has claimed, and before any watch shows the other's Database.

@@ -89,7 +89,7 @@ impl Simulation {
     fn any_tenant(&mut self, key: &str) -> Tenant {
         let (namespace, name) = key.split_once('/').unwrap();
         let mut tenant = if self.random.chance(50) { tenant_for_legacy() } else { tenant() };
-        tenant.metadata.namespace = Some(namespace.to_owned());
+        tenant.metadata.namespace = namespace.to_owned();
         name.clone_into(&mut tenant.metadata.name);
         let role = self.random.pick(&["orders", "mail"]).unwrap();
         match &mut tenant.target {

@@ -13,8 +13,8 @@ use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
 use super::shared::Shared;
-use crate::api::{Kind, names};
-use crate::binding::{Delivered, DeliveredObject, Metadata};
+use crate::api::{Kind, names, raw};
+use crate::binding::DeliveredObject;
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::watch;
@@ -23,8 +23,9 @@ use crate::rules::facts::ReadFailure;
 
 /// Wakes a Tenant when its Secret changes, until `ending`. Only metadata is watched, and only of what was delivered.
 pub(super) async fn follow(shared: Arc<Shared>, scope: Option<String>, ending: CancellationToken) {
+    let Some(servers) = shared.process.observer.servers() else { return };
     let secrets = kube::core::ApiResource::erase::<k8s_openapi::api::core::v1::Secret>(&());
-    let client = shared.client.clone();
+    let client = shared.process.client.clone();
     let api: Api<PartialObjectMeta<DynamicObject>> = match &scope {
         Some(namespace) => Api::namespaced_with(client, namespace, &secrets),
         None => Api::all_with(client, &secrets),
@@ -46,14 +47,11 @@ pub(super) async fn follow(shared: Arc<Shared>, scope: Option<String>, ending: C
                 // A Secret that the External Secrets Operator has made names its Tenant only in the label.
                 let label = secret.labels().get(names::TENANT_UID_LABEL);
                 for uid in owners.map(|owner| &owner.uid).chain(label).collect::<BTreeSet<_>>() {
-                    shared.observer.doubt_delivery(Some(uid));
+                    servers.doubt_delivery(Some(uid));
                 }
             }
             // What has happened before the list, no event tells.
-            Event::InitDone => {
-                shared.observer.doubt_delivery(None);
-                shared.change(|graph| graph.keys());
-            }
+            Event::InitDone => servers.doubt_delivery(None),
             Event::Init | Event::InitApply(_) => {}
         }
         std::future::ready(())
@@ -70,22 +68,20 @@ pub(super) async fn to_tenant(
     api_versions: &[String],
     namespace: &str,
     tenant_uid: &str,
-) -> Delivered {
+) -> Option<Vec<DeliveredObject>> {
     let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, tenant_uid)];
     let mut is_known = true;
     for version in api_versions {
         match objects::list_labelled(client, &objects::external_secrets(version, namespace), &labels).await {
             Ok(list) => {
-                return Delivered::Known(
-                    list.iter().filter_map(|object| delivered(version, object)).collect(),
-                );
+                return Some(list.iter().filter_map(|object| delivered(version, object)).collect());
             }
             Err(ReadFailure::Status(403 | 404)) => {}
             // Another version may still be read: a conversion that is away concerns only some.
             Err(_) => is_known = false,
         }
     }
-    if is_known { Delivered::default() } else { Delivered::Unknown }
+    is_known.then(Vec::new)
 }
 
 /// Deletes one of them. Its operator's admission is asked about that, and may be away for good: no answer from there is a no.
@@ -104,11 +100,8 @@ pub(super) async fn remove(
 }
 
 fn delivered(api_version: &str, object: &Value) -> Option<DeliveredObject> {
-    let Metadata { name, uid, resource_version, is_deleting, .. } = Metadata::of_object(object)?;
-    (!is_deleting).then(|| DeliveredObject {
-        api_version: api_version.to_owned(),
-        name,
-        uid,
-        resource_version,
-    })
+    let text = |field| raw::text(object.get("metadata"), field).map(str::to_owned);
+    let (name, uid, resource_version) = (text("name")?, text("uid")?, text("resourceVersion")?);
+    let object = DeliveredObject { api_version: api_version.to_owned(), name, uid, resource_version };
+    text("deletionTimestamp").is_none().then_some(object)
 }

@@ -1,15 +1,13 @@
 //! Binds Tenants to Databases: makes a plan from the graph, asks [`binding`](crate::binding) for the one step, does it, and comes
 //! back. No rule lives here.
 //!
-//! `shared` holds the graph and wakes passes, `read` reads live, `execute` writes, `watches` and `delivered` follow the cluster,
-//! `facts` is what a pass knows besides the graph, `observe` is the border to the data plane.
+//! `shared` holds the graph and wakes passes, `pass` plans, reads and writes, `watches` and `delivered` follow the cluster,
+//! `observe` is the border to the data plane.
 
 mod delivered;
-mod execute;
-mod facts;
 mod observe;
+mod pass;
 mod process;
-mod read;
 mod shared;
 mod watches;
 
@@ -19,17 +17,17 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-pub use observe::{Observe, Wakes, Work};
+pub use observe::Observe;
 pub use process::Process;
+pub(super) use shared::Wakes;
 
 use super::engine::{Next, Reconciler};
 use super::retry;
 use crate::api::Kind;
-use crate::binding::{LiveReads, NamespacedName, Outcome, Step, StepName, Write};
+use crate::binding::{LiveReads, NamespacedName, Outcome, Resource, Step, StepName, Tried, Write};
 use crate::cluster::events::Importance;
 use crate::cluster::request::{FailureClass, RequestError};
-use facts::Facts;
-use read::Raw;
+use pass::Pass;
 use shared::Shared;
 
 /// The most writes of one pass: a binding takes seven, a release four. One that needs more goes round in circles.
@@ -40,10 +38,9 @@ const OVERTAKEN: u32 = 5;
 const REST: Duration = Duration::from_millis(500);
 
 /// The passes over one kind.
-pub(super) struct Binding {
+struct Binding {
     kind: Kind,
-    /// The namespaces whose objects are looked at; all if there are none.
-    namespaces: Vec<String>,
+    resource: Resource,
     shared: Arc<Shared>,
     /// The objects whose last pass could not go on. Losing it costs time, never a wrong step.
     waits: Mutex<HashMap<NamespacedName, Waiting>>,
@@ -60,30 +57,26 @@ struct Waiting {
 }
 
 impl Binding {
-    pub(super) fn new(kind: Kind, namespaces: Vec<String>, shared: Arc<Shared>) -> Self {
-        Self { kind, namespaces, shared, waits: Mutex::default() }
-    }
-
     /// Steps until there is nothing more to do, or nothing that can be done now.
     async fn pass(&self, name: &NamespacedName) -> Next {
         let shared = &self.shared;
-        let key = (self.kind, name.clone());
-        let (mut reads, mut raw, mut facts) = (LiveReads::new(key.clone()), Raw::new(), Facts::default());
+        let key = (self.resource, name.clone());
+        let (mut reads, mut pass) = (LiveReads::new(key.clone()), Pass::new(shared, key));
         let waiting = self.waits(|waits| waits.get(name).copied());
         let waiting = waiting.filter(|waiting| waiting.until > Instant::now());
         let (mut turn, mut failed) = (None, waiting.and_then(|waiting| waiting.failed));
         let (mut rounds, mut overtaken) = (0, 0);
         while rounds < LONGEST_PASS {
-            let write = match facts.plan(&key, shared) {
+            let write = match pass.plan() {
                 Step::Idle => {
-                    self.rested(name);
-                    return facts.next_look(&key, shared).map_or(Next::Change, Next::After);
+                    self.waits(|waits| waits.remove(name));
+                    return pass.next_look().map_or(Next::Change, Next::After);
                 }
                 Step::Wait => return self.wait(name, FailureClass::Server, failed),
                 // It may take long, and a dead server must not hold up anybody else.
                 Step::Act(act) => {
                     turn = None;
-                    facts.act(act, &key, shared).await;
+                    Box::pin(pass.act(act)).await;
                     reads.expire();
                     rounds += 1;
                     continue;
@@ -101,19 +94,21 @@ impl Binding {
             }
             let next = reads.next(&shared.graph());
             if let Some(read) = next {
-                if !shared.read(&read, &mut raw, &mut facts).await {
+                if pass.read(&read).await.is_none() {
                     return self.wait(name, FailureClass::Server, failed);
                 }
                 reads.done(read, &shared.graph());
                 continue;
             }
             rounds += 1;
-            match execute::execute(&shared.client, &shared.namespace, &raw, &write).await {
-                Ok(_) if write.is_dry_run => facts.tried(write.name, Outcome::Admitted),
+            match pass.write(&write).await {
+                Ok(_) if write.is_dry_run => {
+                    pass.tried = Some(Tried { step: write.name, outcome: Outcome::Admitted });
+                }
                 Ok(stored) => {
-                    shared.stored(&write, &stored, &mut raw);
                     reads.written(&write, &shared.graph());
-                    facts.done();
+                    // That admission lets the binding through goes on to count.
+                    pass.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
                     // To say what failed does not mend it.
                     let says_so = matches!(write.name, StepName::ReportStatus | StepName::BackToPending);
                     failed = failed.filter(|_| says_so);
@@ -128,7 +123,7 @@ impl Binding {
                         Outcome::Changed => overtaken += 1,
                         outcome => {
                             failed = Some(write.name);
-                            facts.tried(write.name, outcome);
+                            pass.tried = Some(Tried { step: write.name, outcome });
                         }
                     }
                 }
@@ -147,10 +142,6 @@ impl Binding {
         change(&mut self.waits.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    fn rested(&self, name: &NamespacedName) {
-        self.waits(|waits| waits.remove(name));
-    }
-
     /// When to try again what cannot be done now: later each time.
     fn wait(&self, name: &NamespacedName, class: FailureClass, failed: Option<StepName>) -> Next {
         self.waits(|waits| {
@@ -162,12 +153,12 @@ impl Binding {
     }
 
     fn done(&self, name: &NamespacedName, write: &Write, stored: &Value) {
-        self.shared.metrics.step(write.name, "done");
+        self.shared.process.metrics.step(write.name, "done");
         tracing::info!(kind = self.kind.as_str(), namespace = name.0, name = name.1, "{} done", write.name);
         if let Some(event) = &write.event {
             let importance = if event.reason.is_warning() { Importance::Warning } else { Importance::Normal };
             let (reason, note) = (event.reason.as_str(), &event.message);
-            self.shared.events.record(stored, importance, "Evaluate", reason, note);
+            self.shared.process.events.record(stored, importance, "Evaluate", reason, note);
         }
     }
 
@@ -181,7 +172,7 @@ impl Binding {
             Outcome::NotSeenYet { .. } => "not-seen-yet",
             Outcome::Unavailable => "unavailable",
         };
-        self.shared.metrics.step(write.name, result);
+        self.shared.process.metrics.step(write.name, result);
         tracing::debug!(
             kind = self.kind.as_str(),
             namespace = name.0,
@@ -200,7 +191,8 @@ impl Reconciler for Binding {
     const CONCURRENCY: usize = usize::MAX;
 
     async fn reconcile(&self, name: &NamespacedName) -> Result<Next, RequestError> {
-        let is_ours = self.namespaces.is_empty() || self.namespaces.contains(&name.0);
+        let covers = |scope: &Option<String>| scope.as_ref().is_none_or(|namespace| *namespace == name.0);
+        let is_ours = self.resource != Resource::Tenant || self.shared.process.scopes.iter().any(covers);
         // Once everything was listed, all are woken.
         if is_ours && self.shared.is_listed() { Ok(self.pass(name).await) } else { Ok(Next::Change) }
     }

@@ -1,17 +1,19 @@
 //! The controllers of the three kinds together.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
+use futures::channel::mpsc;
 use futures::future::join_all;
 use kube::Client;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::observe::{Observe, Wakes};
-use super::shared::Shared;
+use super::observe::Observe;
+use super::shared::{Shared, Wakes};
 use super::{Binding, delivered, watches};
 use crate::api::{Kind, names};
+use crate::binding::Resource;
 use crate::cluster::events::Events;
 use crate::controller::metrics::Metrics;
 use crate::controller::{definitions, engine};
@@ -54,34 +56,36 @@ impl Process {
 
     /// Starts all of it; it works until `ending`.
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
-        let (shared, due) = Shared::new(&self);
-        let shared = Arc::new(shared);
-        self.observer.begin(Wakes(shared.clone()));
-        if self.observer.delivers() {
-            for scope in &self.scopes {
-                tasks.spawn(delivered::follow(shared.clone(), scope.clone(), ending.clone()));
-            }
+        let resources = [Resource::Instance, Resource::Database, Resource::Tenant];
+        let (senders, queues): (Vec<_>, Vec<_>) = resources.iter().map(|_| mpsc::unbounded()).unzip();
+        let shared = Arc::new(Shared::new(self, Wakes(resources.into_iter().zip(senders).collect())));
+        let process = &shared.process;
+        if let Some(servers) = process.observer.servers() {
+            servers.begin(shared.wakes.clone());
         }
-        for (kind, due) in due {
-            let is_scoped = kind == Kind::PostgreSQLTenant;
-            let namespaces = self.scopes.iter().flatten().filter(|_| is_scoped).cloned().collect();
-            let binding = Binding::new(kind, namespaces, shared.clone());
-            let (metrics, ending) = (self.metrics.clone(), ending.clone());
+        for scope in &process.scopes {
+            tasks.spawn(delivered::follow(shared.clone(), scope.clone(), ending.clone()));
+        }
+        for (resource, due) in resources.into_iter().zip(queues) {
+            let Some(kind) = resource.kind() else { continue };
+            let binding = Binding { kind, resource, shared: shared.clone(), waits: Mutex::default() };
+            let (metrics, ending) = (process.metrics.clone(), ending.clone());
             tasks.spawn(async move { engine::run(kind, &binding, due, &metrics, &ending).await });
         }
-        let register = |name| self.readiness.register(name, "not listed yet");
+        let register = |name| process.readiness.register(name, "not listed yet");
         let (leases, checks) = (register("leases"), Kind::POSTGRESQL.map(|kind| register(kind.plural())));
         let ending = ending.clone();
         tasks.spawn(async move {
+            let client = &shared.process.client;
             let objects = async {
-                if definitions::are_served(&shared.client, Kind::PostgreSQLTenant, &checks, &ending).await {
-                    let lists = Kind::POSTGRESQL.into_iter().zip(checks);
-                    join_all(lists.map(|(kind, check)| watches::objects(&shared, kind, check))).await;
+                if definitions::are_served(client, Kind::PostgreSQLTenant, &checks, &ending).await {
+                    let lists = resources.into_iter().zip(checks);
+                    join_all(lists.map(|(resource, check)| watches::follow(&shared, resource, check))).await;
                 }
             };
             tokio::select! {
                 () = ending.cancelled() => {}
-                () = watches::claims(&shared, leases) => {}
+                () = watches::follow(&shared, Resource::Lease, leases) => {}
                 () = objects => {}
             }
         });

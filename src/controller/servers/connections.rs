@@ -25,6 +25,7 @@ struct Held {
 /// The right to one connection.
 pub(super) struct Turn<'a> {
     connections: &'a Connections,
+    pub(super) access: Arc<Access>,
     administrator: Option<Held>,
     other: Option<Session>,
     // Last, for what is dropped last ends the turn.
@@ -36,29 +37,39 @@ impl Connections {
         Self { turns: Semaphore::new(MOST), idle: Mutex::default() }
     }
 
-    /// Waits for a turn.
-    pub(super) async fn turn(&self) -> Result<Turn<'_>, Fault> {
+    /// Waits for a turn. Only then is `access` asked how the server is reached, for the wait may be long.
+    pub(super) async fn turn<E: From<Fault>>(
+        &self,
+        access: impl FnOnce() -> Result<Arc<Access>, E>,
+    ) -> Result<Turn<'_>, E> {
         let ended = |_| Fault { kind: FaultKind::Closed, message: "the controller ends".to_owned() };
         let permit = self.turns.acquire().await.map_err(ended)?;
+        let access = access()?;
         let administrator = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
-        Ok(Turn { connections: self, administrator, other: None, _permit: permit })
+        Ok(Turn { connections: self, access, administrator, other: None, _permit: permit })
     }
 }
 
 impl Turn<'_> {
     /// The administrator's session, opened where there is none that can be used.
-    pub(super) async fn administrator(&mut self, access: &Arc<Access>) -> Result<&Session, Fault> {
+    pub(super) async fn administrator(&mut self) -> Result<&Session, Fault> {
         let held = match self.administrator.take() {
-            Some(held) if !held.session.is_closed() && held.access == *access => held,
+            Some(held) if !held.session.is_closed() && held.access == self.access => held,
             outdated => {
                 self.administrator = outdated;
                 self.close().await;
+                let access = self.access.clone();
                 let session =
                     Session::open(&access.endpoint, &access.administrator(&access.database)).await?;
-                Held { session, access: access.clone() }
+                Held { session, access }
             }
         };
         Ok(&self.administrator.insert(held).session)
+    }
+
+    /// The administrator's session that the last look went through. A new one might lead to another server.
+    pub(super) fn session(&self) -> Option<&Session> {
+        self.administrator.as_ref().map(|held| &held.session)
     }
 
     /// Ends what is open, so that the next session is a new one.
@@ -70,9 +81,9 @@ impl Turn<'_> {
     }
 
     /// Another session in place of the administrator's.
-    pub(super) async fn log_in(&mut self, access: &Access, login: &Login<'_>) -> Result<&Session, Fault> {
+    pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, Fault> {
         self.close().await;
-        Ok(self.other.insert(Session::open(&access.endpoint, login).await?))
+        Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
     }
 }
 

@@ -9,12 +9,12 @@ use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::binding::{Database, Delivery, Instance, Observation, Tenant};
 use crate::cluster::stored_secret;
-use crate::controller::binding::Observe as _;
 use crate::credentials::{self, DeliveryFault, ExternalSecret, StoreFault, Stored};
 use crate::rules::facts::Lookup;
 
 impl Servers {
-    pub(super) async fn deliver_to(
+    /// Brings the Secret of a Tenant in line.
+    pub(in crate::controller) async fn deliver(
         &self,
         tenant: &Tenant,
         database: &Database,
@@ -47,7 +47,7 @@ impl Servers {
         let name = delivery_name(&instance.metadata.name, &place.name);
         let secret = tenant.secret_name.clone().unwrap_or_else(|| name.clone());
         let delivery = credentials::Delivery {
-            namespace: place.namespace.as_deref().unwrap_or_default(),
+            namespace: &place.namespace,
             tenant: &place.name,
             tenant_uid: &place.uid,
             secret: &secret,
@@ -109,7 +109,7 @@ impl Servers {
     /// Whether the Tenant never had a Secret, or has lost it.
     async fn lacks_secret(&self, tenant: &Tenant) -> bool {
         let Some(delivered) = &tenant.status.binding else { return true };
-        let namespace = tenant.metadata.namespace.as_deref().unwrap_or_default();
+        let namespace = &tenant.metadata.namespace;
         matches!(stored_secret::read(&self.client, namespace, &delivered.name).await, Lookup::Absent)
     }
 

@@ -1,21 +1,20 @@
 //! Looks at a server: whether it can be used, which one it is, and what has changed on it.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
 use super::access::{Access, Refused};
 use super::memory::{DatabaseSeen, Server, about};
 use super::{LOOK, RETRY, Servers};
-use crate::api::Kind;
 use crate::api::conditions::InstanceReason;
-use crate::binding::{Instance, InstanceObservation, Observation, Proof};
+use crate::binding::{Instance, InstanceObservation, Observation, Proof, Resource, tenant_key};
 use crate::postgres::{Fault, FaultKind};
-use crate::provision::{Survey, Unfit, server_faults, server_notes};
+use crate::provision::{Survey, server_faults, server_notes};
 
 impl Servers {
     /// Looks at the server of an Instance, and wakes the databases that this is news for.
-    pub(super) async fn look(&self, instance: &Instance) {
+    pub(in crate::controller) async fn look(&self, instance: &Instance) {
         let name = &instance.metadata.name;
         let server = self.server(name);
         let (access, survey) = match Access::read(&self.client, &self.namespace, instance).await {
@@ -38,94 +37,69 @@ impl Servers {
             (Some(before), Some(access)) => before.endpoint != access.endpoint,
             _ => false,
         };
-        let mut present = None;
-        match survey {
+        match &survey {
             Err((reason, message)) => {
-                seen.observation = InstanceObservation::Failed { reason, message };
+                seen.observation = InstanceObservation::Failed { reason: *reason, message: message.clone() };
                 seen.next = Some(Instant::now() + RETRY);
             }
             Ok(survey) => {
-                let notes = server_notes(&survey, &known, &seen.markers);
+                let notes = server_notes(survey, &known, &seen.markers);
                 seen.markers = survey.roles.iter().map(|role| role.comment.clone()).collect();
                 seen.observation = InstanceObservation::Ready {
                     generation: instance.metadata.generation,
-                    version: survey.version,
+                    version: survey.version.clone(),
                     system_identifier: survey.server.clone(),
-                    extensions: survey.extensions,
+                    extensions: survey.extensions.clone(),
                     note: (!notes.is_empty()).then(|| notes.join("; ")),
                 };
                 seen.next = Some(Instant::now() + LOOK);
-                let databases = survey.databases.into_iter().map(|found| (found.name, i64::from(found.oid)));
-                present = Some(Present { server: survey.server, databases: databases.collect() });
             }
         }
         let has_turned = has_moved || seen.fault().is_none() != could_be_used;
         drop(seen);
-        self.tell(name, has_turned, present.as_ref());
+        self.tell(name, has_turned, survey.as_ref().ok());
     }
 
     /// Wakes the databases on a server: all of them when it has moved or can be used again or no more, else those that are not as they
     /// were seen.
     /// The Tenants say whether their server answers, so they are woken with it too.
-    fn tell(&self, instance: &str, has_turned: bool, present: Option<&Present>) {
-        let Some(wakes) = self.wakes.get() else { return };
+    fn tell(&self, instance: &str, has_turned: bool, survey: Option<&Survey>) {
         let mut memory = self.memory();
-        let mut due = Vec::new();
         for (name, seen) in memory.databases.iter_mut().filter(|(_, seen)| seen.instance == instance) {
-            let is_due = present.is_some_and(|present| has_turned || !present.agrees(seen));
+            let is_due = survey.is_some_and(|survey| has_turned || !agrees(survey, seen));
             if is_due {
                 seen.next = None;
             }
             if has_turned || is_due {
-                due.push((name.clone(), seen.tenant.clone().filter(|_| has_turned)));
+                self.wake(Resource::Database.key(name));
             }
-        }
-        drop(memory);
-        for (name, tenant) in due {
-            wakes.wake(Kind::PostgreSQLDatabase, "", &name);
-            if let Some(tenant) = tenant {
-                wakes.wake(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name);
+            if has_turned && let Some(tenant) = &seen.tenant {
+                self.wake(tenant_key(tenant));
             }
         }
     }
 }
 
-/// What one look has found on a server.
-struct Present {
-    server: String,
-    /// The OID of each database, by its name.
-    databases: HashMap<String, i64>,
-}
-
-impl Present {
-    /// Whether a database still is what it was when it was proved. One that was not proved yet waits for its own next try.
-    fn agrees(&self, seen: &DatabaseSeen) -> bool {
-        match &seen.observation {
-            Observation::NotYet => false,
-            Observation::Verified { proof: Proof { identity: Some(identity), .. }, .. } => {
-                identity.system_identifier == self.server
-                    && self.databases.get(&seen.database) == Some(&identity.database_oid)
-            }
-            _ => true,
+/// Whether a database still is what it was when it was proved. One that was not proved yet waits for its own next try.
+fn agrees(survey: &Survey, seen: &DatabaseSeen) -> bool {
+    match &seen.observation {
+        Observation::NotYet => false,
+        Observation::Verified { proof: Proof { identity: Some(identity), .. }, .. } => {
+            identity.system_identifier == survey.server
+                && survey.databases.get(&seen.database).copied().map(i64::from) == Some(identity.database_oid)
         }
+        _ => true,
     }
 }
 
 async fn survey(server: &Server, access: &Arc<Access>) -> Result<Survey, Refused> {
-    let mut turn = server.connections.turn().await.map_err(refused)?;
-    let session = turn.administrator(access).await.map_err(refused)?;
+    let mut turn = server.connections.turn(|| Ok(access.clone())).await.map_err(refused)?;
+    let session = turn.administrator().await.map_err(refused)?;
     let survey = session.survey().await.map_err(refused)?;
     let faults = server_faults(&survey);
-    if !faults.is_empty() {
-        // A session keeps the settings that it began with.
-        turn.close().await;
-    }
-    let Some((first, _)) = faults.first() else { return Ok(survey) };
-    let reason = match first {
-        Unfit::Version => InstanceReason::VersionNotSupported,
-        Unfit::ReadOnly => InstanceReason::ServerReadOnly,
-        Unfit::Rights => InstanceReason::RightsMissing,
-    };
+    let Some(&(reason, _)) = faults.first() else { return Ok(survey) };
+    // A session keeps the settings that it began with.
+    turn.close().await;
     let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
     Err((reason, format!("The server cannot be used: {}.", texts.join("; "))))
 }

@@ -7,6 +7,7 @@
 mod access;
 mod connections;
 mod deliver;
+mod job;
 mod leave;
 mod look;
 mod memory;
@@ -16,18 +17,16 @@ mod stop;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use futures::future::BoxFuture;
 use kube::Client;
 
-use super::binding::{Observe, Wakes, Work};
-use crate::api::Kind;
-use crate::binding::{Database, Delivery, Instance, InstanceObservation, Observation, Tenant};
+use super::binding::{Observe, Wakes};
+use crate::binding::{
+    Database, Delivery, Instance, InstanceObservation, ObjectKey, Observation, Resource, Tenant, tenant_key,
+};
 use crate::cluster::fence::Fence;
 use crate::credentials::Store;
-use access::Access;
-use connections::{Connections, Turn};
+use connections::Connections;
 use memory::{Asked, DatabaseSeen, Memory, Server};
-use stop::Stop;
 
 /// When a server that can be used is looked at again.
 const LOOK: Duration = Duration::from_mins(1);
@@ -74,34 +73,76 @@ impl Servers {
         self.memory().servers.entry(instance.to_owned()).or_insert_with(make).clone()
     }
 
-    /// Learns how a database is, and tells its Tenant where that is news.
-    fn learn(&self, database: &Database, extensions: &[String], observation: Observation) {
+    /// Takes what it wakes passes with when a server has news. Called once, before anything else.
+    pub(super) fn begin(&self, wakes: Wakes) {
+        let _ = self.wakes.set(wakes);
+    }
+
+    fn wake(&self, key: ObjectKey) {
+        if let Some(wakes) = self.wakes.get() {
+            wakes.wake(key);
+        }
+    }
+
+    /// What was last seen of a database, for the pass over its Tenant.
+    pub(super) fn last_seen(&self, database: &Database) -> Observation {
+        let server = self.server(&database.instance);
         let mut memory = self.memory();
         let seen = memory.databases.entry(database.metadata.name.clone());
         let seen = seen.or_insert_with(|| DatabaseSeen::new(database));
-        let is_news = seen.learn(Asked::of(database, extensions), observation);
-        drop(memory);
-        if let (true, Some(wakes), Some(tenant)) = (is_news, self.wakes.get(), &database.tenant_ref) {
-            wakes.wake(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name);
+        if seen.uid != database.metadata.uid {
+            *seen = DatabaseSeen::new(database);
+        }
+        seen.tenant.clone_from(&database.tenant_ref);
+        // What was dropped needs no server any more.
+        if let (Some(message), false) =
+            (server.lock().fault(), matches!(seen.observation, Observation::Dropped { .. }))
+        {
+            return Observation::Away { message: message.to_owned() };
+        }
+        seen.observation.clone()
+    }
+
+    /// What is known of a Tenant's Secret.
+    pub(super) fn delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
+        let access = self.server(&database.instance).lock().access.clone();
+        let memory = self.memory();
+        let seen = memory.databases.get(&database.metadata.name);
+        let seen = seen.filter(|seen| seen.uid == database.metadata.uid);
+        match seen.and_then(|seen| seen.delivered.as_ref()) {
+            Some(delivered) if delivered.is_for(tenant, access.as_ref()) => delivered.outcome.clone(),
+            _ => Delivery::Due,
         }
     }
 
-    /// A turn on a server, unless it has turned out meanwhile that it cannot be used.
-    async fn turn<'a>(&self, server: &'a Server) -> Result<(Turn<'a>, Arc<Access>), Stop> {
-        let turn = server.connections.turn().await?;
-        let seen = server.lock();
-        match (seen.fault(), &seen.access) {
-            (None, Some(access)) => Ok((turn, access.clone())),
-            (fault, _) => Err(Stop::Away(fault.unwrap_or("it was not looked at yet").to_owned())),
+    /// Somebody may have changed the Secret of the Tenant with this UID, which is woken. Without a UID: that of any Tenant.
+    pub(super) fn doubt_delivery(&self, tenant_uid: Option<&str>) {
+        for seen in self.memory().databases.values_mut() {
+            if let Some(tenant) = &seen.tenant
+                && tenant_uid.is_none_or(|uid| uid == tenant.uid)
+            {
+                self.wake(tenant_key(tenant));
+                seen.doubt_delivery();
+            }
         }
     }
 
-    /// Refuses to go on where another process may lead by now.
-    fn may_write(&self) -> Result<(), Stop> {
-        if self.fence.is_open() {
-            return Ok(());
+    /// When an object is to be looked at again though nothing has changed.
+    pub(super) fn next_look(&self, (resource, (_, name)): &ObjectKey) -> Option<Instant> {
+        match resource {
+            Resource::Instance => self.memory().servers.get(name)?.lock().next,
+            Resource::Database => self.memory().databases.get(name)?.next,
+            Resource::Tenant | Resource::Lease => None,
         }
-        Err(Stop::Away("this controller does not lead any more".to_owned()))
+    }
+
+    /// An object is gone.
+    pub(super) fn forget(&self, (resource, (_, name)): &ObjectKey) {
+        match resource {
+            Resource::Instance => drop(self.memory().servers.remove(name)),
+            Resource::Database => drop(self.memory().databases.remove(name)),
+            Resource::Tenant | Resource::Lease => {}
+        }
     }
 }
 
@@ -121,100 +162,11 @@ impl Observe for Servers {
             .map_or(Observation::Due, |seen| seen.answer(&asked))
     }
 
-    fn last_seen(&self, database: &Database) -> Observation {
-        let server = self.server(&database.instance);
-        let mut memory = self.memory();
-        let seen = memory.databases.entry(database.metadata.name.clone());
-        let seen = seen.or_insert_with(|| DatabaseSeen::new(database));
-        if seen.uid != database.metadata.uid {
-            *seen = DatabaseSeen::new(database);
-        }
-        seen.tenant.clone_from(&database.tenant_ref);
-        // What was dropped needs no server any more.
-        if let (Some(message), false) =
-            (server.lock().fault(), matches!(seen.observation, Observation::Dropped { .. }))
-        {
-            return Observation::Away { message: message.to_owned() };
-        }
-        seen.observation.clone()
-    }
-
     fn instance(&self, instance: &Instance) -> InstanceObservation {
         self.server(&instance.metadata.name).lock().observation(instance)
     }
 
-    fn delivers(&self) -> bool {
-        true
-    }
-
-    fn delivery(&self, tenant: &Tenant, database: &Database, instance: &Instance) -> Delivery {
-        let access = self.server(&instance.metadata.name).lock().access.clone();
-        let memory = self.memory();
-        let seen = memory.databases.get(&database.metadata.name);
-        let seen = seen.filter(|seen| seen.uid == database.metadata.uid);
-        match seen.and_then(|seen| seen.delivered.as_ref()) {
-            Some(delivered) if delivered.is_for(tenant, access.as_ref()) => delivered.outcome.clone(),
-            _ => Delivery::Due,
-        }
-    }
-
-    fn doubt_delivery(&self, tenant_uid: Option<&str>) {
-        let mut tenant = None;
-        for seen in self.memory().databases.values_mut() {
-            let named = seen.tenant.as_ref().filter(|tenant| Some(tenant.uid.as_str()) == tenant_uid);
-            if named.is_some() || tenant_uid.is_none() {
-                tenant = named.cloned();
-                seen.doubt_delivery();
-            }
-        }
-        if let (Some(wakes), Some(tenant)) = (self.wakes.get(), tenant) {
-            wakes.wake(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name);
-        }
-    }
-
-    fn work<'a>(&'a self, work: Work<'a>) -> BoxFuture<'a, ()> {
-        Box::pin(async move {
-            match work {
-                Work::Look(instance) => self.look(instance).await,
-                Work::Provision { database, instance, extensions } => {
-                    let outcome = self.provision(database, instance, extensions).await;
-                    self.conclude(database, extensions, outcome);
-                }
-                Work::Drop { database, instance } => {
-                    let outcome = self.leave(database, instance).await;
-                    self.conclude(database, &[], outcome);
-                }
-            }
-        })
-    }
-
-    fn deliver<'a>(
-        &'a self,
-        tenant: &'a Tenant,
-        database: &'a Database,
-        instance: &'a Instance,
-    ) -> BoxFuture<'a, Delivery> {
-        Box::pin(self.deliver_to(tenant, database, instance))
-    }
-
-    fn next_look(&self, kind: Kind, name: &str) -> Option<Duration> {
-        let next = match kind {
-            Kind::PostgreSQLInstance => self.server(name).lock().next,
-            _ => self.memory().databases.get(name).and_then(|seen| seen.next),
-        };
-        next.map(|next| next.saturating_duration_since(Instant::now()))
-    }
-
-    fn forget(&self, kind: Kind, name: &str) {
-        let mut memory = self.memory();
-        match kind {
-            Kind::PostgreSQLInstance => drop(memory.servers.remove(name)),
-            Kind::PostgreSQLDatabase => drop(memory.databases.remove(name)),
-            Kind::PostgreSQLTenant | Kind::SecretContract => {}
-        }
-    }
-
-    fn begin(&self, wakes: Wakes) {
-        let _ = self.wakes.set(wakes);
+    fn servers(&self) -> Option<&Servers> {
+        Some(self)
     }
 }

@@ -1,16 +1,13 @@
 //! Makes a database and its role, or what is missing of them, and proves that they can be used. Each round looks at the server
 //! and at the stored credential, asks for the one next thing, and does it: so it goes on wherever a crash has left it.
 
-use std::sync::Arc;
-
-use super::access::Access;
-use super::memory::Server;
-use super::{Servers, Stop, Turn};
+use super::connections::Turn;
+use super::job::Job;
+use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::api::postgresql_database::effective::Source;
 use crate::api::{Kind, raw};
-use crate::binding::{Database, Instance, Observation, Proof};
+use crate::binding::{Database, Observation, Proof};
 use crate::cluster::objects;
 use crate::credentials::{Credential, Owner, Password, StoreFault, Stored};
 use crate::postgres::{Fault, FaultKind, Login};
@@ -21,47 +18,9 @@ use crate::rules::facts::Lookup;
 /// The most rounds: a new database takes six, a rotation two more.
 const ROUNDS: usize = 12;
 
-impl Servers {
-    /// Makes and proves a database; of an imported one only the latter.
-    pub(super) async fn provision(
-        &self,
-        database: &Database,
-        instance: &Instance,
-        extensions: &[String],
-    ) -> Result<Observation, Stop> {
-        let server = self.server(&database.instance);
-        let job = Job { servers: self, server: &server, database, instance, extensions };
-        if database.source == Source::Import.as_str() { job.import().await } else { job.ensure().await }
-    }
-}
-
-/// One database on one server.
-struct Job<'a> {
-    servers: &'a Servers,
-    server: &'a Server,
-    database: &'a Database,
-    instance: &'a Instance,
-    extensions: &'a [String],
-}
-
 impl Job<'_> {
-    fn uid(&self) -> &str {
-        &self.database.metadata.uid
-    }
-
-    /// The identity on record, which outlives the loss of the credential.
-    fn recorded(&self) -> Option<Evidence> {
-        self.database.status.identity.as_ref().map(evidence)
-    }
-
-    async fn look(&self, turn: &mut Turn<'_>, access: &Arc<Access>) -> Result<Found, Stop> {
-        let Database { database, login_role, .. } = self.database;
-        let found = turn.administrator(access).await?.look(database, login_role, self.uid()).await?;
-        is_trusted(self.instance, &found.server)?;
-        Ok(found)
-    }
-
-    async fn ensure(&self) -> Result<Observation, Stop> {
+    /// Makes and proves a database.
+    pub(super) async fn ensure(&self) -> Result<Observation, Stop> {
         let (store, database) = (&self.servers.store, self.database);
         let role = &database.login_role;
         let wanted = Wanted {
@@ -74,8 +33,7 @@ impl Job<'_> {
         let recorded = self.recorded();
         let mut stored = store.read(self.uid()).await?;
         for _ in 0..ROUNDS {
-            let (mut turn, access) = self.servers.turn(self.server).await?;
-            let found = self.look(&mut turn, &access).await?;
+            let (mut turn, found) = self.look().await?;
             let credential = stored.as_ref().map(|stored| &stored.credential);
             let kept = Kept {
                 has_credential: credential.is_some(),
@@ -93,7 +51,7 @@ impl Job<'_> {
             if action != Action::LogIn && kept.evidence.is_none() && database.status.attempt.is_none() {
                 return Ok(Observation::Clear);
             }
-            self.servers.may_write()?;
+            self.may_write()?;
             match (action, stored.take()) {
                 (Action::StoreCredential, _) => {
                     drop(turn);
@@ -116,29 +74,29 @@ impl Job<'_> {
                 }
                 (Action::TakeOver, own) => {
                     stored = self.take_over(own).await?;
-                    turn.administrator(&access).await?.set_marker(role, &marker(self.uid())).await?;
+                    turn.administrator().await?.set_marker(role, &marker(self.uid())).await?;
                 }
                 (Action::CreateRole, Some(before)) => {
                     let password = before.credential.password.expose();
-                    let session = turn.administrator(&access).await?;
+                    let session = turn.administrator().await?;
                     session.create_role(role, password, &marker(self.uid())).await?;
                     stored = Some(before);
                 }
                 (Action::Rotate, Some(before)) => {
-                    stored = Some(self.rotate(&mut turn, &access, before).await?);
+                    stored = Some(self.rotate(&mut turn, before).await?);
                 }
                 (Action::LogIn, Some(before)) => {
                     let is_new = before.credential.evidence.is_none();
-                    let proved = self.prove(&mut turn, &access, before, &found).await;
+                    let proved = self.prove(&mut turn, before, &found).await;
                     drop(turn);
                     // Another leader has deleted it while it was being made here: nobody else would ever drop it.
                     if is_new && proved.is_err() && store.read(self.uid()).await?.is_none() {
-                        return self.servers.leave(database, self.instance).await;
+                        return self.leave().await;
                     }
                     return proved;
                 }
                 (action, before) => {
-                    let session = turn.administrator(&access).await?;
+                    let session = turn.administrator().await?;
                     if action == Action::Open {
                         session.open_database(&database.database, role).await?;
                     } else {
@@ -192,33 +150,22 @@ impl Job<'_> {
     }
 
     /// Gives the role the next password, and keeps it as the present one once a login has proved it.
-    async fn rotate(
-        &self,
-        turn: &mut Turn<'_>,
-        access: &Arc<Access>,
-        stored: Stored,
-    ) -> Result<Stored, Stop> {
+    async fn rotate(&self, turn: &mut Turn<'_>, stored: Stored) -> Result<Stored, Stop> {
         // A move that is interrupted here is taken up again, because the next password is still waiting.
         let stored = self.servers.store.relocate(&self.owner(), stored).await?;
         let (role, before) = (&self.database.login_role, stored.credential.clone());
         let password = before.next.clone().unwrap_or_else(|| before.password.clone());
-        turn.administrator(access).await?.set_password(role, password.expose()).await?;
+        turn.administrator().await?.set_password(role, password.expose()).await?;
         let login = Login { user: role, password: password.expose(), database: &self.database.database };
-        turn.log_in(access, &login).await.map_err(|fault| Stop::login(fault, self.database))?;
+        turn.log_in(&login).await.map_err(|fault| Stop::login(fault, self.database))?;
         let credential = Credential { password, next: None, changed_at: clock::now(), ..before };
         Ok(self.servers.store.replace(&self.owner(), &stored, &credential).await?)
     }
 
     /// Logs in, adds what extensions are missing, and records what identifies the database.
-    async fn prove(
-        &self,
-        turn: &mut Turn<'_>,
-        access: &Arc<Access>,
-        stored: Stored,
-        found: &Found,
-    ) -> Result<Observation, Stop> {
+    async fn prove(&self, turn: &mut Turn<'_>, stored: Stored, found: &Found) -> Result<Observation, Stop> {
         let credential = &stored.credential;
-        let (extensions, missing_extensions) = self.log_in(turn, access, credential, true).await?;
+        let (extensions, missing_extensions) = self.log_in(turn, credential, true).await?;
         let evidence = seen(found);
         if credential.evidence.as_ref() != Some(&evidence) {
             let credential = Credential { evidence: Some(evidence.clone()), ..credential.clone() };
@@ -247,7 +194,7 @@ impl Job<'_> {
     }
 
     /// An imported database is only looked at.
-    async fn import(&self) -> Result<Observation, Stop> {
+    pub(super) async fn import(&self) -> Result<Observation, Stop> {
         let database = self.database;
         let refused = |text: String| Stop::Failed(DatabaseReason::ImportRefused, text);
         let Some(place) = &database.credential else {
@@ -258,8 +205,7 @@ impl Job<'_> {
             stored => stored?,
         };
         let credential = &stored.credential;
-        let (mut turn, access) = self.servers.turn(self.server).await?;
-        let found = self.look(&mut turn, &access).await?;
+        let (mut turn, found) = self.look().await?;
         if let Some(recorded) = self.recorded()
             && !is_still_imported(&recorded, &found)
         {
@@ -267,7 +213,7 @@ impl Job<'_> {
                 format!("the database {:?} that was imported is not there any more", database.database);
             return Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
         }
-        let mut faults = import_faults(&database.database, &database.login_role, &access.user, &found);
+        let mut faults = import_faults(&database.database, &database.login_role, &turn.access.user, &found);
         if credential.username != database.login_role {
             faults.push(format!(
                 "the credential is for the role {:?}, and spec.loginRole is {:?}",
@@ -277,7 +223,7 @@ impl Job<'_> {
         if !faults.is_empty() {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
-        let (extensions, missing_extensions) = self.log_in(&mut turn, &access, credential, false).await?;
+        let (extensions, missing_extensions) = self.log_in(&mut turn, credential, false).await?;
         let identity = Some(identity(&seen(&found)));
         Ok(self.verified(Proof {
             identity,
@@ -292,13 +238,12 @@ impl Job<'_> {
     async fn log_in(
         &self,
         turn: &mut Turn<'_>,
-        access: &Access,
         credential: &Credential,
         adds: bool,
     ) -> Result<(Vec<String>, Option<String>), Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        let opened = turn.log_in(access, &login).await;
+        let opened = turn.log_in(&login).await;
         let session = opened.map_err(|fault| Stop::login(fault, self.database))?;
         if self.extensions.is_empty() {
             return Ok((Vec::new(), None));
@@ -308,8 +253,8 @@ impl Job<'_> {
         let mut faults: Vec<(&String, Fault)> = Vec::new();
         for name in self.extensions.iter().filter(is_missing) {
             if adds {
-                self.servers.may_write()?;
-                faults.extend(session.create_extension(name, None).await.err().map(|fault| (name, fault)));
+                self.may_write()?;
+                faults.extend(session.create_extension(name).await.err().map(|fault| (name, fault)));
             } else {
                 let message = "an imported database is not changed".to_owned();
                 faults.push((name, Fault { kind: FaultKind::Other, message }));
@@ -317,10 +262,11 @@ impl Job<'_> {
         }
         // Inside the database the administrator is a guest, and comes only for what the role may not do.
         if faults.iter().any(|(_, fault)| fault.kind == FaultKind::NotPermitted) {
-            let session = turn.log_in(access, &access.administrator(database)).await?;
+            let access = turn.access.clone();
+            let session = turn.log_in(&access.administrator(database)).await?;
             for (name, fault) in &mut faults {
                 if fault.kind == FaultKind::NotPermitted {
-                    match session.create_extension(name, None).await {
+                    match session.create_extension(name).await {
                         Ok(()) => fault.kind = FaultKind::Exists,
                         Err(again) => *fault = again,
                     }
@@ -357,16 +303,6 @@ fn new_credential(database: &Database, evidence: Option<Evidence>) -> Result<Cre
     })
 }
 
-/// Whether a server is the one that the Instance has on record, or that an administrator has confirmed.
-pub(super) fn is_trusted(instance: &Instance, server: &str) -> Result<(), Stop> {
-    let recorded = instance.status.system_identifier.as_deref().unwrap_or_default();
-    let is_same = recorded.is_empty() || server.is_empty() || recorded == server;
-    if is_same || instance.confirmed_server.as_deref() == Some(server) {
-        return Ok(());
-    }
-    Err(Stop::Away("another server answers at the endpoint".to_owned()))
-}
-
 fn seen(found: &Found) -> Evidence {
     Evidence {
         server: found.server.clone(),
@@ -380,13 +316,5 @@ fn identity(evidence: &Evidence) -> ServerIdentity {
         system_identifier: evidence.server.clone(),
         database_oid: i64::from(evidence.database),
         role_oid: i64::from(evidence.role),
-    }
-}
-
-pub(super) fn evidence(identity: &ServerIdentity) -> Evidence {
-    Evidence {
-        server: identity.system_identifier.clone(),
-        database: u32::try_from(identity.database_oid).unwrap_or_default(),
-        role: u32::try_from(identity.role_oid).unwrap_or_default(),
     }
 }

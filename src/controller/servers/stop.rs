@@ -1,9 +1,8 @@
 //! Why work on a server ended early, and what that means for the database.
 
-use super::Servers;
 use crate::api::conditions::DatabaseReason;
-use crate::api::{Kind, names};
-use crate::binding::{Database, Observation};
+use crate::api::names;
+use crate::binding::Database;
 use crate::credentials::{CLUSTER_MOUNT, StoreFault};
 use crate::postgres::{Fault, FaultKind};
 use crate::provision::Obstacle;
@@ -98,27 +97,4 @@ fn set_a_new_one(name: &str) -> String {
         "To set a new one: kubectl annotate --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} \
          database.ayatori.ddupan.top/rotate=\"$(date +%s)\""
     )
-}
-
-impl Servers {
-    /// Learns what came of work on a database. Where its server is at fault, that one is looked at next.
-    pub(super) fn conclude(
-        &self,
-        database: &Database,
-        extensions: &[String],
-        outcome: Result<Observation, Stop>,
-    ) {
-        let observation = match outcome {
-            Ok(observation) => observation,
-            Err(Stop::Failed(reason, message)) => Observation::Failed { reason, message },
-            Err(Stop::Away(message)) => {
-                self.server(&database.instance).lock().next = None;
-                if let Some(wakes) = self.wakes.get() {
-                    wakes.wake(Kind::PostgreSQLInstance, "", &database.instance);
-                }
-                Observation::Away { message }
-            }
-        };
-        self.learn(database, extensions, observation);
-    }
 }

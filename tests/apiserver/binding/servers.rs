@@ -53,7 +53,7 @@ impl Observe for Servers {
 
     fn instance(&self, instance: &Instance) -> InstanceObservation {
         match self.at(&instance.metadata.name) {
-            Found::Silence => InstanceObservation::NotYet,
+            Found::Silence => InstanceObservation::NotObserved,
             Found::Fault(message) => {
                 InstanceObservation::Failed { reason: InstanceReason::ServerUnreachable, message }
             }

@@ -1,0 +1,255 @@
+//! What one pass can do: plan, read live, write, and act outside of the objects. It decides nothing: object, content and
+//! preconditions of a write come with the step.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use super::shared::Shared;
+use super::{Process, delivered};
+use crate::api::Kind;
+use crate::api::refs::TenantRef;
+use crate::binding::{
+    Act, DeliveredObject, Delivery, Metadata, ObjectKey, Operation, Read, Resource, Step, Tried, Write,
+    plan_database, plan_instance, plan_tenant,
+};
+use crate::cluster::objects;
+use crate::cluster::request::RequestError;
+use crate::process::clock;
+use crate::rules::facts::{Lookup, ReadFailure};
+
+/// When a Secret that could not be delivered is tried again: what stands in its way may be a Secret that no watch shows.
+const REFUSED_DELIVERY: Duration = Duration::from_secs(8);
+
+/// One pass over one object, with what it knows besides the graph.
+pub(super) struct Pass<'a> {
+    shared: &'a Shared,
+    key: ObjectKey,
+    /// The objects as they were read: what is written back is what was read.
+    raw: HashMap<ObjectKey, Value>,
+    /// Whether the Tenant's namespace is being deleted.
+    is_terminating: bool,
+    /// What was delivered to a Tenant that goes; none where that cannot be listed.
+    delivered: Option<Vec<DeliveredObject>>,
+    delivery: Option<Delivery>,
+    pub(super) tried: Option<Tried>,
+}
+
+impl<'a> Pass<'a> {
+    pub(super) fn new(shared: &'a Shared, key: ObjectKey) -> Self {
+        let (raw, delivered) = (HashMap::new(), Some(Vec::new()));
+        Self { shared, key, raw, is_terminating: false, delivered, delivery: None, tried: None }
+    }
+
+    /// The next step, by all that is known now.
+    pub(super) fn plan(&self) -> Step {
+        let (observer, (resource, name)) = (&self.shared.process.observer, &self.key);
+        match resource {
+            Resource::Tenant => {
+                let mut world = self.shared.graph().tenant_world(name);
+                match (&world.tenant, &world.named, observer.servers()) {
+                    (Some(tenant), Some(named), Some(servers)) => {
+                        world.observation = servers.last_seen(&named.database);
+                        let remembered = || servers.delivery(tenant, &named.database);
+                        world.delivery = self.delivery.clone().unwrap_or_else(remembered);
+                    }
+                    (_, Some(named), None) => world.observation = observer.database(&named.database, &[]),
+                    _ => {}
+                }
+                world.is_terminating = self.is_terminating;
+                world.delivered.clone_from(&self.delivered);
+                world.tried.clone_from(&self.tried);
+                plan_tenant(&world, clock::now())
+            }
+            Resource::Database => {
+                let mut world = self.shared.graph().database_world(&name.1);
+                if let Some(seen) = &world.database {
+                    world.observation = observer.database(&seen.database, world.extensions());
+                }
+                world.tried.clone_from(&self.tried);
+                plan_database(&world, clock::now())
+            }
+            Resource::Instance => {
+                let graph = self.shared.graph();
+                let Some(instance) = graph.instance(&name.1) else { return Step::Idle };
+                plan_instance(instance, &graph, &observer.instance(instance), clock::now())
+            }
+            Resource::Lease => Step::Idle,
+        }
+    }
+
+    /// Does what a plan asks for outside of the objects.
+    pub(super) async fn act(&mut self, act: Act) {
+        let Some(servers) = self.shared.process.observer.servers() else { return };
+        let (_, name) = &self.key;
+        match act {
+            Act::Deliver => {
+                let world = self.shared.graph().tenant_world(name);
+                if let (Some(tenant), Some(named), Some(instance)) =
+                    (world.tenant, world.named, world.instance)
+                {
+                    self.delivery = Some(servers.deliver(&tenant, &named.database, &instance).await);
+                }
+            }
+            Act::LookAtServer => {
+                let instance = self.shared.graph().instance(&name.1).cloned();
+                if let Some(instance) = instance {
+                    servers.look(&instance).await;
+                }
+            }
+            Act::Provision | Act::Drop => {
+                let world = self.shared.graph().database_world(&name.1);
+                if let (Some(seen), Some(instance)) = (&world.database, &world.instance) {
+                    servers.work(act, &seen.database, instance, world.extensions()).await;
+                }
+            }
+        }
+    }
+
+    /// When to look again though nothing has changed.
+    pub(super) fn next_look(&self) -> Option<Duration> {
+        if let Some(Delivery::Failed { .. }) = self.delivery {
+            return Some(REFUSED_DELIVERY);
+        }
+        let next = self.shared.process.observer.servers()?.next_look(&self.key)?;
+        Some(next.saturating_duration_since(Instant::now()))
+    }
+
+    /// Makes one live read and takes in the answer; none where there was none. A read that fails never says "gone".
+    pub(super) async fn read(&mut self, read: &Read) -> Option<()> {
+        let shared = self.shared;
+        let Process { client, installation, .. } = &shared.process;
+        match read {
+            Read::Object(key @ (resource, (namespace, name))) => {
+                // What was made while the question was under way is not gone.
+                let known = shared.graph().get(key).map(|known| known.metadata().uid.clone());
+                // A record may hold a namespace that cannot exist, and whose address would be another one.
+                let found = if *resource == Resource::Tenant && !objects::is_segment(namespace) {
+                    Lookup::Absent
+                } else {
+                    objects::read(client, &shared.path(*resource, namespace), name).await
+                };
+                match (found, known) {
+                    (Lookup::Found(object), _) => self.keep(*resource, object)?,
+                    (Lookup::Absent, Some(uid)) => shared.gone(key.clone(), &uid),
+                    (Lookup::Absent, None) => {}
+                    _ => return None,
+                }
+            }
+            Read::List(resource, field, value) => {
+                let path = shared.path(*resource, "");
+                for object in objects::list(client, &path, &[(field, value)]).await.ok()? {
+                    self.keep(*resource, object)?;
+                }
+            }
+            Read::Namespace(name) => {
+                self.is_terminating = match objects::read(client, "/api/v1/namespaces", name).await {
+                    Lookup::Found(namespace) => namespace.pointer("/metadata/deletionTimestamp").is_some(),
+                    Lookup::Absent => true,
+                    _ => return None,
+                };
+            }
+            Read::Delivered(namespace, uid) => {
+                let versions = &installation.external_secret_api_versions;
+                self.delivered = delivered::to_tenant(client, versions, namespace, uid).await;
+            }
+        }
+        Some(())
+    }
+
+    /// Takes in an object as it is stored now.
+    fn keep(&mut self, resource: Resource, stored: Value) -> Option<()> {
+        self.raw.insert(self.shared.put(resource, &stored)?, stored);
+        Some(())
+    }
+
+    /// Sends a write and takes in the answer. Gives what was stored; null where something was deleted.
+    pub(super) async fn write(&mut self, write: &Write) -> Result<Value, RequestError> {
+        let (shared, dry_run) = (self.shared, write.is_dry_run);
+        let client = &shared.process.client;
+        let (resource, stored) = match &write.operation {
+            Operation::Update { object, finalizers, tenant_ref } => {
+                let body = updated(self.raw.get(&object.key()), object, finalizers, tenant_ref.as_ref())?;
+                let path = shared.path(object.resource, &object.namespace);
+                (object.resource, objects::replace(client, &path, &object.name, None, &body, dry_run).await?)
+            }
+            Operation::ReplaceStatus { object, status } => {
+                let Metadata { resource, namespace, name, uid, resource_version, .. } = object;
+                let body = json!({
+                    "apiVersion": resource.kind().map(Kind::api_version),
+                    "kind": resource.kind().map(Kind::as_str),
+                    "metadata": {"namespace": namespace, "name": name, "uid": uid, "resourceVersion": resource_version},
+                    "status": status,
+                });
+                let path = shared.path(*resource, namespace);
+                (*resource, objects::replace(client, &path, name, Some("status"), &body, dry_run).await?)
+            }
+            Operation::Create { resource, body } => {
+                (*resource, objects::create(client, &shared.path(*resource, ""), body, dry_run).await?)
+            }
+            Operation::Delete { object } => {
+                let path = shared.path(object.resource, &object.namespace);
+                objects::delete(client, &path, &object.name, &object.uid, &object.resource_version).await?;
+                return Ok(Value::Null);
+            }
+            Operation::DeleteDelivered { namespace, object } => {
+                delivered::remove(client, namespace, object).await?;
+                return Ok(Value::Null);
+            }
+        };
+        if !dry_run {
+            self.keep(resource, stored.clone());
+        }
+        Ok(stored)
+    }
+}
+
+/// The object as it was `read`, with these changes, if it is the very version that was judged.
+fn updated(
+    read: Option<&Value>,
+    judged: &Metadata,
+    finalizers: &[String],
+    tenant_ref: Option<&TenantRef>,
+) -> Result<Value, RequestError> {
+    let read = read.filter(|read| {
+        let text = |pointer| read.pointer(pointer).and_then(Value::as_str);
+        text("/metadata/uid") == Some(&judged.uid)
+            && text("/metadata/resourceVersion") == Some(&judged.resource_version)
+    });
+    let overtaken = || RequestError::new(ReadFailure::Status(409), "it was read again meanwhile");
+    let mut body = read.cloned().ok_or_else(overtaken)?;
+    if let Some(Value::Object(metadata)) = body.get_mut("metadata") {
+        // Left out, they stay as they are.
+        metadata.remove("managedFields");
+        metadata.insert("finalizers".to_owned(), json!(finalizers));
+    }
+    if let (Some(Value::Object(spec)), Some(tenant_ref)) = (body.get_mut("spec"), tenant_ref) {
+        spec.insert("tenantRef".to_owned(), json!(tenant_ref));
+    }
+    Ok(body)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_written_is_what_was_read_with_one_change() {
+        let read = json!({"apiVersion": "a/v1", "kind": "K", "metadata": {"name": "orders", "uid": "u", "resourceVersion": "7",
+            "managedFields": [{"manager": "m"}], "labels": {"a": "b"}}, "spec": {"later": {"field": 1}}});
+        let judged = Metadata::of_object(Resource::Database, &read).unwrap();
+        let body = updated(Some(&read), &judged, &["x/y".to_owned()], None).unwrap();
+        assert_eq!(body["spec"]["later"]["field"], 1);
+        assert_eq!(
+            body["metadata"],
+            json!({"name": "orders", "uid": "u", "resourceVersion": "7", "labels": {"a": "b"}, "finalizers": ["x/y"]})
+        );
+        let newer = Metadata { resource_version: "8".into(), ..judged };
+        assert_eq!(
+            updated(Some(&read), &newer, &[], None).unwrap_err().code(),
+            Some(409),
+            "another version than the one judged"
+        );
+    }
+}
