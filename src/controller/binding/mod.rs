@@ -67,10 +67,11 @@ impl Binding {
         let (mut turn, mut failed) = (None, waiting.and_then(|waiting| waiting.failed));
         let (mut rounds, mut overtaken) = (0, 0);
         while rounds < LONGEST_PASS {
+            let planned = Instant::now();
             let write = match pass.plan() {
                 Step::Idle => {
                     self.waits(|waits| waits.remove(name));
-                    return pass.next_look().map_or(Next::Change, Next::After);
+                    return pass.next_look(planned).map_or(Next::Change, Next::After);
                 }
                 Step::Wait => return self.wait(name, FailureClass::Server, failed),
                 // It may take long, and a dead server must not hold up anybody else.

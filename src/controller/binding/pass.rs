@@ -107,13 +107,14 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// When to look again though nothing has changed.
-    pub(super) fn next_look(&self) -> Option<Duration> {
+    /// When to look again though nothing has changed. A look that was due before the plan was made, at `planned`, is one that
+    /// the plan does not want: the database is released, or its server is away. Only a change ends that.
+    pub(super) fn next_look(&self, planned: Instant) -> Option<Duration> {
         if let Some(Delivery::Failed { .. }) = self.delivery {
             return Some(REFUSED_DELIVERY);
         }
         let next = self.shared.process.observer.servers()?.next_look(&self.key)?;
-        Some(next.saturating_duration_since(Instant::now()))
+        (next > planned).then(|| next.saturating_duration_since(Instant::now()))
     }
 
     /// Makes one live read and takes in the answer; none where there was none. A read that fails never says "gone".

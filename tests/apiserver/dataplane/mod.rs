@@ -4,6 +4,7 @@
 //! crashes, with `wire` in front of the server, and `input` what people get wrong.
 
 pub mod crashes;
+mod idle;
 mod input;
 mod many;
 mod rotation;
