@@ -102,7 +102,8 @@ pub fn parse(text: &str) -> Result<GoDuration, DurationError> {
 fn parse_term<'a>(rest: &'a str, text: &str) -> Result<(u64, &'a str), DurationError> {
     let invalid = || DurationError::Invalid { text: text.to_owned() };
     let (whole_digits, after) = split_while(rest, |character| character.is_ascii_digit());
-    let whole = parse_whole(whole_digits).ok_or_else(invalid)?;
+    let whole = if whole_digits.is_empty() { Some(0) } else { whole_digits.parse::<u64>().ok() };
+    let whole = whole.filter(|&whole| whole <= LIMIT).ok_or_else(invalid)?;
     let (fraction_digits, after) = match after.strip_prefix('.') {
         Some(behind) => split_while(behind, |character| character.is_ascii_digit()),
         None => ("", after),
@@ -127,14 +128,6 @@ fn parse_term<'a>(rest: &'a str, text: &str) -> Result<(u64, &'a str), DurationE
 fn split_while(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {
     let end = text.find(|character| !belongs(character)).unwrap_or(text.len());
     text.split_at_checked(end).unwrap_or((text, ""))
-}
-
-/// The value of a run of digits, none being zero; `None` above the limit.
-fn parse_whole(digits: &str) -> Option<u64> {
-    digits
-        .bytes()
-        .try_fold(0_u64, |value, digit| value.checked_mul(10)?.checked_add(u64::from(digit - b'0')))
-        .filter(|&value| value <= LIMIT)
 }
 
 /// `0.digits` of a unit in whole nanoseconds.

@@ -37,25 +37,9 @@ pub fn quote_bounded(text: &str) -> String {
 /// `text` as Go's `encoding/json` writes a string, quotes included: `<`, `>`, `&`, U+2028 and U+2029 are escaped,
 /// other text beyond ASCII is not.
 pub fn json_string(text: &str) -> String {
-    let mut quoted = String::with_capacity(text.len() + 2);
-    quoted.push('"');
-    for character in text.chars() {
-        match character {
-            '"' => quoted.push_str("\\\""),
-            '\\' => quoted.push_str("\\\\"),
-            '\u{8}' => quoted.push_str("\\b"),
-            '\u{c}' => quoted.push_str("\\f"),
-            '\n' => quoted.push_str("\\n"),
-            '\r' => quoted.push_str("\\r"),
-            '\t' => quoted.push_str("\\t"),
-            '\0'..=' ' | '<' | '>' | '&' | '\u{2028}' | '\u{2029}' if character != ' ' => {
-                push_hexadecimal(&mut quoted, 'u', 4, character);
-            }
-            _ => quoted.push(character),
-        }
-    }
-    quoted.push('"');
-    quoted
+    let json = serde_json::Value::from(text).to_string();
+    escaped_json(&json, |character| matches!(character, '<' | '>' | '&' | '\u{2028}' | '\u{2029}'))
+        .into_owned()
 }
 
 /// `text` for a terminal or a log: what does not print is written as [`quote`] writes it, all else stays. So nothing in it
@@ -76,8 +60,12 @@ pub fn visible(text: &str) -> String {
 /// a terminal nor turns round what a person reads.
 pub fn visible_json(json: &str) -> Cow<'_, str> {
     // Line breaks and spaces between the values are JSON's own; inside a text such characters are escaped already.
-    let hides = |character: char| character >= '\u{7f}' && !is_print(character);
-    if json.is_ascii() && !json.contains('\u{7f}') || !json.contains(hides) {
+    escaped_json(json, |character| character >= '\u{7f}' && !is_print(character))
+}
+
+/// JSON with the characters that `hides` selects written as escapes.
+fn escaped_json(json: &str, hides: impl Fn(char) -> bool) -> Cow<'_, str> {
+    if !json.contains(&hides) {
         return Cow::Borrowed(json);
     }
     let mut visible = String::with_capacity(json.len());

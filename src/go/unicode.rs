@@ -30,17 +30,8 @@ pub(super) fn ranges_of(class: &str) -> Ranges {
 
 /// Whether the sorted, disjoint `ranges` hold `code_point`.
 pub(super) fn contains(ranges: &[(u32, u32)], code_point: u32) -> bool {
-    ranges
-        .binary_search_by(|&(low, high)| {
-            if high < code_point {
-                std::cmp::Ordering::Less
-            } else if low > code_point {
-                std::cmp::Ordering::Greater
-            } else {
-                std::cmp::Ordering::Equal
-            }
-        })
-        .is_ok()
+    let candidate = ranges.partition_point(|&(_, high)| high < code_point);
+    ranges.get(candidate).is_some_and(|&(low, _)| low <= code_point)
 }
 
 #[cfg(test)]

@@ -4,28 +4,26 @@ use super::class;
 use super::cursor::Cursor;
 use super::error::{PatternCode, PatternError};
 use super::escape;
-use super::set::{Bracket, Named};
+use super::set::{Named, Set};
 
 /// Reads a class; its `[` lies ahead. The last `:]` of the pattern stands at `last_name_end`.
 pub(super) fn class(
     cursor: &mut Cursor<'_>,
     fold: bool,
     last_name_end: Option<usize>,
-) -> Result<Bracket, PatternError> {
+) -> Result<Set, PatternError> {
     let start = cursor.position();
     cursor.take("[");
-    let mut bracket = Bracket::new(fold, cursor.take("^"));
+    let mut bracket = Set { fold, negate: cursor.take("^"), ..Set::default() };
     let mut first = true;
     while first || !cursor.take("]") {
         first = false;
         if let Some(named) = named_class(cursor, fold, last_name_end)? {
             bracket.add_named(named);
-        } else if let Some(property) = escape::property_class(cursor, fold)? {
-            bracket.add_named(property);
-        } else if let Some(perl) = escape::perl_class(cursor, fold) {
-            bracket.add_named(perl);
+        } else if let Some(named) = escape::class(cursor, fold)? {
+            bracket.add_named(named);
         } else {
-            bracket.add(range(cursor, start)?);
+            bracket.plain.push(range(cursor, start)?);
         }
     }
     Ok(bracket)
@@ -42,12 +40,9 @@ fn named_class(
     if !ahead.take("[:") || last_name_end < Some(ahead.position()) {
         return Ok(None);
     }
+    let negate = ahead.take("^");
     let Some(name) = ahead.take_until(":]") else {
         return Ok(None);
-    };
-    let (negate, name) = match name.strip_prefix('^') {
-        Some(name) => (true, name),
-        None => (false, name),
     };
     let table = class::posix(name)
         .ok_or_else(|| PatternError::new(PatternCode::InvalidClassRange, ahead.since(start)))?;

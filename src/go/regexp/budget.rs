@@ -10,7 +10,6 @@ pub const STEPS_PER_SECRET: u64 = 100_000_000;
 /// The steps that are left for the values of one Secret.
 #[derive(Debug, Clone)]
 pub struct Budget {
-    per_value: u64,
     total: u64,
 }
 
@@ -18,7 +17,7 @@ impl Budget {
     /// A budget of `total` steps of which one value may take [`STEPS_PER_VALUE`]. Only the total may differ between
     /// installations; the other limit is part of the API version.
     pub fn new(total: u64) -> Self {
-        Self { per_value: STEPS_PER_VALUE, total }
+        Self { total }
     }
 
     /// The steps that are left.
@@ -26,9 +25,13 @@ impl Budget {
         self.total
     }
 
-    /// Begins to count for one more value.
-    pub(super) fn start_value(&mut self) -> Meter<'_> {
-        Meter { left: self.per_value.min(self.total), total: &mut self.total }
+    /// Lets `work` count down the steps that one value may take.
+    pub(super) fn spend<T>(&mut self, work: impl FnOnce(&mut u64) -> T) -> T {
+        let granted = self.total.min(STEPS_PER_VALUE);
+        let mut left = granted;
+        let result = work(&mut left);
+        self.total -= granted - left;
+        result
     }
 }
 
@@ -36,21 +39,6 @@ impl Default for Budget {
     /// [`STEPS_PER_SECRET`] steps in all.
     fn default() -> Self {
         Self::new(STEPS_PER_SECRET)
-    }
-}
-
-/// Counts the steps of one value.
-pub(super) struct Meter<'a> {
-    left: u64,
-    total: &'a mut u64,
-}
-
-impl Meter<'_> {
-    /// Takes one step off what is left.
-    pub(super) fn step(&mut self) -> Result<(), StepsExceeded> {
-        self.left = self.left.checked_sub(1).ok_or(StepsExceeded)?;
-        *self.total = self.total.saturating_sub(1);
-        Ok(())
     }
 }
 

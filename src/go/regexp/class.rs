@@ -119,44 +119,6 @@ fn case_pairs() -> &'static [(u32, u32)] {
 /// A class that holds every code point which folds with another, and few others.
 const CASED: &str = r"[\p{Changes_When_Casemapped}\p{Changes_When_Casefolded}]";
 
-/// A finished character class, ready to be asked.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Class {
-    /// One bit for each ASCII code point, since most values are ASCII.
-    ascii: u128,
-    ranges: Box<[(u32, u32)]>,
-}
-
-impl Class {
-    /// The class of `ranges`, which are sorted and joined.
-    pub(super) fn new(ranges: &[(u32, u32)]) -> Self {
-        let ascii = ranges.iter().take_while(|(low, _)| *low < 128).fold(0, |bits, &(low, high)| {
-            let points = high.min(127) - low;
-            bits | u128::MAX >> (127 - points) << low
-        });
-        Self { ascii, ranges: ranges.into() }
-    }
-
-    /// Whether the class holds `code_point`.
-    pub(super) fn contains(&self, code_point: u32) -> bool {
-        if code_point < 128 {
-            self.ascii >> code_point & 1 == 1
-        } else {
-            unicode::contains(&self.ranges, code_point)
-        }
-    }
-
-    /// Whether the class is just these ranges.
-    pub(super) fn is(&self, ranges: &[(u32, u32)]) -> bool {
-        *self.ranges == *ranges
-    }
-
-    /// The memory behind the class, in bytes.
-    pub(super) fn size_bytes(&self) -> usize {
-        size_of::<Self>() + size_of_val(&*self.ranges)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -230,12 +192,12 @@ mod tests {
 
     #[test]
     fn asks_below_and_beyond_ascii_alike() {
-        let class = Class::new(&[(0x30, 0x39), (0x7F, 0x80), (0x100, MAX_CODE_POINT)]);
+        let class = [(0x30, 0x39), (0x7F, 0x80), (0x100, MAX_CODE_POINT)];
         for point in [0x30, 0x39, 0x7F, 0x80, 0x100, MAX_CODE_POINT] {
-            assert!(class.contains(point), "{point:x}");
+            assert!(unicode::contains(&class, point), "{point:x}");
         }
         for point in [0, 0x2F, 0x3A, 0x7E, 0x81, 0xFF] {
-            assert!(!class.contains(point), "{point:x}");
+            assert!(!unicode::contains(&class, point), "{point:x}");
         }
     }
 }

@@ -1,12 +1,14 @@
 //! From a syntax tree to instructions, counted repetition written out. Works backwards, so that each piece knows what
-//! follows it, and on a list of its own instead of recursion.
+//! follows it. The parser's limit on nesting bounds the recursion.
 
-use super::class::Class;
 use super::set::Set;
-use super::syntax::{Kind, Look, NodeId, Tree};
+use super::syntax::{Kind, Look, Node};
 
 /// Refers to an instruction.
 pub(super) type Address = u32;
+
+/// The code points of a set, as sorted ranges.
+pub(super) type Class = Box<[(u32, u32)]>;
 
 /// One instruction of a program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,195 +25,85 @@ pub(super) enum Instruction {
     Split { first: Address, second: Address },
 }
 
-/// What is still to do, last entry first.
-#[derive(Clone, Copy)]
-enum Task {
-    /// Compile a node before everything compiled so far.
-    Node(NodeId),
-    /// Remember the entry of an alternative and begin the one before it, which leads to the same place.
-    KeepEntry { exit: Address },
-    /// Join the remembered entries of so many alternatives.
-    Join(usize),
-    /// Complete the loop whose split stands at this address; the loop can be skipped if `skips`.
-    CloseLoop { split: Address, skips: bool },
-    /// Make what was just compiled optional.
-    MakeOptional { exit: Address },
+/// The instructions of a tree whose size was checked, and the first one to run.
+pub(super) fn compile(root: &Node) -> (Vec<Instruction>, Address) {
+    let mut code = vec![Instruction::Match];
+    let start = node(&mut code, root, 0);
+    (code, start)
 }
 
-/// Instructions with the classes that they read and the first one to run.
-pub(super) struct Compiled {
-    pub(super) instructions: Vec<Instruction>,
-    pub(super) classes: Vec<Class>,
-    pub(super) start: Address,
-}
-
-/// Compiles the tree below `root`.
-///
-/// The caller has checked the size of the tree: as many instructions come out as it says, and one.
-pub(super) fn compile(tree: &Tree, root: NodeId) -> Compiled {
-    let (classes, members) = classes(tree.sets());
-    let mut compiler = Compiler {
-        tree,
-        members,
-        instructions: vec![Instruction::Match],
-        next: 0,
-        tasks: vec![Task::Node(root)],
-        entries: Vec::new(),
-    };
-    while let Some(task) = compiler.tasks.pop() {
-        compiler.run(task);
-    }
-    Compiled { instructions: compiler.instructions, classes, start: compiler.next }
-}
-
-/// What a set comes to.
-#[derive(Clone, Copy)]
-enum Member {
-    /// One code point alone.
-    CodePoint(u32),
-    /// One of the classes, by its number.
-    Class(u32),
-}
-
-/// The classes that the sets stand for, each different one once, and what each set comes to.
-fn classes(sets: &[Set]) -> (Vec<Class>, Vec<Member>) {
+/// The classes of the sets. One can take kilobytes, so a repeated one stays empty and `code` reads the first instead.
+pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     let mut classes: Vec<Class> = Vec::new();
-    let members = sets.iter().map(|set| {
-        let ranges = set.ranges();
-        if let [(low, high)] = *ranges
-            && low == high
+    let mut firsts = Vec::new();
+    for ranges in sets.iter().map(Set::ranges) {
+        let first = (0..).zip(&classes).find(|(_, class)| ***class == *ranges).map(|(index, _)| index);
+        classes.push(if first.is_some() { Class::default() } else { ranges.into() });
+        firsts.push(first);
+    }
+    for instruction in code {
+        if let Instruction::Class { class, .. } = instruction
+            && let Some(Some(first)) = firsts.get(*class as usize)
         {
-            return Member::CodePoint(low);
+            *class = *first;
         }
-        let known = classes.iter().position(|class| class.is(&ranges));
-        let index = known.unwrap_or_else(|| {
-            classes.push(Class::new(&ranges));
-            classes.len() - 1
-        });
-        // There are no more of them than bytes in the pattern.
-        Member::Class(u32::try_from(index).unwrap_or(u32::MAX))
-    });
-    let members = members.collect();
-    (classes, members)
+    }
+    classes
 }
 
-struct Compiler<'t> {
-    tree: &'t Tree,
-    /// What each set comes to.
-    members: Vec<Member>,
-    instructions: Vec<Instruction>,
-    /// Where to go on behind what is compiled next; what was compiled last begins here.
-    next: Address,
-    tasks: Vec<Task>,
-    /// Entries of alternatives that wait to be joined.
-    entries: Vec<Address>,
+/// Compiles a node that goes on at `next`. Returns where it begins.
+fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address {
+    match &this.kind {
+        _ if this.instructions == 0 => next,
+        &Kind::CodePoint(code_point) => emit(code, Instruction::CodePoint { code_point, next }),
+        &Kind::Set(class) => emit(code, Instruction::Class { class, next }),
+        &Kind::Look(look) => emit(code, Instruction::Look { look, next }),
+        Kind::Repeat { of, min, max } => repeat(code, of, *min, *max, next),
+        Kind::Concat(parts) => {
+            for part in parts.iter().rev() {
+                next = node(code, part, next);
+            }
+            next
+        }
+        Kind::Alternate(branches) => {
+            let Some((last, others)) = branches.split_last() else { return next };
+            let mut entry = node(code, last, next);
+            for branch in others {
+                let first = node(code, branch, next);
+                entry = emit(code, Instruction::Split { first, second: entry });
+            }
+            entry
+        }
+    }
 }
 
-impl Compiler<'_> {
-    fn run(&mut self, task: Task) {
-        match task {
-            Task::Node(id) => self.node(id),
-            Task::KeepEntry { exit } => {
-                self.entries.push(self.next);
-                self.next = exit;
-            }
-            Task::Join(count) => {
-                for _ in 1..count {
-                    let first = self.entries.pop().unwrap_or(self.next);
-                    self.next = self.emit(Instruction::Split { first, second: self.next });
-                }
-            }
-            Task::CloseLoop { split, skips } => {
-                let body = self.next;
-                if let Some(Instruction::Split { first, .. }) = self.instructions.get_mut(split as usize) {
-                    *first = body;
-                }
-                if skips {
-                    self.next = split;
-                }
-            }
-            Task::MakeOptional { exit } => {
-                self.next = self.emit(Instruction::Split { first: self.next, second: exit });
-            }
+/// Writes the repetition out: x{2,} as xx+, x{2,4} as xx(x(x)?)?.
+fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>, exit: Address) -> Address {
+    let mut entry = exit;
+    if let Some(max) = max {
+        for _ in min..max {
+            let first = node(code, of, entry);
+            entry = emit(code, Instruction::Split { first, second: exit });
         }
-    }
-
-    fn emit(&mut self, instruction: Instruction) -> Address {
-        // The size of a program is limited far below the range of an address.
-        let address = Address::try_from(self.instructions.len()).unwrap_or(Address::MAX);
-        self.instructions.push(instruction);
-        address
-    }
-
-    fn node(&mut self, id: NodeId) {
-        let next = self.next;
-        match self.tree.kind(id) {
-            Kind::Empty => {}
-            Kind::CodePoint(code_point) => {
-                self.next = self.emit(Instruction::CodePoint { code_point: *code_point, next });
-            }
-            Kind::Set(set) => {
-                let instruction = match self.members.get(set.0 as usize) {
-                    Some(&Member::CodePoint(code_point)) => Instruction::CodePoint { code_point, next },
-                    Some(&Member::Class(class)) => Instruction::Class { class, next },
-                    None => Instruction::Class { class: u32::MAX, next },
-                };
-                self.next = self.emit(instruction);
-            }
-            Kind::Look(look) => self.next = self.emit(Instruction::Look { look: *look, next }),
-            Kind::Group(of) => self.tasks.push(Task::Node(*of)),
-            Kind::Star(of) => self.loop_of(*of, true),
-            Kind::Plus(of) => self.loop_of(*of, false),
-            Kind::Optional(of) => {
-                self.tasks.push(Task::MakeOptional { exit: next });
-                self.tasks.push(Task::Node(*of));
-            }
-            Kind::Repeat { of, min, max } => self.repeat(*of, *min, *max),
-            // The last of a sequence is compiled first, so it is pushed last.
-            Kind::Concat(of) => self.tasks.extend(of.iter().map(|&id| Task::Node(id))),
-            Kind::Alternate(of) => self.alternate(of),
-        }
-    }
-
-    fn loop_of(&mut self, of: NodeId, skips: bool) {
+    } else {
         // The split leads into the loop, which is not there yet, and out of it.
-        let split = self.emit(Instruction::Split { first: 0, second: self.next });
-        self.next = split;
-        self.tasks.push(Task::CloseLoop { split, skips });
-        self.tasks.push(Task::Node(of));
+        let split = emit(code, Instruction::Split { first: 0, second: exit });
+        let body = node(code, of, split);
+        if let Some(Instruction::Split { first, .. }) = code.get_mut(split as usize) {
+            *first = body;
+        }
+        entry = if min == 0 { split } else { body };
+        min = min.saturating_sub(1);
     }
+    for _ in 0..min {
+        entry = node(code, of, entry);
+    }
+    entry
+}
 
-    fn alternate(&mut self, of: &[NodeId]) {
-        let exit = self.next;
-        self.tasks.push(Task::Join(of.len()));
-        if let Some((last, others)) = of.split_last() {
-            self.tasks.push(Task::Node(*last));
-            for &id in others {
-                self.tasks.push(Task::KeepEntry { exit });
-                self.tasks.push(Task::Node(id));
-            }
-        }
-    }
-
-    /// Writes the repetition out: x{2,} as xx+, x{2,4} as xx(x(x)?)?.
-    fn repeat(&mut self, of: NodeId, min: u32, max: Option<u32>) {
-        if self.tree.instructions(of) == 0 && max.is_some() {
-            return;
-        }
-        let copies = |count: u32| (0..count).map(move |_| Task::Node(of));
-        match max {
-            None => {
-                self.tasks.extend(copies(min.saturating_sub(1)));
-                self.loop_of(of, min == 0);
-            }
-            Some(max) => {
-                self.tasks.extend(copies(min));
-                let exit = self.next;
-                for _ in min..max {
-                    self.tasks.push(Task::MakeOptional { exit });
-                    self.tasks.push(Task::Node(of));
-                }
-            }
-        }
-    }
+fn emit(code: &mut Vec<Instruction>, instruction: Instruction) -> Address {
+    // The size of a program is limited far below the range of an address.
+    let address = Address::try_from(code.len()).unwrap_or(Address::MAX);
+    code.push(instruction);
+    address
 }

@@ -6,42 +6,31 @@ use super::error::{PatternCode, PatternError};
 use super::property;
 use super::set::Named;
 
-/// Reads `\d`, `\s`, `\w` or a negation of them; `None`, with nothing read, where none lies ahead.
-pub(super) fn perl_class(cursor: &mut Cursor<'_>, fold: bool) -> Option<Named> {
-    let mut ahead = *cursor;
-    if !ahead.take("\\") {
-        return None;
-    }
-    let letter = ahead.next()?;
-    let table = class::perl(letter.to_ascii_lowercase())?;
-    *cursor = ahead;
-    Some(Named { table, fold, negate: letter.is_ascii_uppercase() })
-}
-
-/// Reads `\pN`, `\p{Name}`, `\p{^Name}` or the same with `\P`; `None`, with nothing read, where none lies ahead.
-pub(super) fn property_class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>, PatternError> {
+/// Reads `\d`, `\s`, `\w`, `\pN`, `\p{Name}` or a negation of them; `None`, with nothing read, where none lies ahead.
+pub(super) fn class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>, PatternError> {
     let start = cursor.position();
-    let mut negate = cursor.take("\\P");
-    if !negate && !cursor.take("\\p") {
+    let [b'\\', letter, ..] = *cursor.rest().as_bytes() else { return Ok(None) };
+    let perl = class::perl(letter.to_ascii_lowercase().into());
+    if perl.is_none() && !matches!(letter, b'p' | b'P') {
         return Ok(None);
     }
-    let braced = cursor.take("{");
-    let name = if braced {
-        let unclosed = PatternError::new(PatternCode::InvalidClassRange, cursor.from(start));
-        cursor.take_until("}").ok_or(unclosed)?
+    cursor.take("\\");
+    cursor.next();
+    let mut negate = letter.is_ascii_uppercase();
+    if let Some(table) = perl {
+        return Ok(Some(Named { table, fold, negate }));
+    }
+    let name = if cursor.take("{") {
+        cursor
+            .take_until("}")
+            .ok_or_else(|| PatternError::new(PatternCode::InvalidClassRange, cursor.from(start)))?
     } else {
         let name_start = cursor.position();
         cursor.next();
         cursor.since(name_start)
     };
-    let name = match name.strip_prefix('^') {
-        Some(rest) => {
-            negate = !negate;
-            rest
-        }
-        None => name,
-    };
-    let table = property::find(name, fold)
+    negate ^= name.starts_with('^');
+    let table = property::find(name.strip_prefix('^').unwrap_or(name), fold)
         .ok_or_else(|| PatternError::new(PatternCode::InvalidClassRange, cursor.since(start)))?;
     // The table is a folded one already, where Go has one.
     Ok(Some(Named { table, fold: false, negate }))

@@ -28,8 +28,7 @@ pub use budget::{Budget, STEPS_PER_SECRET, STEPS_PER_VALUE, StepsExceeded};
 pub use cache::{CACHE_BYTES, Cache};
 pub use error::{PatternCode, PatternError};
 
-use class::Class;
-use compile::{Address, Compiled, Instruction};
+use compile::{Address, Class, Instruction};
 
 /// The longest pattern, in bytes.
 pub const MAX_PATTERN_BYTES: usize = 1_024;
@@ -53,10 +52,11 @@ impl Program {
     /// The limits are [`MAX_PATTERN_BYTES`], [`MAX_INSTRUCTIONS`] and [`MAX_NESTING`]. Of several faults the first in
     /// the pattern is reported, and a pattern that is too large only where nothing else is wrong with it.
     pub fn compile(pattern: &str) -> Result<Self, PatternError> {
-        let (tree, root) = Self::read(pattern)?;
-        let Compiled { instructions, classes, start } = compile::compile(&tree, root);
+        let (sets, root) = Self::read(pattern)?;
+        let (mut instructions, start) = compile::compile(&root);
+        let classes = compile::classes(&sets, &mut instructions).into();
         let anchored = simulate::is_anchored(&instructions, start);
-        Ok(Self { instructions: instructions.into(), classes: classes.into(), start, anchored })
+        Ok(Self { instructions: instructions.into(), classes, start, anchored })
     }
 
     /// Says of `pattern` what [`compile`](Self::compile) says, in a fraction of its time: nothing is written out, and a
@@ -65,17 +65,17 @@ impl Program {
         sound::SOUND.check(pattern, |pattern| Self::read(pattern).map(drop))
     }
 
-    /// The tree of a pattern that is within the limits, and its root.
-    fn read(pattern: &str) -> Result<(syntax::Tree, syntax::NodeId), PatternError> {
+    /// The sets and the tree of a pattern that is within the limits.
+    fn read(pattern: &str) -> Result<(Vec<set::Set>, syntax::Node), PatternError> {
         if pattern.len() > MAX_PATTERN_BYTES {
             return Err(PatternError::new(PatternCode::TooLong, pattern));
         }
-        let (tree, root) = parse::parse(pattern)?;
+        let (sets, root) = parse::parse(pattern)?;
         // One more is the instruction that ends every program.
-        if tree.instructions(root) >= MAX_INSTRUCTIONS as u64 {
+        if root.instructions >= MAX_INSTRUCTIONS as u64 {
             return Err(PatternError::new(PatternCode::TooLarge, pattern));
         }
-        Ok((tree, root))
+        Ok((sets, root))
     }
 
     /// Whether the pattern matches anywhere in `value`, judged on code points: each byte that belongs to no valid UTF-8
@@ -83,13 +83,7 @@ impl Program {
     ///
     /// Takes its steps from `budget`; when they run out the answer is neither yes nor no.
     pub fn is_match(&self, value: &[u8], budget: &mut Budget) -> Result<bool, StepsExceeded> {
-        let code = simulate::Code {
-            instructions: &self.instructions,
-            classes: &self.classes,
-            start: self.start,
-            anchored: self.anchored,
-        };
-        simulate::is_match(code, value, &mut budget.start_value())
+        budget.spend(|steps| simulate::is_match(self, value, steps))
     }
 
     /// The instructions of the program.
@@ -101,7 +95,7 @@ impl Program {
     pub fn size_bytes(&self) -> usize {
         size_of::<Self>()
             + size_of_val(&*self.instructions)
-            + self.classes.iter().map(Class::size_bytes).sum::<usize>()
+            + self.classes.iter().map(|class| size_of::<Class>() + size_of_val(&**class)).sum::<usize>()
     }
 }
 

@@ -1,4 +1,4 @@
-//! The parser of Go's syntax, from a pattern to its [`Tree`]. It keeps its own stack of open groups, so no pattern can
+//! The parser of Go's syntax, from a pattern to its tree. It keeps its own stack of open groups, so no pattern can
 //! exhaust the thread's, and finds the same first fault as Go does, with the same part of the pattern cut out.
 
 use super::MAX_NESTING;
@@ -6,17 +6,17 @@ use super::class;
 use super::cursor::Cursor;
 use super::error::{PatternCode, PatternError};
 use super::set::{Named, Set};
-use super::syntax::{Kind, Look, NodeId, Tree};
+use super::syntax::{Kind, Look, Node};
 use super::{bracket, escape};
 
 /// The greatest repeat count, alone or as a product of nested ones.
 const MAX_REPEAT: u32 = 1_000;
 
-/// Reads `pattern` into a tree and its root.
-pub(super) fn parse(pattern: &str) -> Result<(Tree, NodeId), PatternError> {
+/// Reads `pattern` into the sets that it names and its tree.
+pub(super) fn parse(pattern: &str) -> Result<(Vec<Set>, Node), PatternError> {
     let mut parser = Parser {
         cursor: Cursor::new(pattern),
-        tree: Tree::with_room(pattern.len()),
+        sets: Vec::new(),
         flags: Flags::default(),
         last_name_end: pattern.rfind(":]"),
         last_repeat: None,
@@ -24,10 +24,13 @@ pub(super) fn parse(pattern: &str) -> Result<(Tree, NodeId), PatternError> {
         group: Group::default(),
     };
     while let Some(character) = parser.cursor.peek() {
-        let repeat = parser.read(character)?;
-        parser.last_repeat = repeat;
+        parser.last_repeat = parser.read(character)?;
     }
-    parser.finish()
+    let root = parser.end_group()?;
+    if !parser.outer.is_empty() {
+        return Err(parser.fault_of_all(PatternCode::MissingParenthesis));
+    }
+    Ok((parser.sets, root))
 }
 
 /// The flags in force, as `(?ims)` sets them. `U` (ungreedy) is accepted and has no effect on a yes or no.
@@ -44,13 +47,13 @@ struct Group {
     /// The flags to restore behind its closing parenthesis.
     flags_outside: Flags,
     capture: bool,
-    alternatives: Vec<NodeId>,
-    sequence: Vec<NodeId>,
+    alternatives: Vec<Node>,
+    sequence: Vec<Node>,
 }
 
 struct Parser<'p> {
     cursor: Cursor<'p>,
-    tree: Tree,
+    sets: Vec<Set>,
     flags: Flags,
     /// Where the last `:]` stands. To look for one behind every `[:` would cost the square of the pattern's length.
     last_name_end: Option<usize>,
@@ -65,67 +68,34 @@ impl Parser<'_> {
     /// Reads the construct that begins with `character`; tells where it starts if it is a repetition.
     fn read(&mut self, character: char) -> Result<Option<usize>, PatternError> {
         let start = self.cursor.position();
+        // The readers of these two begin at their first character.
+        if !matches!(character, '[' | '\\') {
+            self.cursor.next();
+        }
+        let Flags { fold, multi_line, dot_newline } = self.flags;
+        if let Some((min, max)) = self.repetition(character) {
+            self.repeat(start, min, max)?;
+            return Ok(Some(start));
+        }
         match character {
-            '*' | '+' | '?' => {
-                self.cursor.next();
-                self.repeat(start, |of| match character {
-                    '*' => Kind::Star(of),
-                    '+' => Kind::Plus(of),
-                    _ => Kind::Optional(of),
-                })?;
-                return Ok(Some(start));
-            }
-            '{' => {
-                if self.counted_repeat(start)? {
-                    return Ok(Some(start));
-                }
-                self.cursor.next();
-                self.literal(u32::from('{'));
-            }
-            '(' if self.cursor.rest().starts_with("(?") => self.special_group(start)?,
-            '(' => {
-                self.cursor.next();
-                self.open(true);
-            }
+            '(' if self.cursor.take("?") => self.special_group(start)?,
+            '(' => self.open(true),
             ')' => self.close()?,
-            '|' => {
-                self.cursor.next();
-                self.end_alternative()?;
-            }
+            '|' => self.end_alternative()?,
             '[' => {
-                let bracket = bracket::class(&mut self.cursor, self.flags.fold, self.last_name_end)?;
-                self.push_set(Set::Bracket(bracket));
+                let set = bracket::class(&mut self.cursor, fold, self.last_name_end)?;
+                self.push_set(set);
             }
-            '\\' => self.backslash(start)?,
+            '\\' => self.backslash()?,
             '.' => {
-                self.cursor.next();
-                let table = if self.flags.dot_newline { class::ANY } else { class::ANY_BUT_NEWLINE };
-                self.push_set(Set::Named(Named { table, fold: false, negate: false }));
+                let table = if dot_newline { class::ANY } else { class::ANY_BUT_NEWLINE };
+                self.push_set(Named { table, fold: false, negate: false }.into());
             }
-            '^' => {
-                self.cursor.next();
-                self.look(if self.flags.multi_line { Look::LineStart } else { Look::TextStart })?;
-            }
-            '$' => {
-                self.cursor.next();
-                self.look(if self.flags.multi_line { Look::LineEnd } else { Look::TextEnd })?;
-            }
-            _ => {
-                self.cursor.next();
-                self.literal(u32::from(character));
-            }
+            '^' => self.push(Kind::Look(if multi_line { Look::LineStart } else { Look::TextStart })),
+            '$' => self.push(Kind::Look(if multi_line { Look::LineEnd } else { Look::TextEnd })),
+            _ => self.literal(u32::from(character)),
         }
         Ok(None)
-    }
-
-    /// Closes what the end of the pattern closes.
-    fn finish(mut self) -> Result<(Tree, NodeId), PatternError> {
-        let root = self.end_group()?;
-        if self.outer.is_empty() {
-            Ok((self.tree, root))
-        } else {
-            Err(self.fault_of_all(PatternCode::MissingParenthesis))
-        }
     }
 
     fn fault(&self, code: PatternCode, start: usize) -> PatternError {
@@ -136,63 +106,51 @@ impl Parser<'_> {
         PatternError::new(code, self.cursor.pattern())
     }
 
-    fn add(&mut self, kind: Kind) -> Result<NodeId, PatternError> {
-        let id = self.tree.add(kind);
-        if self.tree.height(id) > MAX_NESTING {
+    /// A node above others.
+    fn parent(&self, kind: Kind) -> Result<Node, PatternError> {
+        let node = Node::new(kind);
+        if node.height > MAX_NESTING {
             return Err(self.fault_of_all(PatternCode::NestsTooDeeply));
         }
-        Ok(id)
+        Ok(node)
+    }
+
+    fn push(&mut self, leaf: Kind) {
+        self.group.sequence.push(Node::new(leaf));
     }
 
     fn push_set(&mut self, set: Set) {
-        let id = self.tree.add_set(set);
-        self.group.sequence.push(id);
+        // A set costs at least a byte of the pattern, so the number fits.
+        self.push(Kind::Set(u32::try_from(self.sets.len()).unwrap_or(u32::MAX)));
+        self.sets.push(set);
     }
 
     fn literal(&mut self, code_point: u32) {
         if self.flags.fold {
-            self.push_set(Set::AnyCase(code_point));
+            self.push_set(Set { fold: true, plain: vec![(code_point, code_point)], ..Set::default() });
         } else {
-            let id = self.tree.add(Kind::CodePoint(code_point));
-            self.group.sequence.push(id);
+            self.push(Kind::CodePoint(code_point));
         }
     }
 
-    fn look(&mut self, look: Look) -> Result<(), PatternError> {
-        let id = self.add(Kind::Look(look))?;
-        self.group.sequence.push(id);
-        Ok(())
-    }
-
     /// Reads what begins with a backslash outside of brackets.
-    fn backslash(&mut self, start: usize) -> Result<(), PatternError> {
+    fn backslash(&mut self) -> Result<(), PatternError> {
         let looks = [
             ("\\A", Look::TextStart),
             ("\\z", Look::TextEnd),
             ("\\b", Look::WordBoundary),
             ("\\B", Look::NotWordBoundary),
         ];
-        for (text, look) in looks {
-            if self.cursor.take(text) {
-                return self.look(look);
-            }
-        }
-        if self.cursor.take("\\C") {
-            return Err(self.fault(PatternCode::InvalidEscape, start));
-        }
-        if self.cursor.take("\\Q") {
+        if let Some((_, look)) = looks.into_iter().find(|(text, _)| self.cursor.take(text)) {
+            self.push(Kind::Look(look));
+        } else if self.cursor.take("\\Q") {
             let quoted = match self.cursor.take_until("\\E") {
                 Some(quoted) => quoted,
                 None => self.cursor.take_rest(),
             };
             quoted.chars().for_each(|character| self.literal(u32::from(character)));
-            return Ok(());
-        }
-        let fold = self.flags.fold;
-        if let Some(named) = escape::property_class(&mut self.cursor, fold)? {
-            self.push_set(Set::Named(named));
-        } else if let Some(named) = escape::perl_class(&mut self.cursor, fold) {
-            self.push_set(Set::Named(named));
+        } else if let Some(named) = escape::class(&mut self.cursor, self.flags.fold)? {
+            self.push_set(named.into());
         } else {
             let code_point = escape::code_point(&mut self.cursor)?;
             self.literal(code_point);
@@ -201,7 +159,10 @@ impl Parser<'_> {
     }
 
     /// Repeats what was read last. The operator has been read; a `?` behind it (lazy) is read here and has no effect.
-    fn repeat(&mut self, start: usize, build: impl Fn(NodeId) -> Kind) -> Result<(), PatternError> {
+    fn repeat(&mut self, start: usize, min: u32, max: Option<u32>) -> Result<(), PatternError> {
+        if max.unwrap_or(min) > MAX_REPEAT || max.is_some_and(|max| min > max) {
+            return Err(self.fault(PatternCode::InvalidRepeatCount, start));
+        }
         self.cursor.take("?");
         if let Some(first) = self.last_repeat {
             return Err(self.fault(PatternCode::NestedRepeat, first));
@@ -209,40 +170,35 @@ impl Parser<'_> {
         let Some(of) = self.group.sequence.pop() else {
             return Err(self.fault(PatternCode::MissingRepeatArgument, start));
         };
-        let id = self.add(build(of))?;
-        if self.tree.copies(id) > u64::from(MAX_REPEAT) {
+        let node = self.parent(Kind::Repeat { of: Box::new(of), min, max })?;
+        if node.copies > MAX_REPEAT {
             return Err(self.fault(PatternCode::InvalidRepeatCount, start));
         }
-        self.group.sequence.push(id);
+        self.group.sequence.push(node);
         Ok(())
     }
 
-    /// Reads `{min}`, `{min,}` or `{min,max}`; false, with nothing read, where the brace is plain text.
-    fn counted_repeat(&mut self, start: usize) -> Result<bool, PatternError> {
-        let mut ahead = self.cursor;
-        ahead.take("{");
-        let Some(min) = integer(&mut ahead) else {
-            return Ok(false);
-        };
-        let max = if !ahead.take(",") {
-            Some(min)
-        } else if ahead.rest().starts_with('}') {
-            None
-        } else {
-            match integer(&mut ahead) {
-                Some(max) => Some(max),
-                None => return Ok(false),
+    /// The bounds of the repetition that `operator` begins. `None`, with nothing read, for a brace that is plain text.
+    fn repetition(&mut self, operator: char) -> Option<(u32, Option<u32>)> {
+        match operator {
+            '*' => Some((0, None)),
+            '+' => Some((1, None)),
+            '?' => Some((0, Some(1))),
+            '{' => {
+                let mut ahead = self.cursor;
+                let min = integer(&mut ahead)?;
+                let max = if !ahead.take(",") {
+                    Some(min)
+                } else if ahead.peek() == Some('}') {
+                    None
+                } else {
+                    Some(integer(&mut ahead)?)
+                };
+                self.cursor = ahead.take("}").then_some(ahead)?;
+                Some((min, max))
             }
-        };
-        if !ahead.take("}") {
-            return Ok(false);
+            _ => None,
         }
-        self.cursor = ahead;
-        if min.max(max.unwrap_or(0)) > MAX_REPEAT || max.is_some_and(|max| min > max) {
-            return Err(self.fault(PatternCode::InvalidRepeatCount, start));
-        }
-        self.repeat(start, |of| Kind::Repeat { of, min, max })?;
-        Ok(true)
     }
 
     fn open(&mut self, capture: bool) {
@@ -255,48 +211,47 @@ impl Parser<'_> {
         let Some(outside) = self.outer.pop() else {
             return Err(self.fault_of_all(PatternCode::UnexpectedParenthesis));
         };
-        self.cursor.next();
-        let mut id = self.end_group()?;
+        let mut node = self.end_group()?;
         if self.group.capture {
-            id = self.add(Kind::Group(id))?;
+            // It counts as a level of nesting.
+            node = self.parent(Kind::Concat(vec![node]))?;
         }
         self.flags = self.group.flags_outside;
         self.group = outside;
-        self.group.sequence.push(id);
+        self.group.sequence.push(node);
         Ok(())
     }
 
     /// What has been read of the current alternative becomes one node.
     fn end_alternative(&mut self) -> Result<(), PatternError> {
         let sequence = std::mem::take(&mut self.group.sequence);
-        let id = match sequence.as_slice() {
-            [] => self.add(Kind::Empty)?,
-            [only] => *only,
-            _ => self.add(Kind::Concat(sequence.into()))?,
-        };
-        self.group.alternatives.push(id);
+        self.group.alternatives.push(self.joined(sequence, Kind::Concat)?);
         Ok(())
     }
 
     /// What has been read of the current group becomes one node.
-    fn end_group(&mut self) -> Result<NodeId, PatternError> {
+    fn end_group(&mut self) -> Result<Node, PatternError> {
         self.end_alternative()?;
         let alternatives = std::mem::take(&mut self.group.alternatives);
-        match alternatives.as_slice() {
-            [only] => Ok(*only),
-            _ => self.add(Kind::Alternate(alternatives.into())),
+        self.joined(alternatives, Kind::Alternate)
+    }
+
+    /// A single node needs no parent.
+    fn joined(&self, nodes: Vec<Node>, join: fn(Vec<Node>) -> Kind) -> Result<Node, PatternError> {
+        match <[Node; 1]>::try_from(nodes) {
+            Ok([only]) => Ok(only),
+            Err(nodes) => self.parent(join(nodes)),
         }
     }
 
-    /// Reads what begins with `(?`: a named group, flags, or a group with flags.
+    /// Reads what follows `(?`: a named group, flags, or a group with flags.
     fn special_group(&mut self, start: usize) -> Result<(), PatternError> {
-        for opening in ["(?P<", "(?<"] {
+        for opening in ["P<", "<"] {
             // With nothing behind it, Go takes the opening for a wrong flag.
             if self.cursor.rest().len() > opening.len() && self.cursor.take(opening) {
                 return self.named_group(start);
             }
         }
-        self.cursor.take("(?");
         let mut flags = self.flags;
         let mut value = true;
         let mut seen = true;

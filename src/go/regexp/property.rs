@@ -16,7 +16,9 @@ pub(super) fn find(name: &str, fold: bool) -> Option<&'static [(u32, u32)]> {
     static PROPERTIES: LazyLock<HashMap<String, Property>> = LazyLock::new(properties);
     let property = PROPERTIES.get(&key_of(name))?;
     let plain = property.plain.get_or_init(|| property.source.ranges());
-    Some(if fold && property.folds { property.folded.get_or_init(|| class::folded(plain)) } else { plain })
+    // Go does not fold the cased letters.
+    let folds = fold && !matches!(property.source, Source::Category("LC"));
+    Some(if folds { property.folded.get_or_init(|| class::folded(plain)) } else { plain })
 }
 
 /// What two spellings of one name have in common.
@@ -30,8 +32,6 @@ fn key_of(name: &str) -> String {
 /// A property under one of its names.
 struct Property {
     source: Source,
-    /// Whether Go has further members for it under `(?i)`.
-    folds: bool,
     plain: OnceLock<Ranges>,
     folded: OnceLock<Ranges>,
 }
@@ -76,22 +76,10 @@ fn properties() -> HashMap<String, Property> {
     let named = categories.chain(scripts).chain(special);
     named
         .map(|(name, source)| {
-            let property =
-                Property { source, folds: folds(source), plain: OnceLock::new(), folded: OnceLock::new() };
+            let property = Property { source, plain: OnceLock::new(), folded: OnceLock::new() };
             (key_of(name), property)
         })
         .collect()
-}
-
-/// Whether Go has further members for a property under `(?i)`. It has none for cased letters (LC), so `(?i)\p{LC}` is
-/// not folded there; for every other property that is not listed here, folding adds nothing.
-fn folds(source: Source) -> bool {
-    match source {
-        Source::Ascii => true,
-        Source::Any | Source::Assigned => false,
-        Source::Category(short) => matches!(short, "L" | "Ll" | "Lt" | "Lu" | "M" | "Mn"),
-        Source::Script(name) => matches!(name, "Common" | "Greek" | "Inherited"),
-    }
 }
 
 /// The general categories, each with one further name; those with two stand twice.
@@ -213,14 +201,11 @@ mod tests {
     }
 
     #[test]
-    fn folding_is_asked_exactly_where_it_adds_something() {
-        let names = CATEGORIES.iter().flat_map(|(short, long)| [*short, *long]);
-        let properties = properties();
+    fn folding_adds_something_exactly_where_it_does_in_go() {
+        let folding = ["ASCII", "L", "Ll", "Lt", "Lu", "M", "Mn", "Common", "Greek", "Inherited"];
+        let names = CATEGORIES.iter().map(|(short, _)| *short);
         for name in names.chain(SCRIPTS.split_ascii_whitespace()).chain(["Any", "ASCII", "Assigned"]) {
-            let plain = find(name, false).unwrap_or_default();
-            let adds = class::folded(plain) != plain;
-            let folds = properties[&key_of(name)].folds;
-            assert!(adds == folds || matches!(name, "LC" | "Cased_Letter"), "{name}: {adds} {folds}");
+            assert_eq!(find(name, true) != find(name, false), folding.contains(&name), "{name}");
         }
     }
 

@@ -2,22 +2,8 @@
 //! long. Which code points it stands for is worked out for a program alone: no fault of a pattern depends on them, and
 //! a few letters can name hundreds of ranges.
 
-use std::borrow::Cow;
-
 use super::class;
 use crate::go::unicode::Ranges;
-
-/// Sorted, joined ranges, either of a constant table or of one's own.
-pub(super) type SharedRanges = Cow<'static, [(u32, u32)]>;
-
-/// A set of code points as a pattern writes it.
-#[derive(Debug, Clone)]
-pub(super) enum Set {
-    /// One code point and those that differ from it only in case.
-    AnyCase(u32),
-    Named(Named),
-    Bracket(Bracket),
-}
 
 /// A set that has a name, such as `\D`, `[:alpha:]` or `\p{Greek}`.
 #[derive(Debug, Clone, Copy)]
@@ -29,35 +15,29 @@ pub(super) struct Named {
     pub(super) negate: bool,
 }
 
-/// What stands in brackets.
-#[derive(Debug, Clone)]
-pub(super) struct Bracket {
+/// A set of code points as a pattern writes it.
+#[derive(Debug, Default)]
+pub(super) struct Set {
     /// Whether the other cases of `plain` belong to the set too.
-    fold: bool,
+    pub(super) fold: bool,
     /// Whether the set is everything else.
-    negate: bool,
+    pub(super) negate: bool,
     /// Characters and ranges, as they come.
-    plain: Ranges,
+    pub(super) plain: Ranges,
     /// No two alike.
-    named: Vec<Named>,
+    pub(super) named: Vec<Named>,
 }
 
-impl Set {
-    /// What the set stands for.
-    pub(super) fn ranges(&self) -> SharedRanges {
-        match self {
-            Self::AnyCase(code_point) => class::folded(&[(*code_point, *code_point)]).into(),
-            Self::Named(named) => named.ranges(),
-            Self::Bracket(bracket) => bracket.ranges().into(),
-        }
+impl From<Named> for Set {
+    fn from(named: Named) -> Self {
+        Self { named: vec![named], ..Self::default() }
     }
 }
 
 impl Named {
-    fn ranges(self) -> SharedRanges {
-        let ranges: SharedRanges =
-            if self.fold { class::folded(self.table).into() } else { self.table.into() };
-        if self.negate { class::negated(&ranges).into() } else { ranges }
+    fn ranges(self) -> Ranges {
+        let ranges = if self.fold { class::folded(self.table) } else { self.table.to_vec() };
+        if self.negate { class::negated(&ranges) } else { ranges }
     }
 
     /// Tables are told apart by their place: to compare what they hold would cost as much as to add it.
@@ -66,17 +46,7 @@ impl Named {
     }
 }
 
-impl Bracket {
-    /// Brackets with nothing in them yet.
-    pub(super) fn new(fold: bool, negate: bool) -> Self {
-        Self { fold, negate, plain: Ranges::new(), named: Vec::new() }
-    }
-
-    /// Adds the code points from the first to the last.
-    pub(super) fn add(&mut self, range: (u32, u32)) {
-        self.plain.push(range);
-    }
-
+impl Set {
     /// Adds a named set. A second time it would cost its size again and add nothing.
     pub(super) fn add_named(&mut self, named: Named) {
         if !self.named.iter().any(|known| known.is(named)) {
@@ -85,8 +55,8 @@ impl Bracket {
     }
 
     /// Everything is sorted and joined once, however much there is.
-    fn ranges(&self) -> Ranges {
-        let mut ranges: Ranges = self.named.iter().flat_map(|named| named.ranges().into_owned()).collect();
+    pub(super) fn ranges(&self) -> Ranges {
+        let mut ranges: Ranges = self.named.iter().flat_map(|named| named.ranges()).collect();
         if self.fold {
             ranges.extend(class::folded(&class::normalized(self.plain.clone())));
         } else {
@@ -102,7 +72,7 @@ mod tests {
     use super::super::cursor::Cursor;
     use super::super::{bracket, class};
 
-    fn read(text: &str, fold: bool) -> super::Bracket {
+    fn read(text: &str, fold: bool) -> super::Set {
         bracket::class(&mut Cursor::new(text), fold, text.rfind(":]")).unwrap()
     }
 

@@ -39,6 +39,7 @@ fn size_is_small_where_classes_repeat() {
     let many = Program::compile(r"\pL{1000}").unwrap().size_bytes();
     assert!(one < 8 * 1024, "{one}");
     assert!(many < one + 16 * 1024, "{many}");
+    assert!(Program::compile(&r"\pL".repeat(341)).unwrap().size_bytes() < one + 16 * 1024);
     // As many different large classes as fit.
     let others: Vec<String> = (0xA1..0xA1 + 102).filter_map(char::from_u32).map(String::from).collect();
     let worst = format!("[\\pN\\pP{}]", others.join("][\\pN\\pP"));
@@ -58,6 +59,16 @@ fn nesting_is_bounded_and_costs_no_stack() {
     // What fits into a pattern cannot reach the bound.
     assert!(Program::compile(&nested(511)).is_ok());
     assert!(Program::compile(&format!("{}a{}", "(".repeat(341), ")*".repeat(341))).is_ok());
+}
+
+#[test]
+fn the_deepest_patterns_compile_on_a_quarter_of_a_threads_stack() {
+    for (open, close) in [("(", ")"), ("(", ")*"), ("(|", ")*"), ("(a", ")+")] {
+        let depth = (MAX_PATTERN_BYTES - 1) / (open.len() + close.len());
+        let pattern = format!("{}a{}", open.repeat(depth), close.repeat(depth));
+        let thread = std::thread::Builder::new().stack_size(512 << 10);
+        assert!(thread.spawn(move || Program::compile(&pattern).is_ok()).unwrap().join().unwrap());
+    }
 }
 
 #[test]
@@ -131,8 +142,8 @@ proptest! {
     fn a_program_is_a_function_of_its_pattern(pattern in soup(), value in prop::collection::vec(any::<u8>(), 0..20)) {
         if let Ok(program) = Program::compile(&pattern) {
             let size = program.size_bytes();
-            let (tree, root) = parse::parse(&pattern).unwrap();
-            prop_assert_eq!(program.instructions() as u64, tree.instructions(root) + 1);
+            let (_, root) = parse::parse(&pattern).unwrap();
+            prop_assert_eq!(program.instructions() as u64, root.instructions + 1);
             let _ = program.is_match(&value, &mut Budget::default());
             prop_assert_eq!(program.size_bytes(), size);
             prop_assert_eq!(Program::compile(&pattern), Ok(program));
