@@ -4,6 +4,8 @@
 //! Stricter than most readers, because those skip what they do not understand: a truncated block or a stray line would
 //! pass as "no certificate" instead of failing.
 
+use std::iter::from_fn;
+
 /// Whether `value` is one or more PEM blocks with nothing but white space (space, tab, CR, LF) outside them.
 ///
 /// A block is a `-----BEGIN label-----` line, optionally `Key: value` lines and a blank line, padded base64 with white
@@ -11,76 +13,35 @@
 /// start and hold nothing else but white space behind. An empty body is accepted. Lines end in LF or CR LF.
 /// Time grows linearly.
 pub fn is_valid(value: &[u8]) -> bool {
-    let mut place = Place::Outside { complete: false };
     // A line keeps its CR: it counts as white space wherever white space is allowed.
-    for line in value.split(|&byte| byte == b'\n') {
-        match place.behind(line) {
-            Some(next) => place = next,
-            None => return false,
+    let mut lines = value.split(|&byte| byte == b'\n').peekable();
+    let mut has_block = false;
+    while let Some(begin) = lines.find(|line| !is_blank(line)) {
+        let Some(label) = boundary(begin, b"-----BEGIN ") else { return false };
+        let headers = from_fn(|| lines.next_if(|line| is_header(line))).count();
+        if headers > 0 && !lines.next().is_some_and(is_blank) {
+            return false;
+        }
+        let body = from_fn(|| lines.next_if(|line| !line.starts_with(b"-"))).flatten().copied();
+        if !is_base64(body) || lines.next().and_then(|end| boundary(end, b"-----END ")) != Some(label) {
+            return false;
+        }
+        has_block = true;
+    }
+    has_block
+}
+
+/// Whether a body is padded base64. It is only counted, never decoded.
+fn is_base64(body: impl Iterator<Item = u8>) -> bool {
+    let (mut letters, mut padding) = (0_usize, 0);
+    for byte in body.filter(|&byte| !is_space(byte)) {
+        match byte {
+            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'+' | b'/' if padding == 0 => letters += 1,
+            b'=' if padding < 2 => padding += 1,
+            _ => return false,
         }
     }
-    matches!(place, Place::Outside { complete: true })
-}
-
-/// Where in the text a line stands.
-enum Place<'a> {
-    /// Before, between or behind blocks; `complete` once a whole block has been read.
-    Outside { complete: bool },
-    /// Right behind a BEGIN line.
-    Start { label: &'a [u8] },
-    /// Behind a header line.
-    Headers { label: &'a [u8] },
-    /// Where only base64 or the END line may follow.
-    Body { label: &'a [u8], base64: Base64 },
-}
-
-impl<'a> Place<'a> {
-    /// The place behind `line`; `None` where that line may not stand.
-    fn behind(self, line: &'a [u8]) -> Option<Self> {
-        match self {
-            Self::Outside { .. } if is_blank(line) => Some(self),
-            Self::Outside { .. } => boundary(line, b"-----BEGIN ").map(|label| Self::Start { label }),
-            Self::Start { label } | Self::Headers { label } if is_header(line) => {
-                Some(Self::Headers { label })
-            }
-            Self::Start { label } => Base64::default().line(label, line),
-            Self::Headers { label } if is_blank(line) => {
-                Some(Self::Body { label, base64: Base64::default() })
-            }
-            Self::Headers { .. } => None,
-            Self::Body { label, base64 } => base64.line(label, line),
-        }
-    }
-}
-
-/// How much of a base64 body has been read: only counts, never what it decodes to.
-#[derive(Default, Clone, Copy)]
-struct Base64 {
-    /// Letters and padding so far, modulo four.
-    position: u8,
-    /// Padding characters so far.
-    padding: u8,
-}
-
-impl Base64 {
-    /// Takes one line of a body, which may be its END line.
-    fn line<'a>(mut self, label: &'a [u8], line: &'a [u8]) -> Option<Place<'a>> {
-        if line.starts_with(b"-") {
-            let ends = boundary(line, b"-----END ") == Some(label) && self.position == 0;
-            return ends.then_some(Place::Outside { complete: true });
-        }
-        for &byte in line {
-            match byte {
-                b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'+' | b'/' if self.padding == 0 => {}
-                // Padding stands in the last two places of a group of four.
-                b'=' if self.position >= 2 => self.padding += 1,
-                b' ' | b'\t' | b'\r' => continue,
-                _ => return None,
-            }
-            self.position = (self.position + 1) % 4;
-        }
-        Some(Place::Body { label, base64: self })
-    }
+    (letters + padding).is_multiple_of(4)
 }
 
 fn is_space(byte: u8) -> bool {
@@ -112,9 +73,7 @@ fn is_header(line: &[u8]) -> bool {
     let Some(colon) = line.iter().position(|&byte| byte == b':') else {
         return false;
     };
-    let Some((key, value)) = line.split_at_checked(colon) else {
-        return false;
-    };
+    let (key, value) = line.split_at(colon);
     !key.is_empty()
         && key.iter().all(u8::is_ascii_graphic)
         && value.iter().all(|&byte| is_space(byte) || !byte.is_ascii_control())

@@ -2,7 +2,7 @@
 //! is judged elsewhere.
 
 use jiff::Timestamp;
-use jiff::civil::{Date, Time};
+use jiff::civil::{DateTime, Time};
 use jiff::tz::Offset;
 
 /// Reads `2026-01-31T23:59:59.5+01:00`: upper-case `T` and `Z`, two digits in every field (four in the year), any
@@ -11,82 +11,35 @@ use jiff::tz::Offset;
 /// Digits finer than a nanosecond are cut off. The last day of the year 9999 is beyond what [`Timestamp`] holds and
 /// reads as its greatest value.
 pub fn parse(text: &str) -> Option<Timestamp> {
-    let mut fields = Fields { rest: text.as_bytes() };
-    let year = fields.digits(4)?;
-    fields.literal(b"-")?;
-    let month = fields.two()?;
-    fields.literal(b"-")?;
-    let day = fields.two()?;
-    fields.literal(b"T")?;
-    let hour = fields.two()?;
-    fields.literal(b":")?;
-    let minute = fields.two()?;
-    fields.literal(b":")?;
-    let second = fields.two()?;
-    let nanosecond = fields.fraction()?;
-    let offset = fields.offset()?;
-    if !fields.rest.is_empty() {
+    // jiff reads many more forms, so the form is checked here and only the calendar there.
+    let (civil, rest) = text.split_at_checked(19)?;
+    if !has_form(civil, "9999-19-39T29:59:59") {
         return None;
     }
-    let date = Date::new(year, month, day).ok()?;
-    let time = Time::new(hour, minute, second, nanosecond).ok()?;
-    Some(offset.to_timestamp(date.to_datetime(time)).unwrap_or(Timestamp::MAX))
+    let (fraction, zone) = rest.split_at(rest.find(['Z', '+', '-'])?);
+    let digits = if fraction.is_empty() { "0" } else { fraction.strip_prefix('.')? };
+    if digits.is_empty() || !digits.bytes().all(|digit| digit.is_ascii_digit()) {
+        return None;
+    }
+    let civil: DateTime = format!("{civil}.{digits:.9}").parse().ok()?;
+    Some(offset(zone)?.to_timestamp(civil).unwrap_or(Timestamp::MAX))
 }
 
-/// What is left to read.
-struct Fields<'a> {
-    rest: &'a [u8],
+fn offset(zone: &str) -> Option<Offset> {
+    if zone == "Z" {
+        return Some(Offset::UTC);
+    }
+    let time: Time = zone.strip_prefix(['+', '-']).filter(|time| has_form(time, "29:59"))?.parse().ok()?;
+    let offset = Offset::try_from(time.duration_since(Time::midnight())).ok()?;
+    Some(if zone.starts_with('-') { -offset } else { offset })
 }
 
-impl Fields<'_> {
-    fn literal(&mut self, expected: &[u8]) -> Option<()> {
-        self.rest = self.rest.strip_prefix(expected)?;
-        Some(())
-    }
-
-    /// A number of exactly `count` digits.
-    fn digits(&mut self, count: usize) -> Option<i16> {
-        let (digits, rest) = self.rest.split_at_checked(count)?;
-        self.rest = rest;
-        digits.iter().try_fold(0_i16, |value, digit| {
-            digit.is_ascii_digit().then(|| value * 10 + i16::from(digit - b'0'))
-        })
-    }
-
-    /// A number of exactly two digits; every field's range is checked where it is used.
-    fn two(&mut self) -> Option<i8> {
-        self.digits(2).and_then(|value| i8::try_from(value).ok())
-    }
-
-    /// A point with at least one digit behind it, in nanoseconds; zero where there is no point.
-    fn fraction(&mut self) -> Option<i32> {
-        if self.literal(b".").is_none() {
-            return Some(0);
-        }
-        let end = self.rest.iter().position(|byte| !byte.is_ascii_digit()).unwrap_or(self.rest.len());
-        let (digits, rest) = self.rest.split_at_checked(end)?;
-        self.rest = rest;
-        let padded = digits.iter().copied().chain(std::iter::repeat(b'0'));
-        let nanoseconds = padded.take(9).fold(0_i32, |value, digit| value * 10 + i32::from(digit - b'0'));
-        (!digits.is_empty()).then_some(nanoseconds)
-    }
-
-    fn offset(&mut self) -> Option<Offset> {
-        if self.literal(b"Z").is_some() {
-            return Some(Offset::UTC);
-        }
-        let sign = if self.literal(b"+").is_some() {
-            1
-        } else {
-            self.literal(b"-")?;
-            -1
-        };
-        let hours = self.two().filter(|hours| *hours <= 23)?;
-        self.literal(b":")?;
-        let minutes = self.two().filter(|minutes| *minutes <= 59)?;
-        let seconds = i32::from(hours) * 3_600 + i32::from(minutes) * 60;
-        Offset::from_seconds(sign * seconds).ok()
-    }
+/// Whether `text` looks like `form`, in which each digit is the highest that may stand in its place.
+fn has_form(text: &str, form: &str) -> bool {
+    let fits = |(byte, wanted): (u8, u8)| {
+        byte == wanted || wanted.is_ascii_digit() && (b'0'..wanted).contains(&byte)
+    };
+    text.len() == form.len() && text.bytes().zip(form.bytes()).all(fits)
 }
 
 #[cfg(test)]
