@@ -16,10 +16,7 @@ pub fn is_portable(name: &str) -> bool {
 /// What is wrong with `name` as a declared variable name, in the style of the API server's own messages; empty where
 /// nothing is. At most 253 characters, the grammar of [`is_portable`].
 pub fn messages(name: &str) -> Vec<String> {
-    let mut messages = Vec::new();
-    if name.len() > MAX_NAME_BYTES {
-        messages.push(too_long(MAX_NAME_BYTES));
-    }
+    let mut messages = too_long(name, MAX_NAME_BYTES);
     if !is_portable(name) {
         messages.push(regex_message(
             "a portable environment variable name must consist of letters, digits or '_', and must not start with a digit",

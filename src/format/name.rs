@@ -15,10 +15,7 @@ const QUALIFIED_NAME_RULE: &str = "must consist of alphanumeric characters, '-',
 
 /// A DNS subdomain (RFC 1123): the name of most objects, such as a Secret. At most 253 bytes.
 pub fn dns_subdomain(value: &str) -> Vec<String> {
-    let mut messages = Vec::new();
-    if value.len() > MAX_NAME_BYTES {
-        messages.push(too_long(MAX_NAME_BYTES));
-    }
+    let mut messages = too_long(value, MAX_NAME_BYTES);
     if !is_subdomain(value) {
         messages.push(regex_message(
             "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must \
@@ -32,10 +29,7 @@ pub fn dns_subdomain(value: &str) -> Vec<String> {
 
 /// A DNS label (RFC 1123): the name of a namespace or a container. At most 63 bytes.
 pub fn dns_label(value: &str) -> Vec<String> {
-    let mut messages = Vec::new();
-    if value.len() > MAX_LABEL_BYTES {
-        messages.push(too_long(MAX_LABEL_BYTES));
-    }
+    let mut messages = too_long(value, MAX_LABEL_BYTES);
     if is_label(value) {
         return messages;
     }
@@ -54,10 +48,7 @@ pub fn dns_label(value: &str) -> Vec<String> {
 
 /// A key of a Secret or `ConfigMap`, which is also a file name in a volume. At most 253 bytes.
 pub fn secret_key(value: &str) -> Vec<String> {
-    let mut messages = Vec::new();
-    if value.len() > MAX_NAME_BYTES {
-        messages.push(too_long(MAX_NAME_BYTES));
-    }
+    let mut messages = too_long(value, MAX_NAME_BYTES);
     if value.is_empty() || !value.bytes().all(is_name_byte) {
         messages.push(regex_message(
             "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
@@ -98,25 +89,42 @@ pub fn qualified_name(value: &str) -> Vec<String> {
     };
     if name.is_empty() {
         messages.push("name part must be non-empty".to_owned());
-    } else if name.len() > MAX_LABEL_BYTES {
-        messages.push(format!("name part {}", too_long(MAX_LABEL_BYTES)));
     }
-    let ends = |byte: Option<u8>| byte.is_some_and(|byte| byte.is_ascii_alphanumeric());
-    if !(ends(name.bytes().next()) && ends(name.bytes().last()) && name.bytes().all(is_name_byte)) {
+    messages.extend(too_long(name, MAX_LABEL_BYTES).iter().map(|text| format!("name part {text}")));
+    if !is_name_part(name) {
         messages.push(format!("name part {}", regex_message(QUALIFIED_NAME_RULE, QUALIFIED_NAME, &examples)));
     }
     messages
 }
 
+/// The value of a label: empty, or like the name part of a qualified name.
+pub(crate) fn label_value(value: &str) -> Vec<String> {
+    let mut messages = too_long(value, MAX_LABEL_BYTES);
+    if !value.is_empty() && !is_name_part(value) {
+        messages.push(regex_message(
+            "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must \
+             start and end with an alphanumeric character",
+            &format!("({QUALIFIED_NAME})?"),
+            &["MyValue", "my_value", "12345"],
+        ));
+    }
+    messages
+}
+
 /// The API server's words for a value longer than `limit`; it counts bytes and says characters.
-pub(super) fn too_long(limit: usize) -> String {
-    format!("must be no more than {limit} characters")
+pub(super) fn too_long(value: &str, limit: usize) -> Vec<String> {
+    if value.len() > limit { vec![format!("must be no more than {limit} characters")] } else { Vec::new() }
 }
 
 /// The API server's words for a value that does not match a grammar, its peculiar spacing included.
 pub(super) fn regex_message(rule: &str, grammar: &str, examples: &[&str]) -> String {
     let examples: Vec<String> = examples.iter().map(|example| format!("'{example}', ")).collect();
     format!("{rule} (e.g. {}regex used for validation is '{grammar}')", examples.join(" or "))
+}
+
+fn is_name_part(name: &str) -> bool {
+    let is_end = |character: char| character.is_ascii_alphanumeric();
+    name.starts_with(is_end) && name.ends_with(is_end) && name.bytes().all(is_name_byte)
 }
 
 fn is_name_byte(byte: u8) -> bool {

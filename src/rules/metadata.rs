@@ -8,9 +8,9 @@ use serde_json::{Map, Value};
 use super::field::FieldPath;
 use super::finding::{Finding, Findings, Shown};
 use super::id::RuleId;
-use super::suggestion;
+use super::{schema, suggestion};
 use crate::api::Kind;
-use crate::format::name::{MAX_NAME_BYTES, dns_label, dns_subdomain, qualified_name};
+use crate::format::name::{MAX_NAME_BYTES, dns_label, dns_subdomain, label_value, qualified_name};
 
 /// The fields of `metadata` (`metav1.ObjectMeta`).
 const FIELDS: [&str; 15] = [
@@ -33,9 +33,6 @@ const FIELDS: [&str; 15] = [
 
 /// The most bytes that all annotations of an object may have together, keys and values.
 const MAX_ANNOTATION_BYTES: u64 = 256 << 10;
-/// The longest value of a label, in bytes.
-const MAX_LABEL_VALUE_BYTES: usize = 63;
-
 /// Judges the `metadata` of an object of `kind`.
 pub fn check(kind: Kind, object: &Value) -> Findings {
     let mut findings = Findings::new();
@@ -63,7 +60,7 @@ fn name(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings
     let path_of_name = path.child("name");
     match metadata.get("name") {
         Some(Value::String(name)) if !name.is_empty() => {
-            refuse_all(RuleId::ObjectName, &path_of_name, name, dns_subdomain(name), findings);
+            refuse_all(&path_of_name, name, dns_subdomain(name), findings);
         }
         None | Some(Value::Null | Value::String(_)) if generated => {}
         None | Some(Value::Null | Value::String(_)) => findings.push(nameless(path)),
@@ -81,7 +78,7 @@ fn namespace(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Fin
         None | Some(Value::Null) => {}
         Some(Value::String(namespace)) if namespace.is_empty() => {}
         Some(Value::String(namespace)) => {
-            refuse_all(RuleId::ObjectName, &path, namespace, dns_label(namespace), findings);
+            refuse_all(&path, namespace, dns_label(namespace), findings);
         }
         Some(other) => findings.push(wrong_type(path, other, "string")),
     }
@@ -91,8 +88,8 @@ fn labels(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findin
     let path = path.child("labels");
     for (key, value) in texts(metadata.get("labels"), &path, findings) {
         let path = path.unsaid_entry(key);
-        refuse_all(RuleId::ObjectName, &path, key, qualified_name(key), findings);
-        refuse_all(RuleId::ObjectName, &path, value, label_value(value), findings);
+        refuse_all(&path, key, qualified_name(key), findings);
+        refuse_all(&path, value, label_value(value), findings);
     }
 }
 
@@ -101,7 +98,7 @@ fn annotations(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut F
     let mut bytes = 0;
     for (key, value) in texts(metadata.get("annotations"), &path, findings) {
         let path = path.unsaid_entry(key);
-        refuse_all(RuleId::ObjectName, &path, key, qualified_name(&key.to_lowercase()), findings);
+        refuse_all(&path, key, qualified_name(&key.to_lowercase()), findings);
         bytes += key.len() + value.len();
     }
     if bytes as u64 > MAX_ANNOTATION_BYTES {
@@ -130,29 +127,9 @@ fn texts<'a>(value: Option<&'a Value>, path: &FieldPath, findings: &mut Findings
     texts
 }
 
-/// The grammar of a label's value: empty, or a name of at most 63 bytes.
-fn label_value(value: &str) -> Vec<String> {
-    let ends = |byte: Option<u8>| byte.is_some_and(|byte| byte.is_ascii_alphanumeric());
-    let inside = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.');
-    let mut messages = Vec::new();
-    if value.len() > MAX_LABEL_VALUE_BYTES {
-        messages.push(format!("must be no more than {MAX_LABEL_VALUE_BYTES} characters"));
-    }
-    let named = ends(value.bytes().next()) && ends(value.bytes().last()) && value.bytes().all(inside);
-    if !value.is_empty() && !named {
-        messages.push(
-            "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must \
-             start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used \
-             for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
-                .to_owned(),
-        );
-    }
-    messages
-}
-
-fn refuse_all(rule: RuleId, path: &FieldPath, text: &str, messages: Vec<String>, findings: &mut Findings) {
+fn refuse_all(path: &FieldPath, text: &str, messages: Vec<String>, findings: &mut Findings) {
     for message in messages {
-        findings.push(Finding::invalid(rule, path.clone(), Shown::text(text), message));
+        findings.push(Finding::invalid(RuleId::ObjectName, path.clone(), Shown::text(text), message));
     }
 }
 
@@ -163,14 +140,7 @@ fn unknown(path: &FieldPath, field: &str) -> Finding {
 }
 
 fn wrong_type(path: FieldPath, value: &Value, wanted: &str) -> Finding {
-    let found = match value {
-        Value::Null => "null",
-        Value::Bool(_) => "boolean",
-        Value::Number(_) => "number",
-        Value::String(_) => "string",
-        Value::Array(_) => "array",
-        Value::Object(_) => "object",
-    };
+    let found = if value.is_number() { "number" } else { schema::type_name(value) };
     Finding::wrong_type(path, wanted, found).about(value)
 }
 

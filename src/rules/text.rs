@@ -10,11 +10,7 @@ pub fn cut(mut text: String, limit: usize) -> String {
     if text.len() <= limit {
         return text;
     }
-    let mut end = limit.saturating_sub(ELLIPSIS.len());
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
-    text.truncate(end);
+    text.truncate(text.floor_char_boundary(limit.saturating_sub(ELLIPSIS.len())));
     text.push_str(ELLIPSIS);
     text
 }

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 
 use crate::api::conditions::{ConditionStatus, ContractCondition, MAX_CONDITIONS, PodsCondition, READY};
-use crate::api::secret_contract::{ObservedSecret, SecretContractStatus, Violation, WorkloadFinding, limits};
+use crate::api::secret_contract::{SecretContractStatus, Violation, WorkloadFinding, limits};
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time, time};
 use crate::rules::secret_contract::state::{self, Report};
 
@@ -21,26 +21,18 @@ pub fn of_report(
         reason: verdict.reason.as_str(),
         message: verdict.message(),
     });
-    let mut missing_keys = report.missing_keys.clone();
-    missing_keys.sort_unstable();
-    let (missing_keys, missing_cut) = first(missing_keys);
-    let (violations, violations_cut) = first(violations(&report.violations));
-    let (workload_findings, findings_cut) = first(workload_findings(&report.workload_findings));
+    let lengths = [report.missing_keys.len(), report.violations.len(), report.workload_findings.len()];
     SecretContractStatus {
         observed_generation: Some(generation),
-        observed_secret: report.observed_secret.as_ref().map(|secret| ObservedSecret {
-            name: secret.name.clone(),
-            uid: secret.uid.clone(),
-            resource_version: secret.resource_version.clone(),
-        }),
+        observed_secret: report.observed_secret.clone(),
         last_checked_time: Some(time(now)),
-        missing_keys,
+        missing_keys: first(&report.missing_keys).cloned().collect(),
         missing_key_count: count(report.missing_keys.len()),
-        violations,
+        violations: first(&report.violations).map(violation).collect(),
         violation_count: count(report.violations.len()),
-        workload_findings,
+        workload_findings: first(&report.workload_findings).map(workload_finding).collect(),
         workload_finding_count: count(report.workload_finding_count),
-        truncated: missing_cut || violations_cut || findings_cut,
+        truncated: lengths.iter().any(|length| *length > limits::STATUS_FINDINGS),
         content: stored.content.clone(),
         workloads: stored.workloads.clone(),
         conditions: merged(&stored.conditions, wanted, generation, now),
@@ -62,50 +54,35 @@ pub fn set_pods_current(status: &mut SecretContractStatus, wanted: Option<Wanted
     }
 }
 
-/// The entries that the status shows, and whether it leaves some out.
-fn first<T>(mut entries: Vec<T>) -> (Vec<T>, bool) {
-    let cut = entries.len() > limits::STATUS_FINDINGS;
-    entries.truncate(limits::STATUS_FINDINGS);
-    (entries, cut)
+/// The entries that the status shows, sorted.
+fn first<T: Ord>(entries: &[T]) -> impl Iterator<Item = &T> {
+    let mut sorted: Vec<&T> = entries.iter().collect();
+    sorted.sort();
+    sorted.into_iter().take(limits::STATUS_FINDINGS)
 }
 
 fn count(entries: usize) -> i64 {
     i64::try_from(entries).unwrap_or(i64::MAX)
 }
 
-fn violations(found: &[state::Violation]) -> Vec<Violation> {
-    let mut violations: Vec<Violation> = found
-        .iter()
-        .map(|violation| Violation {
-            key: violation.key.clone(),
-            rule: violation.rule.as_str().to_owned(),
-            reason: violation.rule.reason().as_str().to_owned(),
-            message: violation.text.to_string(),
-        })
-        .collect();
-    violations.sort_by(|left, right| (&left.key, &left.rule).cmp(&(&right.key, &right.rule)));
-    violations
+fn violation(violation: &state::Violation) -> Violation {
+    Violation {
+        key: violation.key.clone(),
+        rule: violation.rule.as_str().to_owned(),
+        reason: violation.rule.reason().as_str().to_owned(),
+        message: violation.text.to_string(),
+    }
 }
 
-fn workload_findings(found: &[state::WorkloadFinding]) -> Vec<WorkloadFinding> {
-    let mut findings: Vec<WorkloadFinding> = found
-        .iter()
-        .map(|finding| WorkloadFinding {
-            kind: finding.kind.clone(),
-            name: finding.name.clone(),
-            container: finding.container.clone(),
-            key: finding.key.clone(),
-            reason: finding.reason.as_str().to_owned(),
-            message: finding.message(),
-        })
-        .collect();
-    findings.sort_by(|left, right| order(left).cmp(&order(right)));
-    findings
-}
-
-/// A finding without a key comes before those of its container with one.
-fn order(finding: &WorkloadFinding) -> (&str, &str, &str, Option<&str>, &str) {
-    (&finding.kind, &finding.name, &finding.container, finding.key.as_deref(), &finding.reason)
+fn workload_finding(finding: &state::WorkloadFinding) -> WorkloadFinding {
+    WorkloadFinding {
+        kind: finding.kind.clone(),
+        name: finding.name.clone(),
+        container: finding.container.clone(),
+        key: finding.key.clone(),
+        reason: finding.reason.as_str().to_owned(),
+        message: finding.message(),
+    }
 }
 
 /// Whether two statuses say the same, whatever their times and the order of their conditions.

@@ -24,7 +24,6 @@ pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, 
     entry.violations = report.violations.iter().map(violation).collect();
     entry.violations.sort_by(|left, right| (&left.key, left.rule).cmp(&(&right.key, right.rule)));
     entry.workload_findings = report.workload_findings.iter().map(workload_finding).collect();
-    entry.workload_findings.sort_by(|left, right| order(left).cmp(&order(right)));
     entry.findings.extend(failures(report, source));
     entry.findings.extend(notes(report, source));
     unknown(entry, report, source, strict);
@@ -48,10 +47,6 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
         reason: found.reason.as_str(),
         message: found.message(),
     }
-}
-
-fn order(finding: &WorkloadFinding) -> (&str, &str, &str, Option<&str>, &str) {
-    (&finding.kind, &finding.name, &finding.container, finding.key.as_deref(), finding.reason)
 }
 
 /// A check that is False is an error where it counts in Ready, else a warning.

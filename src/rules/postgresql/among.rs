@@ -15,41 +15,21 @@ use crate::rules::id::RuleId;
 use crate::rules::limits;
 use crate::rules::world::{Key, World};
 
-/// The names that an object takes on a server.
-struct Names<'a> {
-    instance: &'a str,
-    database: Option<&'a str>,
-    login_role: Option<&'a str>,
-}
-
-impl<'a> Names<'a> {
-    fn of_database(database: &EffectiveDatabase<'a>) -> Option<Self> {
-        let (instance, name, login_role) = (database.instance?, database.database, database.login_role);
-        Some(Self { instance, database: name, login_role })
-    }
-
-    fn of_tenant(tenant: &EffectiveTenant<'a>) -> Option<Self> {
-        let (instance, database, login_role) = (tenant.instance()?, tenant.database(), tenant.login_role());
-        Some(Self { instance, database, login_role })
-    }
-}
-
 /// What is wrong with a Database beside the other objects.
 pub fn database(object: &Value, world: &dyn World) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();
-    let Some(names) = Names::of_database(&database) else { return findings };
-    let fields = Fields {
+    let Some(instance) = database.instance else { return findings };
+    let claim = Claim {
         duplicate: RuleId::DatabaseDuplicate,
         reserved: RuleId::DatabaseReservedName,
         missing: RuleId::DatabaseInstanceExists,
-        instance: "spec.instanceRef.name",
-        database: "spec.database",
-        login_role: "spec.loginRole",
+        instance: ("spec.instanceRef.name", instance),
+        database: ("spec.database", database.database),
+        login_role: ("spec.loginRole", database.login_role),
     };
-    taken(object, &names, &fields, stored::tenant_uid(object), world, &mut findings);
-    own_database(&names, &fields, world, &mut findings);
-    missing_instance(&names, &fields, world, &mut findings);
+    taken(object, &claim, stored::tenant_uid(object), world, &mut findings);
+    on_instance(&claim, world, &mut findings);
     if let Some(credential) = database.credential.filter(|credential| credential.path.is_some()) {
         let (mount, path) = (credential.mount.unwrap_or_default(), credential.path.unwrap_or_default());
         let key = Key::Credential(mount.to_owned(), path.to_owned());
@@ -69,18 +49,17 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
 pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
-    if let Some(names) = Names::of_tenant(&tenant) {
-        let fields = Fields {
+    if let Some(instance) = tenant.instance() {
+        let claim = Claim {
             duplicate: RuleId::TenantDuplicate,
             reserved: RuleId::TenantReservedName,
             missing: RuleId::TenantReferenceExists,
-            instance: "spec.provision.instanceRef.name",
-            database: "spec.provision.database",
-            login_role: "spec.provision.loginRole",
+            instance: ("spec.provision.instanceRef.name", instance),
+            database: ("spec.provision.database", tenant.database()),
+            login_role: ("spec.provision.loginRole", tenant.login_role()),
         };
-        taken(object, &names, &fields, stored::uid(object), world, &mut findings);
-        own_database(&names, &fields, world, &mut findings);
-        missing_instance(&names, &fields, world, &mut findings);
+        taken(object, &claim, stored::uid(object), world, &mut findings);
+        on_instance(&claim, world, &mut findings);
     } else if let Some(name) = tenant.source.database_ref() {
         database_ref(object, &tenant, name, world, &mut findings);
     }
@@ -106,28 +85,21 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     findings
 }
 
-/// Where the names of a kind stand, and which rules speak of them.
-struct Fields {
+/// The names that an object takes on a server, each after its field, and which rules speak of them.
+struct Claim<'a> {
     duplicate: RuleId,
     reserved: RuleId,
     missing: RuleId,
-    instance: &'static str,
-    database: &'static str,
-    login_role: &'static str,
+    instance: (&'static str, &'a str),
+    database: (&'static str, Option<&'a str>),
+    login_role: (&'static str, Option<&'a str>),
 }
 
 /// Makes a key of the names of an Instance and of something on it.
 type MakeKey = fn(String, String) -> Key;
 
 /// Names on the server that somebody else has. `own` is the UID of the Tenant that stands on the same side.
-fn taken(
-    object: &Value,
-    names: &Names<'_>,
-    fields: &Fields,
-    own: &str,
-    world: &dyn World,
-    findings: &mut Findings,
-) {
+fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
         let made_for = stored::name(other).strip_prefix(TENANT_DATABASE_PREFIX).unwrap_or_default();
@@ -139,18 +111,16 @@ fn taken(
             && !is_own(stored::uid(other))
             && stored::recorded_uid(other, "databaseRef").is_empty()
     };
-    let on_instance = names.instance.to_owned();
-    let database = Taken { living: texts::DATABASE_IS_TAKEN, leaving: texts::DATABASE_IS_STILL_HELD };
-    let login_role = Taken { living: texts::ROLE_IS_TAKEN, leaving: texts::ROLE_IS_STILL_HELD };
-    for (field, name, key, text) in [
-        (fields.database, names.database, Key::Database as MakeKey, database),
-        (fields.login_role, names.login_role, Key::LoginRole, login_role),
+    let (_, instance) = claim.instance;
+    for ((field, name), key, living, leaving) in [
+        (claim.database, Key::Database as MakeKey, texts::DATABASE_IS_TAKEN, texts::DATABASE_IS_STILL_HELD),
+        (claim.login_role, Key::LoginRole, texts::ROLE_IS_TAKEN, texts::ROLE_IS_STILL_HELD),
     ] {
         let Some(name) = name.filter(|name| !name.is_empty()) else { continue };
-        let key = key(on_instance.clone(), name.to_owned());
+        let key = key(instance.to_owned(), name.to_owned());
         let databases = world.having(Kind::PostgreSQLDatabase, &key).filter(is_other_database);
         let tenants = world.having(Kind::PostgreSQLTenant, &key).filter(is_other_tenant);
-        report(fields.duplicate, field, name, text, databases.chain(tenants), findings);
+        report(claim.duplicate, field, name, Taken { living, leaving }, databases.chain(tenants), findings);
     }
 }
 
@@ -178,28 +148,30 @@ fn report<'a>(
     holders: impl Iterator<Item = &'a Value>,
     findings: &mut Findings,
 ) {
-    let (mut living, mut leaving) = (None, None);
-    for holder in holders {
-        let first = if stored::is_leaving(holder) { &mut leaving } else { &mut living };
-        first.get_or_insert(holder);
-    }
-    let Some(holder) = living.or(leaving) else { return };
+    let Some(holder) = holders.min_by_key(|holder| stored::is_leaving(holder)) else { return };
+    let lives = !stored::is_leaving(holder);
     let mut finding = Finding::duplicate(rule, FieldPath::dotted(field), Shown::text(value));
     finding.holder = Some(Holder {
         kind: raw::text(Some(holder), "kind").unwrap_or_default().to_owned(),
         namespace: stored::namespace(holder).to_owned(),
         name: stored::name(holder).to_owned(),
     });
-    finding.detail = if living.is_some() { text.living } else { text.leaving };
-    findings.push(if living.is_some() { finding } else { finding.as_warning() });
+    finding.detail = if lives { text.living } else { text.leaving };
+    findings.push(if lives { finding } else { finding.as_warning() });
 }
 
-fn own_database(names: &Names<'_>, fields: &Fields, world: &dyn World, findings: &mut Findings) {
-    let Some(instance) = world.find(Kind::PostgreSQLInstance, "", names.instance) else { return };
-    let own = EffectiveInstance::of_object(instance).database;
-    let finding = names.database.and_then(|name| reserved_by(own, name, fields.reserved, fields.database));
-    if let Some(finding) = finding {
-        findings.push(finding);
+/// The Instance exists, and the claim is not for its own database.
+fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
+    let (field, name) = claim.instance;
+    if let Some(instance) = world.find(Kind::PostgreSQLInstance, "", name) {
+        let own = EffectiveInstance::of_object(instance).database;
+        let (field, name) = claim.database;
+        if let Some(finding) = name.and_then(|name| reserved_by(own, name, claim.reserved, field)) {
+            findings.push(finding);
+        }
+    } else if world.knows_absence() {
+        let finding = Finding::not_found(claim.missing, FieldPath::dotted(field), Shown::text(name));
+        findings.push(finding.as_warning());
     }
 }
 
@@ -210,13 +182,6 @@ pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> 
     let finding =
         || Finding::invalid(rule, FieldPath::dotted(field), Shown::text(name), texts::INSTANCE_OWN_DATABASE);
     is_reserved.then(finding)
-}
-
-fn missing_instance(names: &Names<'_>, fields: &Fields, world: &dyn World, findings: &mut Findings) {
-    if world.knows_absence() && world.find(Kind::PostgreSQLInstance, "", names.instance).is_none() {
-        let (field, shown) = (FieldPath::dotted(fields.instance), Shown::text(names.instance));
-        findings.push(Finding::not_found(fields.missing, field, shown).as_warning());
-    }
 }
 
 /// Warns, in one text for every reason, of a Database that cannot be bound now; judges the names where it is seen.

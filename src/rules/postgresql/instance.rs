@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use super::reference;
 use crate::api::postgresql_instance::effective::{EffectiveInstance, SslMode};
 use crate::api::{Message, texts};
-use crate::format::secret_key;
+use crate::format::{dns_label, secret_key};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
@@ -58,7 +58,7 @@ fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
         findings.push(Finding::invalid(rule, FieldPath::dotted(field), Shown::text(text), detail));
     };
     if let Some(host) = instance.host.filter(|host| !host.is_empty()) {
-        if !is_dns_name(host) {
+        if !host.split('.').all(|label| dns_label(label).is_empty()) {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_A_DNS_NAME);
         }
         let last = host.rsplit('.').next().unwrap_or(host);
@@ -74,18 +74,6 @@ fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     if instance.database.len() > 63 || instance.database.contains('\0') {
         refuse(RuleId::InstanceDatabase, "spec.endpoint.database", instance.database, texts::FITS_THE_SERVER);
     }
-}
-
-/// A DNS name in lower case, with labels of at most 63 characters.
-fn is_dns_name(host: &str) -> bool {
-    host.split('.').all(|label| {
-        let ends =
-            |byte: Option<u8>| byte.is_some_and(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit());
-        (1..=63).contains(&label.len())
-            && ends(label.bytes().next())
-            && ends(label.bytes().last())
-            && label.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-')
-    })
 }
 
 /// Legal, but suspicious: whoever stands between can read or change what is said.

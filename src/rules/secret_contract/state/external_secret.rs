@@ -9,28 +9,14 @@ mod tests;
 
 use jiff::Timestamp;
 
-use self::freshness::Stale;
-use super::Verdict;
-use super::secret::unreadable;
+use super::{Timed, Verdict};
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
 use crate::format::name::dns_subdomain;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, SecretFacts};
 
-/// The verdict, and when it changes by itself.
-pub(super) struct Producer {
-    pub(super) verdict: Verdict,
-    pub(super) next_change: Option<Timestamp>,
-}
-
-impl From<Verdict> for Producer {
-    fn from(verdict: Verdict) -> Self {
-        Self { verdict, next_change: None }
-    }
-}
-
 /// Judges the declared ExternalSecret.
-pub(super) fn judge(contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Producer {
+pub(super) fn judge(contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Timed {
     let Some(reference) = contract.external_secret else {
         return Verdict::yes(ContractReason::NotConfigured, "The contract declares no ExternalSecret").into();
     };
@@ -58,14 +44,9 @@ fn not_read(name: &str, lookup: Option<&Lookup<ExternalSecretFacts>>) -> Verdict
             ContractReason::ExternalSecretNotFound,
             format!("ExternalSecret \"{name}\" does not exist"),
         ),
-        Some(Lookup::Forbidden) => Verdict::unknown(
-            ContractReason::AccessDenied,
-            format!("Covenant may not read ExternalSecret \"{name}\""),
-        ),
-        Some(Lookup::Failed(failure)) => Verdict::unknown(
-            ContractReason::APIError,
-            format!("ExternalSecret \"{name}\" could not be read: {failure}"),
-        ),
+        Some(unread @ (Lookup::Forbidden | Lookup::Failed(_))) => {
+            Verdict::unread(&format!("ExternalSecret \"{name}\""), unread)
+        }
         Some(Lookup::NotServed) => Verdict::unknown(
             ContractReason::APINotServed,
             format!(
@@ -102,20 +83,16 @@ impl Subject<'_> {
     }
 
     /// Everything is as it should be, if the report is up to date.
-    fn success(&self, now: Timestamp) -> Producer {
-        match freshness::judge(self.external_secret, now) {
+    fn success(&self, now: Timestamp) -> Timed {
+        match freshness::judge(self.name, self.external_secret, now) {
             Ok(next_change) => {
                 let message = format!(
                     "ExternalSecret \"{}\" is ready and produces Secret \"{}\"",
                     self.name, self.secret_name
                 );
-                Producer { verdict: Verdict::yes(ContractReason::ExternalSecretReady, message), next_change }
+                Timed { verdict: Verdict::yes(ContractReason::ExternalSecretReady, message), next_change }
             }
-            Err(stale) => {
-                let verdict = Verdict::unknown(ContractReason::ExternalSecretStale, stale.summary(self.name));
-                let is_its_own_fault = stale == Stale::NoInterval;
-                if is_its_own_fault { verdict.advising("correct it") } else { verdict }.into()
-            }
+            Err(stale) => stale.into(),
         }
     }
 
@@ -220,7 +197,7 @@ impl Subject<'_> {
         let (name, secret_name) = (self.name, self.secret_name);
         let Lookup::Found(secret) = self.secret else {
             // Whether it is there, and whose it is, would decide.
-            let unknown = unreadable(secret_name, self.secret);
+            let unknown = Verdict::unread(&format!("Secret \"{secret_name}\""), self.secret);
             let message = format!(
                 "ExternalSecret \"{name}\" reports that it is ready, but whether its Secret is there is not known: {}",
                 unknown.text.summary

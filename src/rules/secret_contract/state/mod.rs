@@ -26,6 +26,7 @@ use crate::api::conditions::{
     WorkloadFindingReason,
 };
 use crate::api::secret_contract::EffectiveContract;
+pub use crate::api::secret_contract::ObservedSecret;
 use crate::go::quote::quote_bounded;
 use crate::go::regexp::{CACHE_BYTES, Cache, Program};
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
@@ -91,7 +92,7 @@ impl Evaluator {
 
     /// Judges a contract without errors of SHAPE.
     pub fn judge(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Report {
-        let mut report = Report::empty();
+        let mut report = Report::default();
         let exists = secret::exists(contract, facts);
         let external_secret = external_secret::judge(contract, facts, now);
         let known = workloads::Secret {
@@ -158,6 +159,17 @@ impl Verdict {
         Self::new(ConditionStatus::Unknown, reason, summary)
     }
 
+    /// Why nothing is known of an `object`, such as `Secret "web"`, that was neither found nor found absent.
+    fn unread<T>(object: &str, lookup: &Lookup<T>) -> Self {
+        use ContractReason as R;
+        let (reason, summary) = match lookup {
+            Lookup::Forbidden => (R::AccessDenied, format!("Covenant may not read {object}")),
+            Lookup::Failed(failure) => (R::APIError, format!("{object} could not be read: {failure}")),
+            _ => (R::NotInInput, format!("{object} is not part of the input, so nothing is known of it")),
+        };
+        Self::unknown(reason, summary)
+    }
+
     /// The same verdict with another next step than that of its reason.
     fn advising(mut self, remedy: impl Into<Cow<'static, str>>) -> Self {
         self.text.remedy = remedy.into();
@@ -176,6 +188,18 @@ impl Verdict {
     /// The message of the condition: never empty, at most 1 KiB.
     pub fn message(&self) -> String {
         text::cut(self.text.sentence(), MAX_MESSAGE_BYTES)
+    }
+}
+
+/// A verdict, and when it changes by itself.
+struct Timed {
+    verdict: Verdict,
+    next_change: Option<Timestamp>,
+}
+
+impl From<Verdict> for Timed {
+    fn from(verdict: Verdict) -> Self {
+        Self { verdict, next_change: None }
     }
 }
 
@@ -227,19 +251,8 @@ impl WorkloadFinding {
     }
 }
 
-/// Which Secret the verdicts are about.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ObservedSecret {
-    /// Its name.
-    pub name: String,
-    /// Its UID.
-    pub uid: String,
-    /// Its resourceVersion at the one read.
-    pub resource_version: String,
-}
-
 /// Everything that one evaluation came to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// The five checks and Ready, in the order of [`ContractCondition`].
     pub conditions: Vec<(ContractCondition, Verdict)>,
@@ -295,7 +308,7 @@ impl Report {
             ContractCondition::CHECKS.iter().map(|check| (*check, rest.clone())).collect();
         // The faults say themselves what is right.
         conditions.push((ContractCondition::Ready, ready.advising("")));
-        Some(Self { conditions, ..Self::empty() })
+        Some(Self { conditions, ..Self::default() })
     }
 
     /// Judges one contract without errors of SHAPE; whoever judges many keeps an [`Evaluator`].
@@ -306,19 +319,6 @@ impl Report {
         now: Timestamp,
     ) -> Self {
         Evaluator::new(settings.clone()).judge(contract, facts, now)
-    }
-
-    const fn empty() -> Self {
-        Self {
-            conditions: Vec::new(),
-            observed_secret: None,
-            missing_keys: Vec::new(),
-            violations: Vec::new(),
-            workload_findings: Vec::new(),
-            workload_finding_count: 0,
-            notes: Vec::new(),
-            next_change: None,
-        }
     }
 }
 

@@ -3,24 +3,12 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::secret::content;
-use super::{Settings, Verdict};
+use super::{Settings, Timed, Verdict};
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
 use crate::format::rfc3339;
 use crate::go::duration;
 use crate::rules::facts::ContractFacts;
-
-/// The verdict, and when it changes by itself.
-pub(super) struct Rotation {
-    pub(super) verdict: Verdict,
-    pub(super) next_change: Option<Timestamp>,
-}
-
-impl From<Verdict> for Rotation {
-    fn from(verdict: Verdict) -> Self {
-        Self { verdict, next_change: None }
-    }
-}
 
 /// Judges the declared rotation time.
 pub(super) fn judge(
@@ -28,7 +16,7 @@ pub(super) fn judge(
     facts: &ContractFacts,
     settings: &Settings,
     now: Timestamp,
-) -> Rotation {
+) -> Timed {
     let Some(text) = contract.max_age else {
         return Verdict::yes(ContractReason::NotConfigured, "The contract sets no spec.rotation.maxAge")
             .into();
@@ -54,17 +42,7 @@ pub(super) fn judge(
             format!("The rotation time declared in the annotation {annotation} is no RFC 3339 time");
         return Verdict::no(ContractReason::RotationTimeInvalid, message).into();
     };
-    by_age(rotated, SignedDuration::from_nanos(max_age.nanoseconds()), text, annotation, settings, now)
-}
-
-fn by_age(
-    rotated: Timestamp,
-    max_age: SignedDuration,
-    max_age_text: &str,
-    annotation: &str,
-    settings: &Settings,
-    now: Timestamp,
-) -> Rotation {
+    let max_age = SignedDuration::from_nanos(max_age.nanoseconds());
     let age = now.duration_since(rotated);
     if age < -settings.clock_skew {
         let message = format!(
@@ -72,20 +50,20 @@ fn by_age(
              this installation allows"
         );
         let verdict = Verdict::no(ContractReason::RotationTimeInFuture, message);
-        return Rotation { verdict, next_change: rotated.checked_sub(settings.clock_skew).ok() };
+        return Timed { verdict, next_change: rotated.checked_sub(settings.clock_skew).ok() };
     }
     if age > max_age {
         let message = format!(
             "The Secret was last rotated, as declared in the annotation {annotation}, longer ago than \
-             spec.rotation.maxAge ({max_age_text})"
+             spec.rotation.maxAge ({text})"
         );
         return Verdict::no(ContractReason::MaxAgeExceeded, message).into();
     }
     let message = format!(
-        "The rotation time declared in the annotation {annotation} is within spec.rotation.maxAge ({max_age_text})"
+        "The rotation time declared in the annotation {annotation} is within spec.rotation.maxAge ({text})"
     );
     // An age of exactly maxAge is still within it.
     let too_old = max_age.saturating_add(SignedDuration::from_nanos(1));
     let verdict = Verdict::yes(ContractReason::WithinMaxAge, message);
-    Rotation { verdict, next_change: rotated.checked_add(too_old).ok() }
+    Timed { verdict, next_change: rotated.checked_add(too_old).ok() }
 }

@@ -53,7 +53,9 @@ pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<Str
 /// It is not known whether the Secret exists; where files say what it is made from, its keys are known all the same.
 fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts: &ContractFacts) -> Verdict {
     let name = contract.secret_name.unwrap_or_default();
-    let Some((keys, _)) = future_keys(facts) else { return unreadable(name, secret) };
+    let Some((keys, _)) = future_keys(facts) else {
+        return Verdict::unread(&format!("Secret \"{name}\""), secret);
+    };
     let has_all = contract.keys.iter().any(|key| key.required) && missing_from(contract, keys).is_empty();
     let keys = if has_all { "every required one is among them" } else { "nothing more" };
     let form = if facts.sealed_keys.is_some() {
@@ -66,21 +68,4 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         format!("Secret \"{name}\" is {form}: its keys are known, {keys}"),
     )
     .advising("values are not judged")
-}
-
-/// It is not known whether the Secret exists.
-pub(super) fn unreadable(name: &str, secret: &Lookup<SecretFacts>) -> Verdict {
-    match secret {
-        Lookup::Forbidden => {
-            Verdict::unknown(ContractReason::AccessDenied, format!("Covenant may not read Secret \"{name}\""))
-        }
-        Lookup::Failed(failure) => Verdict::unknown(
-            ContractReason::APIError,
-            format!("Secret \"{name}\" could not be read: {failure}"),
-        ),
-        _ => Verdict::unknown(
-            ContractReason::NotInInput,
-            format!("Secret \"{name}\" is not part of the input, so nothing is known of it"),
-        ),
-    }
 }

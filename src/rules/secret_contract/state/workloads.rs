@@ -22,6 +22,7 @@ pub use self::selection::selected_containers;
 use self::start::Variables;
 use super::{Verdict, WorkloadFinding};
 use crate::api::Message;
+use crate::api::conditions::ConditionStatus::{self, False, True, Unknown};
 use crate::api::conditions::{ContractReason, WorkloadFindingReason};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
@@ -113,23 +114,31 @@ pub(super) fn judge(
     secret: Secret<'_>,
     workloads: &[Lookup<WorkloadFacts>],
 ) -> Workloads {
+    let mut outcome = Outcome::default();
     if contract.workloads.is_empty() {
-        let verdict = Verdict::yes(ContractReason::NotConfigured, "The contract declares no workloads");
-        return Workloads {
-            verdict,
-            findings: Vec::new(),
-            finding_count: 0,
-            notes: Vec::new(),
-            variables: BTreeMap::new(),
-        };
+        return outcome
+            .with(Verdict::yes(ContractReason::NotConfigured, "The contract declares no workloads"));
     }
     let declared = Declared::new(contract, secret);
-    let mut outcome = Outcome::default();
     for (index, reference) in contract.workloads.iter().enumerate() {
-        outcome.add(contract, &declared, reference, workloads.get(index).unwrap_or(&Lookup::NotInInput));
+        match workloads.get(index).unwrap_or(&Lookup::NotInInput) {
+            Lookup::Found(facts) => outcome.found(contract, &declared, reference, facts),
+            other => outcome.tell(not_found(reference, other)),
+        }
     }
-    outcome.finish(contract, &declared)
+    let verdict = outcome.verdict(contract, &declared);
+    outcome.with(verdict)
 }
+
+/// The reasons that are about a workload as a whole, the most important first, and what such a workload is called.
+const REASONS: [(ContractReason, ConditionStatus, &str); 6] = [
+    (ContractReason::WorkloadNotFound, False, "missing workload"),
+    (ContractReason::WorkloadTerminating, False, "terminating workload"),
+    (ContractReason::APIError, Unknown, "unread workload"),
+    (ContractReason::AccessDenied, Unknown, "forbidden workload"),
+    (ContractReason::EvaluationLimitExceeded, Unknown, "large workload"),
+    (ContractReason::NotInInput, Unknown, "unknown workload"),
+];
 
 /// What all workloads come to. Everything in it is sorted, so that the order of the references says nothing.
 #[derive(Default)]
@@ -137,40 +146,15 @@ struct Outcome {
     findings: BTreeSet<WorkloadFinding>,
     /// Findings that are counted but not kept.
     more_findings: usize,
-    missing: BTreeSet<String>,
-    terminating: BTreeSet<String>,
-    failed: BTreeSet<String>,
-    too_costly: BTreeSet<String>,
-    forbidden: BTreeSet<String>,
-    not_in_input: BTreeSet<String>,
+    /// What is said of whole workloads, by the reasons of [`REASONS`].
+    sentences: BTreeMap<ContractReason, BTreeSet<String>>,
     notes: BTreeSet<String>,
     variables: BTreeMap<String, String>,
 }
 
 impl Outcome {
-    fn add(
-        &mut self,
-        contract: &EffectiveContract<'_>,
-        declared: &Declared<'_>,
-        reference: &EffectiveWorkload<'_>,
-        lookup: &Lookup<WorkloadFacts>,
-    ) {
-        let workload = name(reference);
-        match lookup {
-            Lookup::Found(facts) => self.found(contract, declared, reference, facts, &workload),
-            Lookup::Absent => {
-                let summary = format!("{workload} does not exist");
-                self.missing.insert(said(summary, ContractReason::WorkloadNotFound).sentence());
-            }
-            unread => {
-                let told = match unread {
-                    Lookup::Forbidden => &mut self.forbidden,
-                    Lookup::NotInInput => &mut self.not_in_input,
-                    _ => &mut self.failed,
-                };
-                told.extend(doubt(reference, unread).map(|doubt| doubt.sentence()));
-            }
-        }
+    fn tell(&mut self, verdict: Verdict) {
+        self.sentences.entry(verdict.reason).or_default().insert(verdict.text.sentence());
     }
 
     fn found(
@@ -179,45 +163,30 @@ impl Outcome {
         declared: &Declared<'_>,
         reference: &EffectiveWorkload<'_>,
         facts: &WorkloadFacts,
-        workload: &str,
     ) {
+        let workload = name(reference);
         let selection = selection::select(reference, &facts.pod);
         let keys = contract.keys.len();
         let present = declared.present.as_ref().map_or(0, BTreeSet::len);
         let cost = cost::of_workload(&selection.containers, &facts.pod, keys)
             .saturating_add(cost::of_start(&facts.pod, present));
         if cost > cost::STEPS {
-            self.too_costly.insert(format!(
-                "The pod template of {workload} has more entries than are evaluated; select fewer containers or shorten it."
-            ));
-            return;
+            let summary = format!("The pod template of {workload} has more entries than are evaluated");
+            let verdict = Verdict::unknown(ContractReason::EvaluationLimitExceeded, summary);
+            return self.tell(verdict.advising("select fewer containers or shorten it"));
         }
-        for (container, reason) in selection.faults {
-            let fault = if reason == WorkloadFindingReason::InitContainerNotIncluded {
-                format!("has {} as an init container only", quote_bounded(container))
-            } else {
-                message::no_container(container, &facts.pod, reference.include_init_containers)
-            };
-            self.finding(reference, facts, container, (None, reason, fault));
-        }
-        for container in selection.containers {
-            let judged =
-                container::judge(container, &facts.pod, declared, &contract.keys, reference.consumption);
-            for finding in judged.findings {
-                self.finding(reference, facts, &container.name, finding);
-            }
-            self.notes(facts, workload, container, judged.notes);
-        }
-        for (container, finding) in start::volumes(&facts.pod, declared) {
-            self.finding(reference, facts, &container.name, finding);
-        }
+        let note_on = |container: &Container, note: String| {
+            format!("{workload}, container {}: {note}", quote_bounded(&container.name))
+        };
         for container in facts.pod.init_containers.iter().chain(&facts.pod.containers) {
             let variables = Variables::of_container(container, declared);
-            for finding in start::judge(container, &facts.pod, declared, &variables) {
-                self.finding(reference, facts, &container.name, finding);
+            if !facts.terminating {
+                for finding in start::judge(container, &facts.pod, declared, &variables) {
+                    self.finding(reference, &container.name, finding);
+                }
+                let note = declared.content.and_then(|secret| notes::not_utf_8(&variables, secret));
+                self.notes.extend(note.map(|note| note_on(container, note)));
             }
-            let note = declared.content.and_then(|secret| notes::not_utf_8(&variables, secret));
-            self.notes(facts, workload, container, note);
             for (variable, key) in variables.set {
                 let Some(key) = key else { continue };
                 let longest = self.variables.entry(key.to_owned()).or_default();
@@ -229,34 +198,31 @@ impl Outcome {
         if facts.terminating {
             // It is going: nobody has to mend it. Its containers may still start, so what they hold counts.
             let summary = format!("{workload} is being deleted");
-            self.terminating.insert(said(summary, ContractReason::WorkloadTerminating).sentence());
+            return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
-    }
-
-    fn notes(
-        &mut self,
-        facts: &WorkloadFacts,
-        workload: &str,
-        container: &Container,
-        notes: impl IntoIterator<Item = String>,
-    ) {
-        if !facts.terminating {
-            let place = format!("{workload}, container {}", quote_bounded(&container.name));
-            self.notes.extend(notes.into_iter().map(|note| format!("{place}: {note}")));
+        for (container, reason) in selection.faults {
+            let fault = if reason == WorkloadFindingReason::InitContainerNotIncluded {
+                format!("has {} as an init container only", quote_bounded(container))
+            } else {
+                message::no_container(container, &facts.pod, reference.include_init_containers)
+            };
+            self.finding(reference, container, (None, reason, fault));
+        }
+        for container in selection.containers {
+            let judged =
+                container::judge(container, &facts.pod, declared, &contract.keys, reference.consumption);
+            for finding in judged.findings {
+                self.finding(reference, &container.name, finding);
+            }
+            self.notes.extend(judged.notes.into_iter().map(|note| note_on(container, note)));
+        }
+        for (container, finding) in start::volumes(&facts.pod, declared) {
+            self.finding(reference, &container.name, finding);
         }
     }
 
     /// Takes in one finding at a time: together those of one workload may be more than fits in memory.
-    fn finding(
-        &mut self,
-        reference: &EffectiveWorkload<'_>,
-        facts: &WorkloadFacts,
-        container: &str,
-        (key, reason, fault): Finding,
-    ) {
-        if facts.terminating {
-            return;
-        }
+    fn finding(&mut self, reference: &EffectiveWorkload<'_>, container: &str, (key, reason, fault): Finding) {
         self.findings.insert(WorkloadFinding {
             kind: reference.kind.map_or("", WorkloadKind::as_str).to_owned(),
             name: reference.name.unwrap_or_default().to_owned(),
@@ -271,42 +237,31 @@ impl Outcome {
         }
     }
 
-    fn finish(self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Workloads {
-        let findings: Vec<WorkloadFinding> = self.findings.into_iter().collect();
-        let finding_count = findings.len() + self.more_findings;
-        let told = findings.iter().take(message::SENTENCES).map(WorkloadFinding::message).collect();
+    fn verdict(&mut self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
+        let told = self.findings.iter().take(message::SENTENCES).map(WorkloadFinding::message).collect();
+        let mut groups = vec![Group::of_findings(told, self.findings.len() + self.more_findings)];
         // The first that has something to say gives the reason.
-        let faults = [
-            (ContractReason::ReferenceMissing, Group::of_findings(told, finding_count)),
-            (ContractReason::WorkloadNotFound, Group::of("missing workload", self.missing)),
-            (ContractReason::WorkloadTerminating, Group::of("terminating workload", self.terminating)),
-        ];
-        let doubts = [
-            (ContractReason::APIError, Group::of("unread workload", self.failed)),
-            (ContractReason::AccessDenied, Group::of("forbidden workload", self.forbidden)),
-            (ContractReason::EvaluationLimitExceeded, Group::of("large workload", self.too_costly)),
-            (ContractReason::NotInInput, Group::of("unknown workload", self.not_in_input)),
-        ];
-        let first = |groups: &[(ContractReason, Group)]| {
-            groups.iter().find(|(_, group)| group.total > 0).map(|(reason, _)| *reason)
-        };
-        let (fault, doubt) = (first(&faults), first(&doubts));
-        let mut groups: Vec<Group> = faults.into_iter().chain(doubts).map(|(_, group)| group).collect();
-        if fault.is_none() && doubt.is_none() {
+        let mut first = self.findings.first().map(|_| (False, ContractReason::ReferenceMissing));
+        for (reason, status, noun) in REASONS {
+            if let Some(sentences) = self.sentences.remove(&reason) {
+                first.get_or_insert((status, reason));
+                groups.push(Group::of(noun, sentences));
+            }
+        }
+        if first.is_none() {
             groups.push(Group::of("", BTreeSet::from([configured(contract, declared)])));
         }
         groups.push(Group::of("note", self.notes.iter().map(|note| message::note(note)).collect()));
-        let message = message::joined(&groups);
-        let verdict = match (fault, doubt) {
-            (Some(reason), _) => Verdict::no(reason, message),
-            (None, Some(reason)) => Verdict::unknown(reason, message),
-            (None, None) => Verdict::yes(ContractReason::WorkloadsReferenceSecret, message),
-        };
+        let (status, reason) = first.unwrap_or((True, ContractReason::WorkloadsReferenceSecret));
+        // Each sentence says itself what to do.
+        Verdict::new(status, reason, message::joined(&groups)).advising("")
+    }
+
+    fn with(self, verdict: Verdict) -> Workloads {
         Workloads {
-            // Each sentence says itself what to do.
-            verdict: verdict.advising(""),
-            findings,
-            finding_count,
+            verdict,
+            finding_count: self.findings.len() + self.more_findings,
+            findings: self.findings.into_iter().collect(),
             notes: self.notes.into_iter().collect(),
             variables: self.variables,
         }
@@ -315,27 +270,19 @@ impl Outcome {
 
 /// Why nothing is known of a workload; none for one that was read, or that does not exist.
 pub fn doubt(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> Option<Message> {
-    let workload = name(reference);
-    let (reason, summary) = match lookup {
-        Lookup::Found(_) | Lookup::Absent => return None,
-        Lookup::Forbidden => (ContractReason::AccessDenied, format!("Covenant may not read {workload}")),
-        Lookup::Failed(failure) => {
-            (ContractReason::APIError, format!("{workload} could not be read: {failure}"))
-        }
-        Lookup::NotServed => {
-            let why = "the API server does not serve its kind";
-            (ContractReason::APIError, format!("{workload} could not be read: {why}"))
-        }
-        Lookup::NotInInput => {
-            let summary = format!("{workload} is not part of the input, so nothing is known of it");
-            (ContractReason::NotInInput, summary)
-        }
-    };
-    Some(said(summary, reason))
+    (!matches!(lookup, Lookup::Found(_) | Lookup::Absent)).then(|| not_found(reference, lookup).text)
 }
 
-fn said(summary: String, reason: ContractReason) -> Message {
-    Message { summary: summary.into(), remedy: reason.next_step().into() }
+fn not_found(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> Verdict {
+    let workload = name(reference);
+    match lookup {
+        Lookup::Absent => Verdict::no(ContractReason::WorkloadNotFound, format!("{workload} does not exist")),
+        Lookup::NotServed => Verdict::unknown(
+            ContractReason::APIError,
+            format!("{workload} could not be read: the API server does not serve its kind"),
+        ),
+        _ => Verdict::unread(&workload, lookup),
+    }
 }
 
 /// What is said when nothing is wrong.

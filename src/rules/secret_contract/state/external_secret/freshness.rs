@@ -2,6 +2,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use super::Verdict;
+use crate::api::conditions::ContractReason;
 use crate::format::rfc3339;
 use crate::go::duration;
 use crate::rules::facts::ExternalSecretFacts;
@@ -11,73 +13,51 @@ const DEFAULT_INTERVAL: SignedDuration = SignedDuration::from_hours(1);
 /// How late a refresh may be at least; a tenth of the interval where that is more.
 const LEAST_GRACE: SignedDuration = SignedDuration::from_mins(5);
 
-/// Why a report says nothing about now.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stale {
-    /// It is about another generation.
-    Generation,
-    /// It does not say which generation it is about.
-    NoGeneration,
-    /// The last refresh is too long ago.
-    Overdue,
-    /// It does not say when the last refresh was.
-    NoRefreshTime,
-    /// When the next refresh is due is not said in a form that can be read.
-    NoInterval,
-}
-
-impl Stale {
-    /// For a person, about the ExternalSecret `name`.
-    pub(super) fn summary(self, name: &str) -> String {
-        match self {
-            Self::Generation => {
-                format!("The report of ExternalSecret \"{name}\" is about an earlier version of it")
-            }
-            Self::NoGeneration => format!(
-                "The report of ExternalSecret \"{name}\" does not say which version of it was synced: metadata.generation \
-                 or status.syncedResourceVersion is missing or malformed"
-            ),
-            Self::Overdue => {
-                format!(
-                    "The last refresh of ExternalSecret \"{name}\" is longer ago than its refreshInterval allows"
-                )
-            }
-            Self::NoRefreshTime => format!(
-                "The report of ExternalSecret \"{name}\" does not say when it was refreshed: status.refreshTime is \
-                 missing or malformed"
-            ),
-            Self::NoInterval => format!(
-                "When the next refresh of ExternalSecret \"{name}\" is due is not known: its spec.refreshInterval is no \
-                 Go duration such as 1h"
-            ),
-        }
-    }
-}
-
 /// Why the report is stale; or the first instant at which it will be, if it comes to that by itself.
-pub(super) fn judge(facts: &ExternalSecretFacts, now: Timestamp) -> Result<Option<Timestamp>, Stale> {
+pub(super) fn judge(
+    name: &str,
+    facts: &ExternalSecretFacts,
+    now: Timestamp,
+) -> Result<Option<Timestamp>, Verdict> {
+    let stale = |summary: String| Verdict::unknown(ContractReason::ExternalSecretStale, summary);
+    let report = |fault: &str| stale(format!("The report of ExternalSecret \"{name}\" {fault}"));
     // A policy that is not known is held to the strictest that is.
-    let interval = match facts.refresh_policy.as_deref() {
-        Some("CreatedOnce" | "OnChange") => None,
-        _ => Some(interval(facts)),
-    };
+    let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
+    let interval = interval(facts);
     // Made once and never again: later versions of it are not synced at all.
     let is_made_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
-        || matches!(interval, Some(Ok(interval)) if interval <= SignedDuration::ZERO);
+        || is_periodic && interval.is_some_and(|interval| !interval.is_positive());
     if !is_made_once && !is_synced(facts) {
-        let is_said = facts.generation.is_some() && synced_generation(facts).is_some();
-        return Err(if is_said { Stale::Generation } else { Stale::NoGeneration });
+        return Err(report(if facts.generation.and(synced_generation(facts)).is_some() {
+            "is about an earlier version of it"
+        } else {
+            "does not say which version of it was synced: metadata.generation or \
+             status.syncedResourceVersion is missing or malformed"
+        }));
     }
     // Asked of what can never be overdue too: the operator writes it at every sync, so without it there was none.
-    let refreshed = facts.refresh_time.as_deref().and_then(rfc3339::parse).ok_or(Stale::NoRefreshTime)?;
-    let Some(interval) = interval.transpose()? else { return Ok(None) };
+    let Some(refreshed) = facts.refresh_time.as_deref().and_then(rfc3339::parse) else {
+        return Err(report("does not say when it was refreshed: status.refreshTime is missing or malformed"));
+    };
+    if !is_periodic {
+        return Ok(None);
+    }
+    let Some(interval) = interval else {
+        let summary = format!(
+            "When the next refresh of ExternalSecret \"{name}\" is due is not known: its spec.refreshInterval is no \
+             Go duration such as 1h"
+        );
+        return Err(stale(summary).advising("correct it"));
+    };
     // With windows the operator may have to wait for days, so nothing is said of the time.
     if is_made_once || facts.sync_windows {
         return Ok(None);
     }
     let grace = LEAST_GRACE.max(interval / 10);
     match refreshed.checked_add(interval.saturating_add(grace)) {
-        Ok(latest) if now > latest => Err(Stale::Overdue),
+        Ok(latest) if now > latest => Err(stale(format!(
+            "The last refresh of ExternalSecret \"{name}\" is longer ago than its refreshInterval allows"
+        ))),
         // At that very instant it is still in time.
         Ok(latest) => Ok(latest.checked_add(SignedDuration::from_nanos(1)).ok()),
         // Beyond the end of time.
@@ -85,10 +65,9 @@ pub(super) fn judge(facts: &ExternalSecretFacts, now: Timestamp) -> Result<Optio
     }
 }
 
-fn interval(facts: &ExternalSecretFacts) -> Result<SignedDuration, Stale> {
-    let Some(text) = &facts.refresh_interval else { return Ok(DEFAULT_INTERVAL) };
-    let interval = duration::parse(text).map_err(|_| Stale::NoInterval)?;
-    Ok(SignedDuration::from_nanos(interval.nanoseconds()))
+fn interval(facts: &ExternalSecretFacts) -> Option<SignedDuration> {
+    let Some(text) = &facts.refresh_interval else { return Some(DEFAULT_INTERVAL) };
+    Some(SignedDuration::from_nanos(duration::parse(text).ok()?.nanoseconds()))
 }
 
 /// Whether the last sync was of the ExternalSecret as it is now.

@@ -84,11 +84,7 @@ fn owned() -> Lookup<SecretFacts> {
     secret(&[("ExternalSecret", "web", UID)])
 }
 
-fn judged_at(
-    external_secret: Lookup<ExternalSecretFacts>,
-    secret: Lookup<SecretFacts>,
-    now: &str,
-) -> Producer {
+fn judged_at(external_secret: Lookup<ExternalSecretFacts>, secret: Lookup<SecretFacts>, now: &str) -> Timed {
     let spec = json!({
         "secretRef": {"name": "web"},
         "externalSecretRef": {"name": "web", "apiVersion": "external-secrets.io/v1"},
@@ -102,13 +98,13 @@ fn judged_at(
     producer
 }
 
-fn judged(object: &Value, secret: Lookup<SecretFacts>) -> Producer {
+fn judged(object: &Value, secret: Lookup<SecretFacts>) -> Timed {
     judged_at(Lookup::Found(ExternalSecretFacts::of_object(object)), secret, NOW)
 }
 
 type Said = (ConditionStatus, Why);
 
-fn said(producer: &Producer) -> Said {
+fn said(producer: &Timed) -> Said {
     (producer.verdict.status, producer.verdict.reason)
 }
 

@@ -154,13 +154,7 @@ impl<'a> Files<'a> {
                     _ => Replaced::No,
                 }
             }
-            ProjectedSource::Secret(secret) if secret.items.is_empty() => {
-                if plain {
-                    Replaced::Perhaps
-                } else {
-                    Replaced::No
-                }
-            }
+            ProjectedSource::Secret(secret) if secret.items.is_empty() && plain => Replaced::Perhaps,
             ProjectedSource::Secret(secret) => {
                 let own = secret.name == self.declared.secret;
                 let mut items = secret.items.iter();
@@ -182,18 +176,11 @@ impl<'a> Files<'a> {
         if replaced == Replaced::Surely {
             return none(Miss::Replaced);
         }
-        let part = match (&mount.sub_path_expr, &mount.sub_path) {
-            (Some(expression), _) => match literal(expression) {
-                Some(part) => part,
-                None => return none(Miss::NotLiteral),
-            },
-            (None, part) => part.clone().unwrap_or_default(),
-        };
-        let rest = match components(&part) {
-            Some(part) if !part_is_absolute(mount) && path.starts_with(&part) => {
-                path.get(part.len()..).unwrap_or_default()
-            }
-            _ => return none(Miss::OtherPart),
+        let Some(part) = sub_path(mount) else { return none(Miss::NotLiteral) };
+        // The kubelet refuses to mount an absolute part.
+        let relative = components(&part).filter(|_| !part.starts_with('/'));
+        let Some(rest) = relative.and_then(|part| path.strip_prefix(part.as_slice())) else {
+            return none(Miss::OtherPart);
         };
         if self.is_covered(mount, rest) || self.is_a_folder(mount, &path) {
             return none(Miss::Covered);
@@ -256,14 +243,13 @@ fn same(left: &str, right: &str) -> bool {
     parts(left).eq(parts(right))
 }
 
-/// The kubelet refuses to mount an absolute part.
-fn part_is_absolute(mount: &VolumeMount) -> bool {
-    let part = mount.sub_path_expr.as_ref().or(mount.sub_path.as_ref());
-    part.is_some_and(|part| part.starts_with('/'))
+/// The part of its volume that a mount shows: empty for all of it, none where it has variables.
+pub(super) fn sub_path(mount: &VolumeMount) -> Option<String> {
+    mount.sub_path_expr.as_deref().map_or_else(|| Some(mount.sub_path.clone().unwrap_or_default()), literal)
 }
 
 /// A `subPathExpr` without variables, as the kubelet expands it: `$$` is a dollar sign. None if it has variables.
-pub(super) fn literal(expression: &str) -> Option<String> {
+fn literal(expression: &str) -> Option<String> {
     let mut text = String::new();
     let mut rest = expression;
     while let Some((before, after)) = rest.split_once('$') {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::environment::sources;
-use super::files::{components, literal, secrets};
+use super::files::{components, secrets, sub_path};
 use super::{Declared, Finding};
 use crate::api::conditions::WorkloadFindingReason;
 use crate::go::quote::quote_bounded;
@@ -187,10 +187,7 @@ fn lacks_place(volume: &VolumeSource, part: &[String], rest: &[&str], declared: 
 
 /// The path of `subPath`; none where it has variables or shows everything.
 fn part_of(mount: &VolumeMount) -> Vec<String> {
-    let part = match (&mount.sub_path_expr, &mount.sub_path) {
-        (Some(expression), _) => literal(expression),
-        (None, part) => part.clone(),
-    };
+    let part = sub_path(mount);
     let parts = part.as_deref().and_then(components).unwrap_or_default();
     parts.into_iter().map(str::to_owned).collect()
 }
