@@ -13,7 +13,8 @@ use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::api::{Kind, names, raw};
 use crate::cli::exit::{Failure, tell};
 use crate::cli::server::Server;
-use crate::rules::facts::Lookup;
+use crate::cli::text_at;
+use crate::rules::facts::{Lookup, ReadFailure};
 use crate::status::stored;
 
 const PAUSE: Duration = Duration::from_secs(1);
@@ -70,6 +71,11 @@ fn awaited(server: &Server, groups: &[Group]) -> Result<Option<String>, Failure>
             }
         }
     }
+    let unknown_rotation = |failure| Some(format!("whether a rotation is pending is not known: {failure}"));
+    // Before the versions are compared, so that a rotation that ends meanwhile shows in them.
+    if let Some(rotation) = pending_rotation(server, &contracts).unwrap_or_else(unknown_rotation) {
+        return Ok(Some(rotation));
+    }
     for (report, object) in &contracts {
         let namespace = report.namespace.as_deref().unwrap_or_default();
         let observed = stored::<SecretContractStatus>(object).observed_secret.unwrap_or_default();
@@ -94,6 +100,30 @@ fn awaited(server: &Server, groups: &[Group]) -> Result<Option<String>, Failure>
         tell(format!("{} has no spec.workloadRefs, so no Pods were waited for", report.title()));
     }
     Ok(None)
+}
+
+/// A new password that was asked for, of a database whose Secret one of the contracts is about.
+fn pending_rotation(server: &Server, contracts: &[(Report, &Value)]) -> Result<Option<String>, ReadFailure> {
+    for contracts in contracts.chunk_by(|(one, _), (next, _)| one.namespace == next.namespace) {
+        let namespace = contracts.first().and_then(|(report, _)| report.namespace.as_deref());
+        for tenant in if_visible(server.list(Kind::PostgreSQLTenant, namespace))? {
+            let secret = text_at(&tenant, "/status/secretName");
+            let name = text_at(&tenant, "/status/databaseRef/name");
+            if !name.is_empty()
+                && contracts.iter().any(|(_, contract)| text_at(contract, "/spec/secretRef/name") == secret)
+                && let Some(database) = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
+                && awaits_rotation(&database)
+            {
+                return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not set")));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// To wait for a contract takes no right on the PostgreSQL kinds, and they need not be installed.
+fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure> {
+    if matches!(read, Err(ReadFailure::Status(403 | 404))) { Ok(T::default()) } else { read }
 }
 
 /// An annotation raises no generation, so Ready says nothing about it. An imported database is never rotated.

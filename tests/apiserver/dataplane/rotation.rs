@@ -100,3 +100,39 @@ fn a_rotation_that_overtakes_a_delivery_is_delivered_too() {
     let next = eventually("a new password", || Some(world.secret("shop")).filter(|next| *next != first));
     assert!(world.logs_in(&next));
 }
+
+#[test]
+fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
+    let world = World::new("awaited", *majors().last().unwrap());
+    world.tenant("shop", &new_database());
+    let (lab, database, secret) = (&world.lab, world.database_of("shop"), "main-shop-postgresql");
+    let kubectl = |line: &str, input: Option<&str>| {
+        lab.kubectl(&line.split(' ').chain(["-n", &lab.namespace]).collect::<Vec<_>>(), input)
+    };
+    kubectl("create serviceaccount team", None);
+    kubectl("create role team --verb=get --resource=secrets,secretcontracts", None);
+    kubectl(&format!("create rolebinding team --role=team --serviceaccount={}:team", lab.namespace), None);
+    let team = lab.plane().kubeconfig_for_service_account(&lab.namespace, "team").unwrap();
+    let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "shop"}, "spec": {"secretRef": {"name": secret}}});
+    kubectl("apply -f -", Some(&contract.to_string()));
+    // No controller for contracts runs here.
+    let version = kubectl(&format!("get secret {secret} -o jsonpath={{.metadata.resourceVersion}}"), None);
+    let status = json!({"status": {"observedSecret": {"name": secret, "resourceVersion": version.trim()},
+        "conditions": [{"type": "Ready", "status": "True", "reason": "ContractSatisfied", "message": "Satisfied.",
+            "observedGeneration": 1, "lastTransitionTime": "2026-10-10T08:30:00Z"}]}});
+    kubectl(&format!("patch sctr/shop --subresource=status --type=merge -p {status}"), None);
+    let wait = |kubeconfig: &std::path::Path| {
+        let arguments = ["status", "sctr/shop", "-n", &lab.namespace, "--wait=0s"];
+        run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", kubeconfig), "")
+    };
+    assert_eq!(wait(lab.plane().kubeconfig()).code, 0);
+
+    world.server.stop().unwrap();
+    kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
+    let told = wait(lab.plane().kubeconfig());
+    assert!(told.code == 1 && told.err.contains("the new password"), "{}", told.err);
+    assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
+    kubectl("delete sctr/shop", None);
+    world.server.restart().unwrap();
+}
