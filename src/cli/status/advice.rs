@@ -14,7 +14,7 @@ use crate::cli::text_at;
 /// What to do about a controller that does not act.
 pub(super) fn check_controller() -> Remedy {
     let command = "kubectl --namespace covenant-system get deployment covenant-controller".to_owned();
-    Remedy { step: "check that the controller is running", command: Some(command) }
+    Remedy { step: "check that the controller is running", command: Some(command), is_in_faults: false }
 }
 
 /// A deletion that waits for one of Covenant's finalizers.
@@ -60,7 +60,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
             reason: reason.to_string(),
             counts_for_ready: false,
             faults: workloads.iter().map(ToString::to_string).collect(),
-            remedy: Some(Remedy { step: reason.next_step(), command })
+            remedy: Some(Remedy { step: reason.next_step(), command, is_in_faults: false })
                 .filter(|remedy| !remedy.step.is_empty()),
         })
     };
@@ -85,6 +85,10 @@ impl Tenants {
             let tenant = tenants.iter().find(|tenant| text_at(tenant, "/status/secretName") == secret);
             if let Some(remedy) = tenant.and_then(|tenant| of_delivered(&problem.reason, contract, tenant)) {
                 problem.remedy = Some(remedy);
+                if problem.reason == ContractReason::SecretNotFound.as_str() {
+                    // The condition says to create it, which would block the delivery.
+                    problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
+                }
             }
         }
     }
@@ -112,5 +116,5 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
         ),
         _ => return None,
     };
-    Some(Remedy { step, command: Some(command) })
+    Some(Remedy { step, command: Some(command), is_in_faults: false })
 }

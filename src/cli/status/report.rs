@@ -12,7 +12,7 @@ use crate::api::conditions::{
     Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseReason, InstanceReason,
     PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
-use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
+use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, message_of_findings, notes_of};
 use crate::rules::{Installation, shape, spec_of};
@@ -63,6 +63,8 @@ pub(super) struct Problem {
 pub(super) struct Remedy {
     pub(super) step: &'static str,
     pub(super) command: Option<String>,
+    /// Whether the faults say what to do already, so that a person needs only the command.
+    pub(super) is_in_faults: bool,
 }
 
 impl fmt::Display for Remedy {
@@ -133,10 +135,14 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         // The other conditions of the PostgreSQL kinds say themselves what to do.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
-        let (faults, step) = of_spec(kind, object, &condition.message)
-            .map(|faults| (faults, step))
-            .or_else(|| listed(condition, &status, step))
-            .unwrap_or_else(|| (vec![without(&condition.message, step).to_owned()], step));
+        let listed = listed(condition, &status);
+        let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
+        let is_in_faults =
+            kind == Kind::SecretContract && (has_findings || says_what_to_do(&condition.reason));
+        let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
+        let faults = listed
+            .or_else(|| of_spec(kind, object, &condition.message))
+            .unwrap_or_else(|| vec![condition.message.clone()]);
         let command = if kind == Kind::SecretContract { command(&condition.reason, object) } else { None };
         Problem {
             condition: condition.type_.clone(),
@@ -144,7 +150,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             reason: condition.reason.clone(),
             counts_for_ready,
             faults,
-            remedy: (!step.is_empty()).then_some(Remedy { step, command }),
+            remedy: (!step.is_empty()).then_some(Remedy { step, command, is_in_faults }),
         }
     };
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
@@ -163,10 +169,17 @@ fn next_step(kind: Kind, reason: &str) -> &'static str {
     step.unwrap_or("this reason is of a later version; use the covenant of that version")
 }
 
-/// A message without the next step at its end, which is told below it.
-fn without<'a>(message: &'a str, step: &str) -> &'a str {
-    let summary = message.strip_suffix(&format!("; {step}.")).filter(|_| !step.is_empty());
-    summary.unwrap_or(message)
+/// Whether a contract's condition with this reason has the next step in its message. Those that list faults leave it out.
+fn says_what_to_do(reason: &str) -> bool {
+    use ContractReason as R;
+    let lists_faults = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
+    R::from_word(reason).is_some_and(|reason| !lists_faults.contains(&reason))
+}
+
+/// The next step of findings that all have one reason. It says more than that of the condition.
+fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
+    let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
+    findings.iter().all(|finding| finding.reason == reason.as_str()).then_some(reason.next_step())
 }
 
 /// The conditions that a person has to know of, and whether each counts for Ready: all that are not True, those first that do.
@@ -221,32 +234,19 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     (faults.len() > 1 && (message == all || message == all + ".")).then_some(faults)
 }
 
-/// The faults that the status lists one by one, and what to do about them; none where the condition says something else too.
-fn listed(
-    condition: &Condition,
-    status: &SecretContractStatus,
-    step: &'static str,
-) -> Option<(Vec<String>, &'static str)> {
-    let (mut faults, count, step) = match ContractCondition::from_word(&condition.type_)? {
+/// The faults that the status lists one by one; none where the condition says something else too.
+fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<String>> {
+    let (mut faults, count): (Vec<String>, _) = match ContractCondition::from_word(&condition.type_)? {
         ContractCondition::KeysValid => {
             let missing = status.missing_keys.iter().map(|key| format!("\"{key}\" is missing"));
             let broken = status.violations.iter().map(|found| found.message.clone());
-            let faults: Vec<String> = missing.chain(broken).collect();
-            (faults, status.missing_key_count + status.violation_count, step)
+            (missing.chain(broken).collect(), status.missing_key_count + status.violation_count)
         }
         ContractCondition::WorkloadsConfigured => {
-            let found = &status.workload_findings;
-            let (count, messages) =
-                (status.workload_finding_count, found.iter().map(|one| one.message.clone()));
-            let all = usize::try_from(count).unwrap_or_default();
-            if condition.message != message_of_findings(messages.clone().collect(), all) {
-                return None;
-            }
-            // The step of the findings says more, where all have the same.
-            let first = &found.first()?.reason;
-            let own = WorkloadFindingReason::from_word(first).map(WorkloadFindingReason::next_step);
-            let step = own.filter(|_| found.iter().all(|one| one.reason == *first)).unwrap_or(step);
-            (messages.map(|message| without(&message, step).to_owned()).collect(), count, step)
+            let (found, count) = (&status.workload_findings, status.workload_finding_count);
+            let messages: Vec<String> = found.iter().map(|one| one.message.clone()).collect();
+            let alone = message_of_findings(messages.clone(), usize::try_from(count).unwrap_or_default());
+            (condition.message == alone).then_some((messages, count))?
         }
         _ => return None,
     };
@@ -258,7 +258,7 @@ fn listed(
     if all > faults.len() {
         faults.push(format!("… and {} more", all - faults.len()));
     }
-    Some((faults, step))
+    Some(faults)
 }
 
 #[cfg(test)]

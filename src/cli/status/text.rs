@@ -59,7 +59,12 @@ pub(super) fn of(report: &Report, style: Style) -> String {
 }
 
 /// What to do, and below it the command, whole, to be copied.
-fn remedy_lines(Remedy { step, command }: &Remedy, indentation: usize, style: Style) -> String {
+fn remedy_lines(Remedy { step, command, is_in_faults }: &Remedy, indentation: usize, style: Style) -> String {
+    if *is_in_faults {
+        return command
+            .as_ref()
+            .map_or_else(String::new, |command| remedy(&printable(command), indentation, usize::MAX));
+    }
     let Some(command) = command else { return remedy(step, indentation, style.width) };
     let words = remedy(&format!("{step}:"), indentation, style.width);
     format!("{words}{:indentation$}  {}\n", "", printable(command))
@@ -119,6 +124,21 @@ mod tests {
       spec.workloadRefs[].containers
 "
         );
+    }
+
+    #[test]
+    fn a_message_that_says_what_to_do_is_shown_whole_and_not_repeated() {
+        let message = "It does not exist; any wording of the next step.";
+        let conditions =
+            ["SecretExists", "Ready"].map(|type_| condition(type_, "False", "SecretNotFound", message));
+        let object = contract(&json!(conditions), &json!({}));
+        let (text, _) = of_contract(&object, 100);
+        assert!(
+            text.ends_with(&format!("    {message}\n    → kubectl --namespace shop get secrets\n")),
+            "{text}"
+        );
+        let json = json!(Report::of(Kind::SecretContract, &object));
+        assert!(json["problems"][0]["remedy"].as_str().unwrap().starts_with("create it or correct"));
     }
 
     #[test]
