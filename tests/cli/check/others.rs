@@ -115,3 +115,11 @@ fn a_key_that_stands_twice_in_an_object_that_is_not_judged_is_a_warning() {
         run.out
     );
 }
+
+#[test]
+fn the_name_of_a_secret_is_checked_where_a_contract_refers_to_it() {
+    let secret = SECRET.replace("web", "Web_1");
+    assert_eq!(check_input(&["-"], &secret).code, 0);
+    let run = check_input(&["-"], &[contract("web", "{secretRef: {name: Web_1}}"), secret].join("---\n"));
+    assert!(run.code == 1 && run.out.contains("spec.secretRef.name: Invalid value"), "{}", run.out);
+}
