@@ -24,7 +24,7 @@ use std::time::Instant;
 
 use covenant::cluster::view::View;
 use covenant::rules::Installation;
-use covenant::webhook::{Review, validate};
+use covenant::webhook::{Review, answer, validate};
 use serde_json::Value;
 
 /// How many reviews are answered unless told otherwise.
@@ -60,5 +60,6 @@ fn main() {
 
 #[inline(never)]
 fn answered(body: &[u8], installation: &Installation, stores: &View) -> Vec<u8> {
-    validate(&Review::read(body).expect("a review"), installation, stores).answer.to_json()
+    let review = Review::read(body).expect("a review");
+    answer(&review, &validate(&review, installation, stores))
 }

@@ -84,25 +84,13 @@ pub fn shape(kind: Kind, object: &Value, installation: &Installation) -> Finding
         return std::iter::once(finding).collect();
     }
     let mut findings = schema::check(kind, object, installation.findings);
-    let order = match kind {
-        Kind::SecretContract => {
-            findings.extend(secret_contract::shape(object, installation));
-            secret_contract::ORDER
-        }
-        Kind::PostgreSQLInstance => {
-            findings.extend(postgresql::instance::shape(object));
-            postgresql::instance::ORDER
-        }
-        Kind::PostgreSQLDatabase => {
-            findings.extend(postgresql::database::shape(object, installation));
-            postgresql::database::ORDER
-        }
-        Kind::PostgreSQLTenant => {
-            findings.extend(postgresql::tenant::shape(object));
-            postgresql::tenant::ORDER
-        }
-    };
-    findings.in_document_order(order)
+    findings.extend(match kind {
+        Kind::SecretContract => secret_contract::shape(object, installation),
+        Kind::PostgreSQLInstance => postgresql::instance::shape(object),
+        Kind::PostgreSQLDatabase => postgresql::database::shape(object, installation),
+        Kind::PostgreSQLTenant => postgresql::tenant::shape(object),
+    });
+    findings.in_document_order(order(kind))
 }
 
 /// The object as its author wrote it, with its name: what SHAPE judges. A status is never a fault of the spec.

@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
-use http::{StatusCode, header};
+use http::{HeaderValue, StatusCode, header};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::body::{Body as _, Bytes};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -16,6 +16,7 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::admit::{self, Decision};
+use super::answer::answer;
 use super::config::{Limits, Timeouts};
 use super::metrics::{Counted, Metrics, ReviewLabels, ShedLabels};
 use super::review::{Operation, Review, Unreadable};
@@ -152,7 +153,10 @@ impl Handler {
         let validate = self.judge;
         let answered_by = |judge: Judge| {
             post(async move |State(handler): State<Arc<Self>>, request: Request| {
-                handler.answer(judge, request).await
+                let started = Instant::now();
+                let response = handler.respond(judge, request, started).await;
+                handler.metrics.review_seconds.observe(started.elapsed().as_secs_f64());
+                response.inspect_err(|failure| handler.report_failure(*failure))
             })
         };
         Router::new()
@@ -161,22 +165,29 @@ impl Handler {
             .with_state(Arc::new(self))
     }
 
-    async fn answer(self: Arc<Self>, judge: Judge, request: Request) -> Response {
-        let started = Instant::now();
+    async fn respond(
+        self: &Arc<Self>,
+        judge: Judge,
+        request: Request,
+        started: Instant,
+    ) -> Result<Response, Failure> {
         let trace = TraceContext::of(request.headers());
         let deadline = started + self.patience(request.uri().query());
-        let answer = match self.review(judge, request.into_body(), started, deadline).await {
-            Ok((review, decision)) => {
-                self.tell(&review, &decision, started, trace);
-                ([(header::CONTENT_TYPE, "application/json")], decision.answer.to_json()).into_response()
+        let received = Arc::new(self.receive(request.into_body()).await?);
+        #[expect(clippy::cast_precision_loss, reason = "a body is far below 2^52 bytes")]
+        self.metrics.body_bytes.observe(received.body.len() as f64);
+        let until = (deadline - 2 * LOOK).min(started + SEEN);
+        let (review, decision) = loop {
+            let (review, decision) = self.decide(judge, received.clone(), deadline).await?;
+            if !decision.misses_another_object() || Instant::now() >= until {
+                break (review, decision);
             }
-            Err(failure) => {
-                self.tell_failure(failure);
-                failure.into_response()
-            }
+            // The API server may have told the caller of that object before it tells us.
+            sleep(LOOK).await;
         };
-        self.metrics.review_seconds.observe(started.elapsed().as_secs_f64());
-        answer
+        self.report(&review, &decision, started, trace);
+        let json = [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))];
+        Ok((json, Body::from(answer(&review, &decision))).into_response())
     }
 
     /// How long a review may take. An API server rounds `?timeout=` up to a second and does not lower it when it tries again,
@@ -188,27 +199,6 @@ impl Handler {
         asked.map_or(self.timeouts.review, |seconds| {
             (Duration::from_secs(seconds) / 2).min(self.timeouts.review)
         })
-    }
-
-    async fn review(
-        self: &Arc<Self>,
-        judge: Judge,
-        body: Body,
-        started: Instant,
-        deadline: Instant,
-    ) -> Result<(Review, Decision), Failure> {
-        let received = Arc::new(self.receive(body).await?);
-        #[expect(clippy::cast_precision_loss, reason = "a body is far below 2^52 bytes")]
-        self.metrics.body_bytes.observe(received.body.len() as f64);
-        let until = (deadline - 2 * LOOK).min(started + SEEN);
-        loop {
-            let (review, decision) = self.judged(judge, received.clone(), deadline).await?;
-            if !decision.misses_another_object() || Instant::now() >= until {
-                return Ok((review, decision));
-            }
-            // The API server may have told the caller of that object before it tells us.
-            sleep(LOOK).await;
-        }
     }
 
     /// Reads a body, if there is room for it.
@@ -244,7 +234,7 @@ impl Handler {
     }
 
     /// Reads and judges a review in its turn.
-    async fn judged(
+    async fn decide(
         self: &Arc<Self>,
         judge: Judge,
         received: Arc<Received>,
@@ -272,13 +262,14 @@ impl Handler {
         judged.map_err(|_| Failure::Panicked)?
     }
 
-    fn tell(&self, review: &Review, decision: &Decision, started: Instant, trace: Option<TraceContext>) {
-        let kind = decision.kind.map_or("other", |kind| kind.as_str());
+    /// Puts a decision into the metrics, the log and the trace.
+    fn report(&self, review: &Review, decision: &Decision, started: Instant, trace: Option<TraceContext>) {
+        let kind = review.our_kind().map_or("other", |kind| kind.as_str());
         let operation = review.operation.as_str();
-        let verdict = if decision.answer.is_allowed() { "allowed" } else { "refused" };
+        let verdict = if decision.is_allowed() { "allowed" } else { "refused" };
         self.count(kind, operation, verdict, review.dry_run);
         // There are many reviews without a fault, and nothing to say about them.
-        let is_sound = decision.answer.is_allowed() && decision.findings.is_empty();
+        let is_sound = decision.is_allowed() && decision.findings.is_empty();
         if !is_sound || tracing::enabled!(tracing::Level::DEBUG) {
             tracing::info!(
                 uid = review.uid,
@@ -287,8 +278,7 @@ impl Handler {
                 name = review.name,
                 operation,
                 verdict,
-                rules =
-                    decision.kind.map(|kind| admit::rule_ids(kind, &decision.findings)).unwrap_or_default(),
+                rules = decision.rule_ids().unwrap_or_default(),
                 seconds = started.elapsed().as_secs_f64(),
                 trace_id = trace.as_ref().map(|trace| trace.trace_id.as_str()),
                 span_id = trace.as_ref().map(|trace| trace.span_id.as_str()),
@@ -304,7 +294,7 @@ impl Handler {
         }
     }
 
-    fn tell_failure(&self, failure: Failure) {
+    fn report_failure(&self, failure: Failure) {
         if let Failure::Full(reason) = failure {
             self.metrics.shed.get_or_create(&ShedLabels { reason }).inc();
             return;

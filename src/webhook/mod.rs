@@ -1,8 +1,9 @@
 //! The adapter to admission. No rule lives here.
 //!
-//! A request goes from the `server` to the `handler`, is read by `review`, judged by `admit`, and answered by `review`.
+//! A request goes from the `server` to the `handler`, is read by `review`, judged by `admit`, and gets its `answer`.
 
 mod admit;
+mod answer;
 mod certificates;
 pub mod config;
 mod flags;
@@ -15,10 +16,11 @@ mod spans;
 mod trust;
 
 pub use admit::{Decision, validate};
+pub use answer::answer;
 pub use certificates::{Tls, tls_config};
 pub use flags::Arguments;
 pub use handler::{Handler, Judge};
 pub use metrics::Metrics;
-pub use review::{Answer, Operation, Review, Subject};
+pub use review::Review;
 pub use run::run;
 pub use server::Server;

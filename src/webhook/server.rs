@@ -1,6 +1,7 @@
 //! Serves HTTP/1.1 over TLS, with a limit on connections and on the time that each may be idle.
 
 use std::convert::Infallible;
+use std::io;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,6 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tower::ServiceExt as _;
@@ -92,10 +92,7 @@ impl Server {
             let (server, stop, closing) = (server.clone(), stop.clone(), closing.clone());
             connections.spawn(async move {
                 let _place = place;
-                let _open = Counted::new(&server.metrics.connections);
-                if let Some(stream) = server.handshake(stream).await {
-                    server.requests(stream, &stop, &closing).await;
-                }
+                server.serve(stream, &stop, &closing).await;
             });
         }
         drop(listener);
@@ -106,29 +103,22 @@ impl Server {
         }
     }
 
-    async fn handshake(&self, stream: TcpStream) -> Option<TlsStream<BufReader<TcpStream>>> {
+    /// Serves one connection until the peer goes, is idle for too long, or `closing`.
+    async fn serve(&self, stream: TcpStream, stop: &CancellationToken, closing: &CancellationToken) {
+        let _open = Counted::new(&self.metrics.connections);
         let _ = stream.set_nodelay(true);
         // Without a certificate there is nothing to show.
-        let acceptor = TlsAcceptor::from(self.tls.load_full()?);
-        let stream = BufReader::with_capacity(READ_BUFFER, stream);
-        let shaken = timeout(self.timeouts.handshake, acceptor.accept(stream)).await;
-        let result = match &shaken {
-            Ok(Ok(_)) => "ok",
-            Ok(Err(error)) if is_about_the_client(error) => "client-refused",
-            Ok(Err(_)) => "failed",
-            Err(_) => "timeout",
-        };
+        let Some(tls) = self.tls.load_full() else { return };
+        let handshake = TlsAcceptor::from(tls).accept(BufReader::with_capacity(READ_BUFFER, stream));
+        let handshake = timeout(self.timeouts.handshake, handshake).await;
+        let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
+        let result = handshake.as_ref().map_or_else(failure_label, |_| "ok");
         self.metrics.handshakes.get_or_create(&ResultLabels { result }).inc();
-        shaken.ok()?.inspect_err(|error| tracing::debug!(error = %error, "a TLS handshake failed")).ok()
-    }
+        let stream = match handshake {
+            Ok(stream) => stream,
+            Err(error) => return tracing::debug!(error = %error, "a TLS handshake failed"),
+        };
 
-    /// Answers requests until the peer goes, is idle for too long, or `closing`.
-    async fn requests(
-        &self,
-        stream: TlsStream<BufReader<TcpStream>>,
-        stop: &CancellationToken,
-        closing: &CancellationToken,
-    ) {
         let service = service_fn(|request: http::Request<Incoming>| async {
             let mut response = self.router.clone().oneshot(request).await?;
             if stop.is_cancelled() {
@@ -154,8 +144,13 @@ impl Server {
     }
 }
 
-/// Whether a handshake failed for want of a certificate that `--client-ca-file` asks for.
-fn is_about_the_client(error: &std::io::Error) -> bool {
-    let tls = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
-    matches!(tls, Some(rustls::Error::NoCertificatesPresented | rustls::Error::InvalidCertificate(_)))
+/// How a failed handshake is counted. `client-refused`: the client has no certificate that `--client-ca-file` accepts.
+fn failure_label(error: &io::Error) -> &'static str {
+    match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::NoCertificatesPresented | rustls::Error::InvalidCertificate(_)) => {
+            "client-refused"
+        }
+        _ if error.kind() == io::ErrorKind::TimedOut => "timeout",
+        _ => "failed",
+    }
 }

@@ -272,7 +272,9 @@ impl Finding {
 
     /// The text without the field: what a status cause holds in `message`.
     pub fn body(&self) -> String {
-        let mut body = self.opening();
+        // Room for most: to grow step by step costs more than to write the text.
+        let mut body = String::with_capacity(256);
+        body.push_str(&self.opening());
         if !self.detail.is_empty() {
             body.push_str(": ");
         }
@@ -295,7 +297,7 @@ impl Finding {
     /// The type of the fault, and the value.
     fn opening(&self) -> String {
         let words = self.fault.words();
-        self.shown.render().map_or_else(|| words.to_owned(), |value| format!("{words}: {value}"))
+        self.shown.render().map_or_else(|| words.to_owned(), |value| [words, ": ", &value].concat())
     }
 
     /// `field: body`, one line.

@@ -1,10 +1,15 @@
 //! Reads an `AdmissionReview` request: only the fields that a decision needs.
+//!
+//! The types are our own and not a client library's, so that a field that no decision needs cannot fail a review.
 
 use std::fmt;
 
 use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, Visitor};
 use serde_json::{Map, Value};
+
+use crate::api::{Kind, raw};
+use crate::format::name::MAX_NAME_BYTES;
 
 /// What the user asks of the API server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -97,6 +102,19 @@ impl Review {
         let envelope: Envelope = serde_json::from_str(body).map_err(|_| Unreadable)?;
         let is_review = envelope.api_version == "admission.k8s.io/v1" && envelope.kind == "AdmissionReview";
         if is_review && !envelope.request.uid.is_empty() { Ok(envelope.request) } else { Err(Unreadable) }
+    }
+
+    /// The kind of the object, if it is one of ours.
+    pub fn our_kind(&self) -> Option<Kind> {
+        Kind::find(&self.kind.group, &self.kind.kind)
+    }
+
+    /// The name to speak of: on CREATE with `generateName` there is no name yet.
+    pub fn shown_name(&self) -> &str {
+        let metadata = |field| raw::text(raw::object(self.object.as_ref(), "metadata"), field);
+        let names = [Some(self.name.as_str()), metadata("name"), metadata("generateName")];
+        let mut names = names.into_iter().flatten();
+        names.find(|name| (1..=MAX_NAME_BYTES).contains(&name.len())).unwrap_or_default()
     }
 }
 

@@ -1,0 +1,244 @@
+//! Builds the answer: a complete v1 `AdmissionReview`, with a status that the API server hands to the user unchanged.
+
+use std::collections::{BTreeMap, HashSet};
+
+use serde::Serialize;
+
+use super::admit::Decision;
+use super::review::Review;
+use crate::rules::finding::{Finding, Findings};
+
+/// How many causes an answer holds before the rest is only counted.
+const CAUSES: usize = 100;
+
+/// How long the message and the causes together may be as JSON, in bytes, before the rest is only counted.
+const TEXT: usize = 16 * 1024;
+
+/// How many warnings an answer holds.
+const WARNINGS: usize = 10;
+
+/// How long a warning may be, in characters: the API server cuts at 256.
+const WARNING: usize = 250;
+
+/// The size of the buffer for an answer, in bytes: most refusals fit, so it does not have to grow.
+const CAPACITY: usize = 4096;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Envelope<'a> {
+    api_version: &'static str,
+    kind: &'static str,
+    response: Response<'a>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Response<'a> {
+    uid: &'a str,
+    allowed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<Status<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+    /// For the API server's audit event. They hold no user's data.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    audit_annotations: BTreeMap<&'static str, String>,
+}
+
+#[derive(Serialize)]
+#[expect(clippy::struct_field_names, reason = "the field names of metav1.Status")]
+struct Status<'a> {
+    status: &'static str,
+    code: u16,
+    reason: &'static str,
+    message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    details: Option<Details<'a>>,
+}
+
+#[derive(Serialize)]
+struct Details<'a> {
+    group: &'a str,
+    kind: &'a str,
+    name: &'a str,
+    causes: Vec<Cause>,
+}
+
+#[derive(Serialize)]
+struct Cause {
+    reason: &'static str,
+    message: String,
+    field: String,
+}
+
+/// The answer to a review, as JSON.
+pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
+    let status = if let Some(refusal) = &decision.refusal {
+        let message = refusal.message.clone();
+        Some(Status { status: "Failure", code: 403, reason: "Forbidden", message, details: None })
+    } else if decision.findings.has_errors() {
+        // The form of the built-in kinds. The message is complete in itself: with several objects in one run, `kubectl`
+        // shows nothing else.
+        let (group, kind, name) = (&review.kind.group, &review.kind.kind, review.shown_name());
+        let causes = causes(&decision.findings);
+        let message = format!("{kind}.{group} \"{name}\" is invalid: {}", aggregate(&causes));
+        let details = Some(Details { group, kind, name, causes });
+        Some(Status { status: "Failure", code: 422, reason: "Invalid", message, details })
+    } else {
+        None
+    };
+    let annotations = [
+        ("version", decision.kind.map(|_| env!("CARGO_PKG_VERSION").to_owned())),
+        ("rule-ids", decision.rule_ids()),
+        ("ratcheted", (decision.ratcheted > 0).then(|| decision.ratcheted.to_string())),
+    ];
+    let response = Response {
+        uid: &review.uid,
+        allowed: decision.is_allowed(),
+        status,
+        warnings: warnings(&decision.findings),
+        audit_annotations: annotations.into_iter().filter_map(|(key, value)| Some((key, value?))).collect(),
+    };
+    let envelope = Envelope { api_version: "admission.k8s.io/v1", kind: "AdmissionReview", response };
+    let mut json = Vec::with_capacity(CAPACITY);
+    // Strings, numbers and booleans under string keys cannot fail to serialise.
+    let _ = serde_json::to_writer(&mut json, &envelope);
+    json
+}
+
+/// One cause for each error that fits, and one that counts the rest.
+fn causes(findings: &Findings) -> Vec<Cause> {
+    let mut causes = Vec::new();
+    let mut length = 0;
+    for finding in findings.errors() {
+        if causes.len() >= CAUSES {
+            break;
+        }
+        let (field, message) = (finding.field.to_string(), finding.body());
+        let line = written(&field) + ": ".len() + written(&message);
+        if length + line <= TEXT / 2 {
+            length += line;
+            causes.push(Cause { reason: finding.fault.cause(), message, field });
+        }
+    }
+    let left_out = findings.error_count() - causes.len();
+    if left_out > 0 {
+        let noun = if left_out == 1 { "violation" } else { "violations" };
+        let message = format!("{left_out} more {noun} not shown");
+        causes.push(Cause { reason: "FieldValueInvalid", message, field: "(policy)".to_owned() });
+    }
+    causes
+}
+
+/// The causes in one line, as apimachinery joins errors.
+fn aggregate(causes: &[Cause]) -> String {
+    let lines: Vec<String> =
+        causes.iter().map(|cause| [&cause.field, ": ", &cause.message].concat()).collect();
+    let list = lines.join(", ");
+    if lines.len() == 1 { list } else { ["[", &list, "]"].concat() }
+}
+
+/// At most ten, none repeated.
+fn warnings(findings: &Findings) -> Vec<String> {
+    let mut seen = HashSet::new();
+    let mut lines: Vec<String> =
+        findings.warnings().map(warning).filter(|line| seen.insert(line.clone())).collect();
+    if lines.len() > WARNINGS {
+        let left_out = lines.len() - (WARNINGS - 1);
+        lines.truncate(WARNINGS - 1);
+        lines.push(format!("{left_out} more warnings not shown"));
+    }
+    lines
+}
+
+/// How long a text is as JSON, in bytes.
+fn written(text: &str) -> usize {
+    let of = |byte| match byte {
+        b'"' | b'\\' => 2,
+        0..0x20 => 6,
+        _ => 1,
+    };
+    text.bytes().map(of).sum()
+}
+
+/// A warning is dropped by the API server when it holds a control character, and cut when it is long: neither may
+/// happen to ours.
+fn warning(finding: &Finding) -> String {
+    let line: String =
+        finding.line().chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
+    if line.chars().count() <= WARNING {
+        return line;
+    }
+    format!("{}…", line.chars().take(WARNING - 1).collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::api::{Message, texts};
+    use crate::rules::field::FieldPath;
+    use crate::rules::finding::Shown;
+    use crate::rules::id::RuleId;
+
+    fn duplicate(field: &'static str, value: &str, text: impl Into<Message>) -> Finding {
+        let mut finding =
+            Finding::duplicate(RuleId::TenantDuplicate, FieldPath::dotted(field), Shown::text(value));
+        finding.detail = text.into();
+        finding
+    }
+
+    #[test]
+    fn a_warning_is_one_line_within_the_limit() {
+        let of = |text: &str| warning(&duplicate("spec.a", "b", text));
+        assert_eq!(of("two\nlines"), "spec.a: Duplicate value: \"b\": two lines");
+        let cut = of(&"é".repeat(300));
+        assert!(cut.ends_with("é…") && cut.chars().count() == WARNING, "{cut}");
+    }
+
+    #[test]
+    fn every_fault_is_counted_that_is_not_shown() {
+        let fault = |number: usize| duplicate("spec.a", &number.to_string(), "");
+        for (faults, shown, last) in [
+            (100, 100, None),
+            (101, 100, Some("1 more violation not shown")),
+            (9_000, 100, Some("8900 more violations not shown")),
+        ] {
+            let causes = causes(&(0..faults).map(fault).collect());
+            assert_eq!(causes.get(shown).map(|cause| cause.message.as_str()), last);
+        }
+    }
+
+    #[test]
+    fn an_answer_has_an_end_whatever_it_quotes() {
+        let review: Review = serde_json::from_str(r#"{"uid": "u"}"#).unwrap();
+        for letter in ["a", "\u{1}", "\"", "é"] {
+            let fault = |number: usize| duplicate("spec.a", "b", letter.repeat(10 * number));
+            let findings = (1..=200).map(fault).collect();
+            let answer = answer(&review, &Decision { findings, ..Decision::default() });
+            let most = TEXT + CAUSES * 64;
+            assert!((TEXT / 2..most).contains(&answer.len()), "{letter:?}: {}", answer.len());
+        }
+    }
+
+    /// With the longest names that an object can have.
+    #[test]
+    fn the_warnings_about_other_objects_are_not_cut() {
+        for (field, text) in [
+            ("spec.provision.database", texts::DATABASE_IS_TAKEN),
+            ("spec.provision.loginRole", texts::ROLE_IS_TAKEN),
+            ("spec.provision.database", texts::DATABASE_IS_STILL_HELD),
+            ("spec.provision.loginRole", texts::ROLE_IS_STILL_HELD),
+            ("spec.credentialRef.path", texts::CREDENTIAL_IS_TAKEN),
+            ("spec.secretName", texts::SECRET_IS_TAKEN),
+            ("spec.provision.instanceRef.name", texts::DELIVERY_IS_TAKEN),
+            ("spec.endpoint.database", texts::OWN_DATABASE_IS_TAKEN),
+            ("spec.databaseRef.name", texts::CANNOT_BE_BOUND),
+        ] {
+            let line = warning(&duplicate(field, &"n".repeat(253), text.clone()));
+            assert!(
+                line.starts_with(field) && line.contains("nnn") && line.ends_with(&text.to_string()),
+                "{line}"
+            );
+        }
+    }
+}
