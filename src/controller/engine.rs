@@ -2,17 +2,17 @@
 //!
 //! A pass is due when a stream says so, and when the last one asked for it. One object has at most one pass at a time.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::panic::AssertUnwindSafe;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use futures::channel::mpsc;
-use futures::stream::{self, FuturesUnordered};
+use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, Stream, StreamExt as _};
-use kube::runtime::scheduler::{ScheduleRequest, scheduler};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::metrics::Metrics;
+use super::queue::Queue;
 use super::retry;
 use crate::api::Kind;
 use crate::cluster::request::{FailureClass, RequestError};
@@ -47,29 +47,17 @@ pub(super) async fn run<R: Reconciler>(
     metrics: &Metrics,
     stop: &CancellationToken,
 ) {
-    let at = |object, pause| ScheduleRequest { message: object, run_at: tokio::time::Instant::now() + pause };
-    let (again, later) = mpsc::unbounded();
-    let requests = stream::select(due.map(|object| at(object, Duration::ZERO)), later);
-    let mut queue = std::pin::pin!(scheduler(requests.take_until(stop.cancelled())));
+    let mut due = std::pin::pin!(due.fuse());
+    let mut queue = Queue::default();
     let mut failures = HashMap::new();
-    let mut running = HashSet::new();
     let mut passes = FuturesUnordered::new();
     loop {
-        let next = async {
-            if running.len() < R::CONCURRENCY {
-                queue.as_mut().hold_unless(|object| !running.contains(object)).next().await
-            } else {
-                queue.as_mut().hold().next().await
-            }
-        };
         tokio::select! {
-            next = next => {
-                let Some(object) = next else { break };
-                running.insert(object.clone());
-                passes.push(pass(kind, reconciler, object, metrics));
-            }
+            // Changes are taken in before a pass begins, so that several of one object cost one pass.
+            biased;
+            () = stop.cancelled() => break,
             Some((object, outcome)) = passes.next() => {
-                running.remove(&object);
+                queue.done(&object);
                 let pause = match outcome {
                     Ok(next) => {
                         failures.remove(&object);
@@ -78,9 +66,12 @@ pub(super) async fn run<R: Reconciler>(
                     Err(error) => failed(kind, &object, &error, &mut failures),
                 };
                 if let Some(pause) = pause {
-                    // It is received as long as passes begin.
-                    let _ = again.unbounded_send(at(object, pause));
+                    queue.add(object, Instant::now() + pause);
                 }
+            }
+            Some(object) = due.next() => queue.add(object, Instant::now()),
+            object = queue.next(), if passes.len() < R::CONCURRENCY => {
+                passes.push(pass(kind, reconciler, object, metrics));
             }
         }
     }
@@ -138,6 +129,7 @@ pub(super) fn panicked() -> RequestError {
 mod tests {
     use std::sync::{Arc, Mutex};
 
+    use futures::stream;
     use prometheus_client::registry::Registry;
 
     use super::*;

@@ -13,6 +13,7 @@ mod flags;
 mod last_secret;
 mod metrics;
 mod pods;
+mod queue;
 mod references;
 mod retry;
 mod run;
