@@ -16,13 +16,10 @@ use crate::api::secret_contract::RestartState;
 use crate::authority;
 use crate::binding::StepName;
 use crate::cluster::request::FailureClass;
-use crate::process::metrics::add;
+use crate::process::metrics::{Labels, add};
 
 /// From a pass that only looks to one that meets the limits of evaluation, in seconds.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];
-
-/// The names and values of a series' labels.
-type Labels<const N: usize, Value = &'static str> = [(&'static str, Value); N];
 
 /// The phase of each object, by kind, namespace and name.
 type Phases = HashMap<(Kind, String, String), String>;

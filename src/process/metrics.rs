@@ -9,6 +9,9 @@ use prometheus_client::registry::{Metric, Registry};
 /// The content type of [`text`].
 pub const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
+/// The names and values of a series' labels.
+pub type Labels<const N: usize, Value = &'static str> = [(&'static str, Value); N];
+
 /// A new metric, registered.
 pub fn add<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
     let metric = M::default();

@@ -15,7 +15,7 @@ use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::SingleCertAndKey;
 use rustls::{RootCertStore, ServerConfig};
 
-use super::metrics::{Metrics, ResultLabels};
+use super::metrics::Metrics;
 use super::trust::Trust;
 use crate::cluster::stored_secret;
 use crate::pki::{Error, Places, ServingPair};
@@ -246,6 +246,6 @@ impl Certificates {
     }
 
     fn count(&self, result: &'static str) {
-        self.metrics.certificate_reloads.get_or_create(&ResultLabels { result }).inc();
+        self.metrics.certificate_reloads.get_or_create(&[("result", result)]).inc();
     }
 }

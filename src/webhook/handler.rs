@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::admit::{self, Decision};
 use super::answer::answer;
 use super::config::{Limits, Timeouts};
-use super::metrics::{Counted, Metrics, ReviewLabels, ShedLabels};
+use super::metrics::{Counted, Metrics};
 use super::review::{Operation, Review, Unreadable};
 use super::spans::{Spans, TraceContext};
 use crate::cluster::view::View;
@@ -296,7 +296,7 @@ impl Handler {
 
     fn report_failure(&self, failure: Failure) {
         if let Failure::Full(reason) = failure {
-            self.metrics.shed.get_or_create(&ShedLabels { reason }).inc();
+            self.metrics.shed.get_or_create(&[("reason", reason)]).inc();
             return;
         }
         if matches!(failure, Failure::Panicked) {
@@ -308,7 +308,8 @@ impl Handler {
 
     fn count(&self, kind: &'static str, operation: &'static str, verdict: &'static str, dry_run: bool) {
         let dry_run = if dry_run { "true" } else { "false" };
-        self.metrics.reviews.get_or_create(&ReviewLabels { kind, operation, verdict, dry_run }).inc();
+        let labels = [("kind", kind), ("operation", operation), ("verdict", verdict), ("dry_run", dry_run)];
+        self.metrics.reviews.get_or_create(&labels).inc();
     }
 }
 

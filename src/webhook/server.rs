@@ -24,7 +24,7 @@ use tower::ServiceExt as _;
 
 use super::certificates::Tls;
 use super::config::Timeouts;
-use super::metrics::{Counted, Metrics, ResultLabels, ShedLabels};
+use super::metrics::{Counted, Metrics};
 
 /// The pause after a failed accept, such as for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
@@ -86,7 +86,7 @@ impl Server {
                 }
             };
             let Ok(place) = places.clone().try_acquire_owned() else {
-                server.metrics.shed.get_or_create(&ShedLabels { reason: "connections" }).inc();
+                server.metrics.shed.get_or_create(&[("reason", "connections")]).inc();
                 continue;
             };
             let (server, stop, closing) = (server.clone(), stop.clone(), closing.clone());
@@ -113,7 +113,7 @@ impl Server {
         let handshake = timeout(self.timeouts.handshake, handshake).await;
         let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
         let result = handshake.as_ref().map_or_else(failure_label, |_| "ok");
-        self.metrics.handshakes.get_or_create(&ResultLabels { result }).inc();
+        self.metrics.handshakes.get_or_create(&[("result", result)]).inc();
         let stream = match handshake {
             Ok(stream) => stream,
             Err(error) => return tracing::debug!(error = %error, "a TLS handshake failed"),

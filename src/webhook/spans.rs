@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::{sleep, timeout};
 
-use super::metrics::{Metrics, ResultLabels};
+use super::metrics::Metrics;
 use crate::api::names;
 use crate::process::clock;
 
@@ -116,7 +116,7 @@ fn attribute(key: &str, value: &str) -> Value {
 }
 
 fn count(metrics: &Metrics, result: &'static str, spans: u64) {
-    metrics.spans.get_or_create(&ResultLabels { result }).inc_by(spans);
+    metrics.spans.get_or_create(&[("result", result)]).inc_by(spans);
 }
 
 async fn export(endpoint: Uri, mut waiting: Receiver<Value>, metrics: Metrics) {
@@ -257,7 +257,7 @@ mod tests {
             let parent = of(&format!("00-{TRACE}-{SPAN}-{flags}")).unwrap();
             spans.send(parent, Duration::from_millis(3), attributes);
         }
-        let counted = |result| metrics.spans.get_or_create(&ResultLabels { result }).get();
+        let counted = |result| metrics.spans.get_or_create(&[("result", result)]).get();
         while counted("ok") + counted("failed") < 2 {
             sleep(Duration::from_millis(10)).await;
         }

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use kube::Client;
 use serde_json::Value;
 
-use super::metrics::{Metrics, TrustLabels};
+use super::metrics::Metrics;
 use crate::api::{names, raw};
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::pki::{Certificate, ServingPair};
@@ -53,7 +53,7 @@ impl Trust {
             }
         };
         for state in STATES {
-            let labels = TrustLabels { state };
+            let labels = [("state", state)];
             self.metrics.certificate_trust.get_or_create(&labels).set(i64::from(state == found.0));
         }
         // At an installation, `caBundle` comes a moment after the certificate. Only what lasts is worth a warning.
