@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput, StructureStyle};
+use granit_parser::{Event, Options, Parser, ScalarStyle, Span, StrInput, StructureStyle};
 use serde_json::{Map, Value};
 
 use super::Root;
@@ -25,31 +25,46 @@ type Found<'a> = (Event<'a>, Span);
 /// A value and its lines.
 type Node = (Value, Lines);
 
+/// The documents of a YAML text that begins on `first_line` of its file.
+pub(super) fn roots(text: &str, first_line: u32) -> impl Iterator<Item = Result<Root, Unreadable>> {
+    let mut options = Options::default();
+    options.set_emit_comments(false);
+    let mut remaining = Some(Parser::new_from_str_with_options(text, options));
+    std::iter::from_fn(move || {
+        let parser = remaining.as_mut()?;
+        let root = loop {
+            match parser.next_event()? {
+                Ok((Event::DocumentStart(..), _)) => {
+                    let (anchors, repeated) = (HashMap::new(), Vec::new());
+                    break Composer { parser, text, first_line, anchors, alias_weight: 0, repeated }.root();
+                }
+                Ok((Event::StreamEnd, _)) => return None,
+                Ok(_) => {}
+                Err(error) => break Err(Unreadable::scan(&error, text, first_line)),
+            }
+        };
+        // What is left of a broken document is skipped up to the next `---`.
+        if root.is_err() && !matches!(parser.proceed_next_document(), Ok(true)) {
+            remaining = None;
+        }
+        Some(root.map_err(|error| error.explained(text, first_line)))
+    })
+}
+
 /// Reads the values of one document.
-pub(super) struct Composer<'p, 'a> {
+struct Composer<'p, 'a> {
     parser: &'p mut Parser<'a, StrInput<'a>>,
     text: &'a str,
     /// The document may be a part of its file.
     first_line: u32,
-    anchors: HashMap<usize, Anchored>,
+    anchors: HashMap<usize, Node>,
     alias_weight: usize,
     repeated: Vec<RepeatedKey>,
 }
 
-#[derive(Clone)]
-struct Anchored {
-    node: Node,
-    weight: usize,
-    depth: usize,
-}
-
-impl<'p, 'a> Composer<'p, 'a> {
-    pub(super) fn new(parser: &'p mut Parser<'a, StrInput<'a>>, text: &'a str, first_line: u32) -> Self {
-        Self { parser, text, first_line, anchors: HashMap::new(), alias_weight: 0, repeated: Vec::new() }
-    }
-
+impl<'a> Composer<'_, 'a> {
     /// The root of the document whose start was just read, and the end of that document.
-    pub(super) fn root(mut self) -> Result<Root, Unreadable> {
+    fn root(mut self) -> Result<Root, Unreadable> {
         let first = self.next()?;
         let (value, lines) = self.node(first, 0)?;
         match self.next()? {
@@ -169,17 +184,16 @@ impl<'p, 'a> Composer<'p, 'a> {
     }
 
     fn alias(&mut self, id: usize, span: &Span, depth: usize) -> Result<Node, Unreadable> {
-        let anchored = self.anchors.get(&id).cloned();
-        let Anchored { node, weight, depth: inner } =
-            anchored.ok_or_else(|| self.at(span, problem::ALIAS))?;
+        let node = self.anchors.get(&id).cloned().ok_or_else(|| self.at(span, problem::ALIAS))?;
+        let (weight, inner) = measure(&node.0);
         self.grow(weight, span)?;
         if depth + inner > MAX_DEPTH { Err(self.at(span, problem::DEPTH)) } else { Ok(node) }
     }
 
     fn keep(&mut self, anchor: usize, node: &Node, span: &Span) -> Result<(), Unreadable> {
-        let (weight, depth) = measure(&node.0);
+        let (weight, _) = measure(&node.0);
         self.grow(weight, span)?;
-        self.anchors.insert(anchor, Anchored { node: node.clone(), weight, depth });
+        self.anchors.insert(anchor, node.clone());
         Ok(())
     }
 
@@ -216,18 +230,14 @@ pub(super) fn line_of(line: usize, first_line: u32) -> u32 {
 
 /// Weight and depth of a value.
 fn measure(value: &Value) -> (usize, usize) {
-    let below: Vec<(usize, usize)> = match value {
-        Value::String(text) => return (text.len() + NODE_WEIGHT, 0),
-        Value::Array(items) => items.iter().map(measure).collect(),
+    let (bytes, below): (usize, Vec<_>) = match value {
+        Value::String(text) => (text.len(), Vec::new()),
+        Value::Array(items) => (0, items.iter().map(measure).collect()),
         Value::Object(fields) => {
-            let entry = |(key, value): (&String, &Value)| {
-                let (weight, depth) = measure(value);
-                (key.len() + weight, depth)
-            };
-            fields.iter().map(entry).collect()
+            (fields.keys().map(String::len).sum(), fields.values().map(measure).collect())
         }
-        _ => Vec::new(),
+        _ => (0, Vec::new()),
     };
-    let weight: usize = below.iter().map(|(weight, _)| weight).sum();
+    let weight = bytes + below.iter().map(|(weight, _)| weight).sum::<usize>();
     (weight + NODE_WEIGHT, below.iter().map(|(_, depth)| depth + 1).max().unwrap_or_default())
 }

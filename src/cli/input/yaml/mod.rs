@@ -11,11 +11,9 @@ mod lines;
 mod problem;
 mod resolve;
 
-use granit_parser::{Event, Options, Parser, StrInput};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use compose::Composer;
 pub use lines::Lines;
 pub use problem::{
     MISSING_SPACE, RepeatedKey, Unreadable, lacks_space, lookalike, lookalike_before, repeated_keys,
@@ -44,7 +42,7 @@ pub fn documents(text: &str) -> impl Iterator<Item = Document> {
     let roots: Box<dyn Iterator<Item = Result<Root, Unreadable>>> = match json_values(text) {
         Some(Ok(values)) => Box::new(values.into_iter().map(|(line, value)| json(line, value))),
         Some(Err(error)) => Box::new(std::iter::once(Err(error))),
-        None => Box::new(Stream::new(text, 1)),
+        None => Box::new(compose::roots(text, 1)),
     };
     let is_empty = |root: &Result<Root, _>| root.as_ref().is_ok_and(|root| root.value.is_null());
     (1..).zip(roots).filter(move |(_, root)| !is_empty(root)).map(|(number, root)| Document { number, root })
@@ -78,7 +76,8 @@ fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
 /// JSON is read as YAML, for its lines. It may have longer keys than YAML, and other characters: then only the line on
 /// which it begins is known.
 fn json(line: u32, text: &str) -> Result<Root, Unreadable> {
-    let read = Stream::new(text, line).next().unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX }));
+    let read =
+        compose::roots(text, line).next().unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX }));
     match (read, serde_json::from_str(text)) {
         (Err(error), Ok(value)) if error.problem != problem::DEPTH => {
             Ok(Root { value, lines: Lines::at(line), repeated: Vec::new() })
@@ -91,52 +90,6 @@ fn json(line: u32, text: &str) -> Result<Root, Unreadable> {
 pub fn line_breaks(text: &str) -> u32 {
     let ends = text.matches(['\n', '\r']).count() - text.matches("\r\n").count();
     u32::try_from(ends).unwrap_or(u32::MAX)
-}
-
-/// The documents of one YAML text.
-struct Stream<'a> {
-    parser: Parser<'a, StrInput<'a>>,
-    text: &'a str,
-    first_line: u32,
-    ended: bool,
-}
-
-impl<'a> Stream<'a> {
-    fn new(text: &'a str, first_line: u32) -> Self {
-        let mut options = Options::default();
-        options.set_emit_comments(false);
-        let parser = Parser::new_from_str_with_options(text, options);
-        Self { parser, text, first_line, ended: false }
-    }
-
-    fn read(&mut self) -> Option<Result<Root, Unreadable>> {
-        loop {
-            match self.parser.next_event()? {
-                Ok((Event::DocumentStart(..), _)) => {
-                    return Some(Composer::new(&mut self.parser, self.text, self.first_line).root());
-                }
-                Ok((Event::StreamEnd, _)) => return None,
-                Ok(_) => {}
-                Err(error) => return Some(Err(Unreadable::scan(&error, self.text, self.first_line))),
-            }
-        }
-    }
-}
-
-impl Iterator for Stream<'_> {
-    type Item = Result<Root, Unreadable>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        if self.ended {
-            return None;
-        }
-        let root = self.read()?.map_err(|error| error.explained(self.text, self.first_line));
-        if root.is_err() {
-            // What is left of a broken document is skipped up to the next `---`.
-            self.ended = !matches!(self.parser.proceed_next_document(), Ok(true));
-        }
-        Some(root)
-    }
 }
 
 #[cfg(test)]
