@@ -3,11 +3,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use clap::error::ErrorKind;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use super::exit::Failure;
-use super::{check, crds, explain, manpages, status};
+use super::{check, crds, status};
 use crate::format;
 
 /// What `--version` says: the version, the Kubernetes releases that Covenant is made for and tested with, and the Go
@@ -52,17 +51,27 @@ pub enum Command {
     ///
     /// Examples: covenant explain KeysInvalid; covenant explain contract/env-name-grammar; covenant explain
     /// sctr.spec.requiredKeys.pattern
-    Explain(explain::Flags),
+    Explain {
+        /// A word as it stands in an answer, or KIND.field.path; upper or lower case. By default all words are listed.
+        #[arg(value_name = "WORD|KIND.FIELD")]
+        topic: Option<String>,
+    },
     /// Print the CustomResourceDefinitions, as they are installed in a cluster.
     Crds(crds::Flags),
     /// Print the completions of a shell.
     ///
     /// For bash: source <(covenant completions bash)
-    Completions(manpages::CompletionsFlags),
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
     /// Print the manual page, or write one for each command.
     ///
     /// To read it: covenant man | man -l -
-    Man(manpages::ManFlags),
+    Man {
+        /// Folder to write covenant.1, covenant-check.1 and so on to; by default covenant.1 is printed.
+        folder: Option<PathBuf>,
+    },
     /// Start a local Kubernetes control plane with Covenant in it, show it at work, and keep it up until Ctrl-C.
     ///
     /// It needs no cluster and no container: etcd and kube-apiserver are found, fetched or built, and kept in the cache.
@@ -92,33 +101,12 @@ pub fn namespace(text: &str) -> Result<String, &'static str> {
     }
 }
 
-/// What came of reading a command line.
-#[derive(Debug)]
-pub enum Read {
-    /// A command.
-    Command(Command),
-    /// `--help` or `--version`: the text to print.
-    Text(String),
-    /// No command: the help, to be printed although there is nothing to do.
-    Nothing(String),
-}
-
-/// Reads a command line, the program's name first. What is wrong comes back as one line.
-pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Read, Failure> {
+/// Reads a command line, the program's name first. Help and version come back as errors too.
+pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Command, clap::Error> {
     let arguments = without_separator(arguments);
     let name = called(arguments.first());
     let command = Arguments::command().bin_name(name).mut_subcommands(without_empty_variables);
-    let read = command.try_get_matches_from(arguments);
-    match read.and_then(|matches| Arguments::from_arg_matches(&matches)) {
-        Ok(arguments) => Ok(Read::Command(arguments.command)),
-        Err(error) => match error.kind() {
-            ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Ok(Read::Text(error.render().to_string())),
-            ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-                Ok(Read::Nothing(error.render().to_string()))
-            }
-            _ => Err(Failure::new(wrong(&error), "see --help")),
-        },
-    }
+    Ok(Arguments::from_arg_matches(&command.try_get_matches_from(arguments)?)?.command)
 }
 
 /// An environment variable that is set to nothing counts as one that is not set: that is how CI systems hand on what nobody has
@@ -154,23 +142,29 @@ fn without_separator(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsStr
 }
 
 /// What is wrong, without the usage text and without the advice to pass an unknown flag as a value.
-fn wrong(error: &clap::Error) -> String {
+pub fn wrong(error: &clap::Error) -> Failure {
     let rendered = error.render().to_string();
     let usage =
         rendered.find("\n\nUsage:").or_else(|| rendered.find("\n\nFor more")).unwrap_or(rendered.len());
     let text = rendered.get(..usage).unwrap_or_default();
     let text = text.split("\n\n  tip: to pass ").next().unwrap_or_default().replace("\n\n  tip: ", "; ");
-    text.strip_prefix("error: ").unwrap_or(&text).trim_end().to_owned()
+    Failure::new(text.strip_prefix("error: ").unwrap_or(&text).trim_end(), "see --help")
 }
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory as _;
+    use clap::error::ErrorKind;
 
     use super::*;
 
-    fn line(arguments: &[&str]) -> Result<Read, Failure> {
+    fn line(arguments: &[&str]) -> Result<Command, clap::Error> {
         read(std::iter::once("covenant").chain(arguments.iter().copied()).map(OsString::from))
+    }
+
+    fn text(arguments: &[&str], kind: ErrorKind) -> String {
+        let error = read(arguments.iter().map(OsString::from)).unwrap_err();
+        assert_eq!(error.kind(), kind);
+        error.to_string()
     }
 
     #[test]
@@ -199,7 +193,7 @@ mod tests {
                 "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be such as external-secrets.io/v1; see --help",
             ),
         ] {
-            assert_eq!(line(arguments).unwrap_err().to_string(), expected);
+            assert_eq!(wrong(&line(arguments).unwrap_err()).to_string(), expected);
         }
     }
 
@@ -207,18 +201,18 @@ mod tests {
     #[test]
     fn the_alias_reaches_the_demo_with_its_flags() {
         for arguments in [&["demo", "--once"][..], &["demo", "--", "--once"]] {
-            let Ok(Read::Command(Command::Demo(flags))) = line(arguments) else { panic!("{arguments:?}") };
+            let Ok(Command::Demo(flags)) = line(arguments) else { panic!("{arguments:?}") };
             assert!(flags.once);
         }
-        let error = line(&["demo", "--kubernetes-version", "1.12"]).unwrap_err().to_string();
+        let error = wrong(&line(&["demo", "--kubernetes-version", "1.12"]).unwrap_err()).to_string();
         assert!(error.contains("1.12") && error.contains("1.37"), "{error}");
     }
 
     #[test]
     fn help_and_version_are_text() {
-        let Ok(Read::Text(version)) = line(&["--version"]) else { panic!("no version") };
+        let version = text(&["covenant", "--version"], ErrorKind::DisplayVersion);
         assert!(version.contains("1.34 to 1.37") && version.contains("Go 1.27"), "{version}");
-        let Ok(Read::Text(help)) = line(&["check", "--help"]) else { panic!("no help") };
+        let help = text(&["covenant", "check", "--help"], ErrorKind::DisplayHelp);
         assert!(
             help.contains("Usage: covenant check [OPTIONS] [PATH]...") && help.contains("[env: COVENANT_"),
             "{help}"
@@ -227,16 +221,11 @@ mod tests {
 
     #[test]
     fn a_plugin_of_kubectl_goes_by_its_name_there() {
-        let help = |program: &str| match read([program, "check", "--help"].map(OsString::from)) {
-            Ok(Read::Text(help)) => help,
-            other => panic!("{other:?}"),
-        };
+        let help = |program| text(&[program, "check", "--help"], ErrorKind::DisplayHelp);
         assert!(help("/usr/bin/kubectl-covenant").contains("Usage: kubectl covenant check "));
         assert!(help("kubectl-covenant.exe").contains("Usage: kubectl covenant check "));
         assert!(help("./covenant").contains("Usage: covenant check "));
-        let Ok(Read::Nothing(help)) = read(["kubectl-covenant"].map(OsString::from)) else {
-            panic!("no help")
-        };
+        let help = text(&["kubectl-covenant"], ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand);
         assert!(help.contains("Usage: kubectl covenant <COMMAND>"), "{help}");
     }
 }

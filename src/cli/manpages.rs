@@ -1,6 +1,6 @@
 //! Completions for shells and pages for `man`, made from the command tree.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::CommandFactory as _;
 use clap_complete::Shell;
@@ -8,22 +8,6 @@ use clap_mangen::Man;
 
 use super::args::Arguments;
 use super::exit::Failure;
-
-/// Flags of `covenant completions`.
-#[derive(Clone, Copy, Debug, clap::Args)]
-pub struct CompletionsFlags {
-    /// The shell.
-    #[arg(value_name = "SHELL")]
-    pub shell: Shell,
-}
-
-/// Flags of `covenant man`.
-#[derive(Clone, Debug, clap::Args)]
-pub struct ManFlags {
-    /// Folder to write covenant.1, covenant-check.1 and so on to; by default covenant.1 is printed.
-    #[arg(value_name = "FOLDER")]
-    pub folder: Option<PathBuf>,
-}
 
 /// The completions of a shell.
 pub fn completions(shell: Shell) -> String {

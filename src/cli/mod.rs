@@ -22,20 +22,27 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use serde::Serialize;
+use clap::error::ErrorKind;
+use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
 
+use crate::api::conditions::Condition;
 use crate::go::quote::visible_json;
-use args::{Command, Read};
+use args::Command;
 use exit::{Code, Failure};
 
 /// Runs the command that `arguments` (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let done = args::read(arguments).and_then(|read| match read {
-        Read::Text(text) => print(&text),
-        Read::Nothing(help) => print(&help).map(|_| Code::Unusable),
-        Read::Command(command) => run(command),
-    });
+    let done = match args::read(arguments) {
+        Ok(command) => run(command),
+        Err(error) => match error.kind() {
+            ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => print(&error.to_string()),
+            ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+                print(&error.to_string()).and(Ok(Code::Unusable))
+            }
+            _ => Err(args::wrong(&error)),
+        },
+    };
     match done {
         Ok(code) => code.into(),
         Err(failure) => {
@@ -49,10 +56,10 @@ fn run(command: Command) -> Result<Code, Failure> {
     match command {
         Command::Check(flags) => check::run(&flags),
         Command::Status(flags) => status::run(&flags),
-        Command::Explain(flags) => print(&explain::explain(flags.topic.as_deref())?),
+        Command::Explain { topic } => print(&explain::explain(topic.as_deref())?),
         Command::Crds(flags) => print(&crds::run(flags)?),
-        Command::Completions(flags) => print(&manpages::completions(flags.shell)),
-        Command::Man(flags) => print(&manpages::man(flags.folder.as_deref())?),
+        Command::Completions { shell } => print(&manpages::completions(shell)),
+        Command::Man { folder } => print(&manpages::man(folder.as_deref())?),
         #[cfg(feature = "demo")]
         Command::Demo(flags) => demo::run(&flags),
     }
@@ -99,4 +106,9 @@ impl Write for Escaping<'_> {
 /// The string at a JSON pointer; empty if there is none.
 fn text_at<'a>(value: &'a Value, pointer: &str) -> &'a str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
+}
+
+/// The stored conditions of an object of any kind.
+fn conditions(object: &Value) -> Vec<Condition> {
+    object.pointer("/status/conditions").and_then(|list| Vec::deserialize(list).ok()).unwrap_or_default()
 }

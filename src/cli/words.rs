@@ -1,8 +1,6 @@
 //! Every word that Covenant answers with, and what it means. The meanings stand where the words are defined; here they are
 //! only brought together, for `covenant explain` and for the rules of SARIF.
 
-use std::collections::HashSet;
-
 use crate::api::Kind;
 use crate::api::conditions::{
     ContractCondition, ContractReason, DatabaseCondition, DatabaseReason, InstanceReason, PodsCondition,
@@ -13,24 +11,18 @@ use crate::cli::check::report::CheckReason;
 use crate::rules::finding::Fault;
 use crate::rules::id::{Layer, RuleId};
 
-/// Where a person meets a word.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
-    /// In the status of a SecretContract.
-    Contract,
-    /// In the status of the PostgreSQL kinds.
-    Claim,
-    /// In a refusal, or in an answer of `covenant check` alone.
-    Refusal,
-    /// In logs, audit annotations and code scanning.
-    Rule,
-}
+/// Where a person meets a word, in the order in which `covenant explain` lists them.
+pub const HEADINGS: [&str; 4] = [CONTRACT, CLAIM, REFUSAL, RULE];
+const CONTRACT: &str = "WHY A CONTRACT IS OR IS NOT READY";
+const CLAIM: &str = "WHY A POSTGRESQL OBJECT IS OR IS NOT READY";
+const REFUSAL: &str = "WHY AN OBJECT IS REFUSED, OR CANNOT BE JUDGED";
+const RULE: &str = "RULES FOR WHAT IS ADMITTED, AS LOGS AND CODE SCANNING NAME THEM";
 
 /// One word and one of its meanings. `Ready` has several.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Word {
-    /// Where it stands.
-    pub place: Place,
+    /// One of [`HEADINGS`].
+    pub heading: &'static str,
     /// As it stands in an answer: `KeysInvalid`, `contract/env-name-grammar`.
     pub word: String,
     /// What kind of word it is: `reason of a condition of a SecretContract`.
@@ -42,10 +34,10 @@ pub struct Word {
 }
 
 macro_rules! words {
-    ($found:ident: $($place:ident: { $($list:ident => $of:expr,)+ })+) => {
+    ($found:ident: $($heading:ident: { $($list:ident => $of:expr,)+ })+) => {
         $($($found.extend($list::ALL.iter().map(|word| {
             let next_step = word.next_step();
-            Word { next_step, ..Word::new(Place::$place, word.as_str(), $of, word.explain()) }
+            Word { next_step, ..Word::new($heading, word.as_str(), $of, word.explain()) }
         }));)+)+
     };
 }
@@ -54,7 +46,7 @@ macro_rules! words {
 pub fn all() -> Vec<Word> {
     let mut found = rules();
     words!(found:
-        Contract: {
+        CONTRACT: {
             ContractCondition => "condition of a SecretContract",
             PodsCondition => "condition of a SecretContract",
             ContractReason => "reason of a condition of a SecretContract",
@@ -63,7 +55,7 @@ pub fn all() -> Vec<Word> {
             ViolationReason => "reason in status.violations of a SecretContract",
             WorkloadFindingReason => "reason in status.workloadFindings of a SecretContract",
         }
-        Claim: {
+        CLAIM: {
             DatabaseCondition => "condition of a PostgreSQLInstance, PostgreSQLDatabase or PostgreSQLTenant",
             InstanceReason => "reason of Ready of a PostgreSQLInstance",
             DatabaseReason => "reason of Ready of a PostgreSQLDatabase",
@@ -72,7 +64,7 @@ pub fn all() -> Vec<Word> {
             DatabasePhase => "phase of a PostgreSQLDatabase",
             TenantPhase => "phase of a PostgreSQLTenant",
         }
-        Refusal: {
+        REFUSAL: {
             Fault => "reason of a field in a refusal",
             CheckReason => "reason of covenant check",
         }
@@ -86,37 +78,45 @@ pub fn all() -> Vec<Word> {
             "It could not be found out: something is not there to look at, or may not be read. It is neither right nor wrong.",
         ),
     ] {
-        found.push(Word::new(Place::Contract, word, status, meaning));
+        found.push(Word::new(CONTRACT, word, status, meaning));
     }
     found
 }
 
 impl Word {
-    fn new(place: Place, word: &str, of: &str, meaning: &str) -> Self {
-        Self { place, word: word.to_owned(), of: of.to_owned(), meaning: joined(meaning), next_step: "" }
+    fn new(heading: &'static str, word: &str, of: &str, meaning: &str) -> Self {
+        // Its lines are broken as in the source.
+        let meaning = meaning.split_whitespace().collect::<Vec<_>>().join(" ");
+        Self { heading, word: word.to_owned(), of: of.to_owned(), meaning, next_step: "" }
     }
 }
 
 /// The rules, each under the identifier that it has for every kind.
 fn rules() -> Vec<Word> {
-    let kinds_of = |rule: &RuleId| match rule.as_str().split_once('/') {
-        Some(("*", _)) => Kind::ALL.to_vec(),
-        Some((prefix, _)) => Kind::ALL.into_iter().filter(|kind| kind.rule_prefix() == prefix).collect(),
-        None => Vec::new(),
-    };
-    let own: HashSet<&str> = RuleId::ALL.iter().map(|rule| rule.as_str()).collect();
-    let words = RuleId::ALL.iter().flat_map(|rule| {
+    let mut words = Vec::new();
+    for rule in RuleId::ALL {
         let held: Vec<_> = rule.layers().iter().map(|layer| layer_name(*layer)).collect();
         let meaning = format!("{} Held by: {}.", rule.sentence(), held.join(", "));
-        // A kind may have a rule of its own under the name of one that all kinds have; then it has no use for that one.
-        let general = rule.as_str().starts_with('*');
-        let is_own = |kind: &Kind| general && own.contains(rule.identifier(*kind).as_str());
-        let kinds: Vec<Kind> = kinds_of(rule).into_iter().filter(|kind| !is_own(kind)).collect();
-        kinds.into_iter().map(move |kind| {
-            Word::new(Place::Rule, &rule.identifier(kind), &format!("rule of {kind}"), &meaning)
-        })
-    });
-    words.collect()
+        for kind in Kind::ALL {
+            let identifier = rule.identifier(kind);
+            // A kind's own rule replaces a rule of all kinds that has the same name.
+            let is_replaced = RuleId::ALL.iter().any(|other| other != rule && other.as_str() == identifier);
+            if identifier.starts_with(kind.rule_prefix()) && !is_replaced {
+                words.push(Word::new(RULE, &identifier, &format!("rule of {kind}"), &meaning));
+            }
+        }
+    }
+    words
+}
+
+/// The spelling and the next step of a reason of Ready; none for a reason of a later version.
+pub fn reason(kind: Kind, word: &str) -> Option<(&'static str, &'static str)> {
+    match kind {
+        Kind::SecretContract => ContractReason::from_word(word).map(|it| (it.as_str(), it.next_step())),
+        Kind::PostgreSQLInstance => InstanceReason::from_word(word).map(|it| (it.as_str(), it.next_step())),
+        Kind::PostgreSQLDatabase => DatabaseReason::from_word(word).map(|it| (it.as_str(), it.next_step())),
+        Kind::PostgreSQLTenant => TenantReason::from_word(word).map(|it| (it.as_str(), it.next_step())),
+    }
 }
 
 const fn layer_name(layer: Layer) -> &'static str {
@@ -128,11 +128,6 @@ const fn layer_name(layer: Layer) -> &'static str {
         Layer::Webhook => "the webhook",
         Layer::Controller => "the controller",
     }
-}
-
-/// On one line: the lines are broken as in the source.
-fn joined(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::secret;
 use crate::api::secret_contract::EffectiveContract;
-use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::api::secret_contract::effective::WorkloadKind;
 use crate::cli::input::object::Object;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts, produced_keys};
 use crate::rules::suggestion;
@@ -60,14 +60,16 @@ impl InputFacts {
                 (_, None) => facts.secret = secret::parse(object).map_or(Lookup::NotInInput, Lookup::Found),
             }
         }
-        facts.external_secret = contract.external_secret.map(|reference| {
-            let found = self.read("ExternalSecret", namespace, reference.name.unwrap_or_default());
-            found.map_or(Lookup::NotInInput, |found| {
-                Lookup::Found(ExternalSecretFacts::of_object(&found.value))
-            })
-        });
-        facts.workloads =
-            contract.workloads.iter().map(|reference| self.workload(reference, namespace)).collect();
+        let read = |kind, name: Option<&str>| match name.and_then(|name| self.get(kind, namespace, name)) {
+            Some(Fact { object, is_readable: true }) => Lookup::Found(&object.value),
+            _ => Lookup::NotInInput,
+        };
+        let producer = contract.external_secret.map(|reference| read("ExternalSecret", reference.name));
+        facts.external_secret = producer.map(|found| found.map(ExternalSecretFacts::of_object));
+        for reference in &contract.workloads {
+            let kind = reference.kind.map_or("", WorkloadKind::as_str);
+            facts.workloads.push(read(kind, reference.name).map(WorkloadFacts::of_object));
+        }
         facts
     }
 
@@ -81,19 +83,9 @@ impl InputFacts {
             .or_else(|| self.get("ExternalSecret", namespace, producer).filter(lists_keys))
     }
 
-    fn workload(&self, reference: &EffectiveWorkload<'_>, namespace: &str) -> Lookup<WorkloadFacts> {
-        let found = reference.kind.zip(reference.name);
-        let found = found.and_then(|(kind, name)| self.read(kind.as_str(), namespace, name));
-        found.map_or(Lookup::NotInInput, |found| Lookup::Found(WorkloadFacts::of_object(&found.value)))
-    }
-
     /// A fact of the input, readable or not.
     pub fn get(&self, kind: &str, namespace: &str, name: &str) -> Option<&Fact> {
         self.0.get(&key(kind, namespace, name))
-    }
-
-    fn read(&self, kind: &str, namespace: &str, name: &str) -> Option<&Object> {
-        self.get(kind, namespace, name).filter(|fact| fact.is_readable).map(|fact| &fact.object)
     }
 
     /// A fact of this name in another namespace, and that namespace.

@@ -8,11 +8,11 @@ use serde_json::Value;
 use super::contract_source::ContractSource;
 use super::facts::{key, referred};
 use super::inventory::Inventory;
-use super::lookup::ClusterLookup;
 use super::report::{Entry, Report, Verdict};
-use super::{describe, stored};
+use super::{describe, lookup, stored};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::{Kind, raw};
+use crate::cli::exit::tell;
 use crate::cli::input::object::Object;
 use crate::cli::server::Server;
 use crate::rules;
@@ -23,9 +23,8 @@ use crate::rules::world::Objects;
 
 /// Judges all objects at the time `now`. What the input lacks is looked up in `server`.
 pub fn judge(mut inventory: Inventory, server: Option<Server>, now: Timestamp, strict: bool) -> Report {
-    let cluster = server.map(ClusterLookup::new);
     let has_claims = inventory.objects.values().any(|(kind, _)| rules::stands_beside_others(*kind));
-    let mut claims = cluster.as_ref().filter(|_| has_claims).map(ClusterLookup::claims).unwrap_or_default();
+    let mut claims = server.as_ref().filter(|_| has_claims).map(lookup::claims).unwrap_or_default();
     let mut references = HashSet::new();
     for (kind, object) in inventory.objects.values() {
         let namespace = inventory.namespace_of(object);
@@ -38,7 +37,7 @@ pub fn judge(mut inventory: Inventory, server: Option<Server>, now: Timestamp, s
     let entries = std::mem::take(&mut inventory.entries);
     // Each object is freed once it is judged, which makes room for the report.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut judge = Judge { inventory: &inventory, claims, cluster, now, strict };
+    let mut judge = Judge { inventory, claims, server, warnings: HashSet::new(), now, strict };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
@@ -48,24 +47,24 @@ pub fn judge(mut inventory: Inventory, server: Option<Server>, now: Timestamp, s
             results.push(entry);
         }
     }
-    Report::new(results, inventory.skipped)
+    Report::new(results, judge.inventory.skipped)
 }
 
-struct Judge<'a> {
-    inventory: &'a Inventory,
+struct Judge {
+    inventory: Inventory,
     /// The objects of the PostgreSQL kinds. Those of the input replace the stored ones.
     claims: Objects,
-    cluster: Option<ClusterLookup>,
+    server: Option<Server>,
+    /// The warnings about the server so far; each is printed once.
+    warnings: HashSet<String>,
     now: Timestamp,
     /// Whether an Unknown Ready is an error.
     strict: bool,
 }
 
-impl Judge<'_> {
+impl Judge {
     fn object(&mut self, entry: &mut Entry, kind: Kind, object: &Object) {
-        let namespace = entry.namespace.as_deref();
-        let stored =
-            self.cluster.as_mut().and_then(|cluster| cluster.stored(kind, namespace, object.name()?));
+        let stored = self.stored(kind, entry);
         let former = self.inventory.former(kind, object).or(stored.as_ref());
         let shape = self.shape(kind, &object.value);
         let findings = match former {
@@ -79,9 +78,20 @@ impl Judge<'_> {
             return self.contract(entry, object, &shape);
         }
         self.claim(entry, kind, object, former);
-        if self.cluster.is_some() {
+        if self.server.is_some() {
             entry.findings.push(stored::note(kind, &object.value, stored.as_ref()));
         }
+    }
+
+    /// The stored version of an object.
+    fn stored(&mut self, kind: Kind, Entry { namespace, name, .. }: &Entry) -> Option<Value> {
+        self.server.as_ref()?.get(kind, namespace.as_deref(), name.as_deref()?).unwrap_or_else(|failure| {
+            let warning = format!("{}; each is judged as a new one", lookup::not_known(kind, failure));
+            if self.warnings.insert(warning.clone()) {
+                tell(warning);
+            }
+            None
+        })
     }
 
     /// What admission would say of the object alone: SHAPE, and before that the API server's checks of `metadata`.
@@ -113,10 +123,10 @@ impl Judge<'_> {
     }
 
     fn facts(&self, contract: &EffectiveContract<'_>, namespace: &str) -> ContractFacts {
-        let Inventory { facts: given, installation, .. } = self.inventory;
+        let Inventory { facts: given, installation, .. } = &self.inventory;
         let mut facts = given.of_contract(contract, namespace);
-        if let Some(cluster) = &self.cluster {
-            cluster.complete(&mut facts, namespace, contract, installation);
+        if let Some(server) = &self.server {
+            lookup::complete(&mut facts, server.facts(namespace, contract, installation));
         }
         // A Secret under a name that kustomize has changed will never have the name that the contract gives.
         let is_unseen = matches!(facts.secret, Lookup::NotInInput) && facts.sealed_keys.is_none();

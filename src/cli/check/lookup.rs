@@ -1,91 +1,55 @@
 //! `--server`: reads from the caller's cluster what the input lacks, and warns of what cannot be read.
 
-use std::collections::HashSet;
-
-use serde_json::Value;
-
 use crate::api::Kind;
-use crate::api::secret_contract::EffectiveContract;
 use crate::cli::exit::tell;
 use crate::cli::server::Server;
-use crate::rules::Installation;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::world::Objects;
 
-/// The caller's cluster.
-pub struct ClusterLookup {
-    server: Server,
-    /// The warnings so far; each is printed once.
-    warnings: HashSet<String>,
-}
-
-impl ClusterLookup {
-    pub fn new(server: Server) -> Self {
-        Self { server, warnings: HashSet::new() }
+/// Fills in the facts that are not in the input.
+pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
+    if matches!(facts.secret, Lookup::NotInInput) {
+        facts.secret = stored.secret;
     }
-
-    /// Fills in the facts that are not in the input.
-    pub fn complete(
-        &self,
-        facts: &mut ContractFacts,
-        namespace: &str,
-        contract: &EffectiveContract<'_>,
-        installation: &Installation,
-    ) {
-        let stored = self.server.facts(namespace, contract, installation);
-        if matches!(facts.secret, Lookup::NotInInput) {
-            facts.secret = stored.secret;
-        }
-        if matches!(facts.external_secret, Some(Lookup::NotInInput)) {
-            facts.external_secret = stored.external_secret;
-        }
-        for (given, stored) in facts.workloads.iter_mut().zip(stored.workloads) {
-            if matches!(given, Lookup::NotInInput) {
-                *given = stored;
-            }
-        }
+    if matches!(facts.external_secret, Some(Lookup::NotInInput)) {
+        facts.external_secret = stored.external_secret;
     }
-
-    /// The stored version of an object.
-    pub fn stored(&mut self, kind: Kind, namespace: Option<&str>, name: &str) -> Option<Value> {
-        self.server.get(kind, namespace, name).unwrap_or_else(|failure| {
-            let warning = format!("{}; each is judged as a new one", not_known(kind, failure));
-            if self.warnings.insert(warning.clone()) {
-                tell(warning);
-            }
-            None
-        })
-    }
-
-    /// The stored objects of the PostgreSQL kinds.
-    pub fn claims(&self) -> Objects {
-        let mut objects = Objects::new();
-        let mut complete = true;
-        let mut forbidden = Vec::new();
-        for kind in Kind::POSTGRESQL {
-            let listed = self.server.list(kind, None);
-            complete &= listed.is_ok();
-            match listed {
-                Ok(found) => objects.replace(kind, found),
-                Err(ReadFailure::Status(403)) => forbidden.push(format!("{kind}s")),
-                Err(failure) => {
-                    tell(format!("{}; claims are not judged beside them", not_known(kind, failure)));
-                }
-            }
+    for (given, stored) in facts.workloads.iter_mut().zip(stored.workloads) {
+        if matches!(given, Lookup::NotInInput) {
+            *given = stored;
         }
-        if !forbidden.is_empty() {
-            tell(format!(
-                "you may not list {} everywhere, so whether a name is taken already is not known; kubectl apply \
-                 --dry-run=server tells",
-                forbidden.join(", ")
-            ));
-        }
-        objects.set_complete(complete);
-        objects
     }
 }
 
-fn not_known(kind: Kind, failure: ReadFailure) -> String {
+/// The stored objects of the PostgreSQL kinds.
+pub fn claims(server: &Server) -> Objects {
+    let mut objects = Objects::new();
+    let mut complete = true;
+    let mut forbidden = Vec::new();
+    for kind in Kind::POSTGRESQL {
+        let listed = server.list(kind, None);
+        complete &= listed.is_ok();
+        match listed {
+            Ok(found) => objects.replace(kind, found),
+            Err(ReadFailure::Status(403)) => forbidden.push(format!("{kind}s")),
+            Err(failure) => {
+                tell(format!("{}; claims are not judged beside them", not_known(kind, failure)));
+            }
+        }
+    }
+    if !forbidden.is_empty() {
+        tell(format!(
+            "you may not list {} everywhere, so whether a name is taken already is not known; kubectl apply \
+             --dry-run=server tells",
+            forbidden.join(", ")
+        ));
+    }
+    objects.set_complete(complete);
+    objects
+}
+
+/// Says why the stored objects of a kind could not be read.
+pub fn not_known(kind: Kind, failure: ReadFailure) -> String {
     let why = match failure {
         ReadFailure::Status(403) => "you may not read them".to_owned(),
         ReadFailure::Status(404) => "the cluster does not have this kind".to_owned(),

@@ -27,10 +27,21 @@ pub struct Report {
 impl Report {
     /// The report of these entries, with the number of objects that were skipped.
     pub fn new(results: Vec<Entry>, skipped: usize) -> Self {
-        let mut summary = Summary { skipped, ..Summary::default() };
-        for entry in &results {
-            summary.count(entry);
-        }
+        let with_verdict = |verdict| results.iter().filter(|entry| entry.verdict == Some(verdict)).count();
+        let with_ready = |status| results.iter().filter(|entry| entry.ready == Some(status)).count();
+        let findings = |severity| results.iter().flat_map(|entry| entry.with_severity(severity)).count();
+        let summary = Summary {
+            objects: results.iter().filter(|entry| entry.verdict.is_some()).count(),
+            valid: with_verdict(Verdict::Valid),
+            invalid: with_verdict(Verdict::Invalid),
+            errors: findings(Severity::Error),
+            warnings: findings(Severity::Warning),
+            unknown: with_ready(ConditionStatus::Unknown),
+            skipped,
+            unreadable: results.iter().filter(|entry| entry.is_unreadable()).count(),
+            ready: with_ready(ConditionStatus::True),
+            not_ready: with_ready(ConditionStatus::False),
+        };
         Self { api_version: API_VERSION, results, summary }
     }
 
@@ -146,7 +157,7 @@ pub struct WorkloadFinding {
 pub struct Finding {
     /// How much it weighs.
     #[serde(serialize_with = "severity")]
-    #[schemars(schema_with = "severities")]
+    #[schemars(with = "String", extend("enum" = ["error", "warning", "note"]))]
     pub severity: Severity,
     /// A word for programs.
     pub reason: &'static str,
@@ -206,11 +217,6 @@ fn severity<S: serde::Serializer>(severity: &Severity, serializer: S) -> Result<
     serializer.serialize_str(severity.as_str())
 }
 
-fn severities(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-    let words = [Severity::Error, Severity::Warning, Severity::Note].map(Severity::as_str);
-    schemars::json_schema!({"type": "string", "enum": words})
-}
-
 /// The counts over everything that was read.
 #[derive(Clone, Copy, Debug, Default, JsonSchema, PartialEq, Eq, Serialize)]
 #[schemars(deny_unknown_fields)]
@@ -241,26 +247,6 @@ pub struct Summary {
 
 /// Version of the form.
 pub const API_VERSION: &str = "covenant/v1";
-
-impl Summary {
-    fn count(&mut self, entry: &Entry) {
-        match entry.verdict {
-            Some(Verdict::Valid) => self.valid += 1,
-            Some(Verdict::Invalid) => self.invalid += 1,
-            None => {}
-        }
-        self.objects = self.valid + self.invalid;
-        match entry.ready {
-            Some(ConditionStatus::True) => self.ready += 1,
-            Some(ConditionStatus::False) => self.not_ready += 1,
-            Some(ConditionStatus::Unknown) => self.unknown += 1,
-            None => {}
-        }
-        self.errors += entry.with_severity(Severity::Error).count();
-        self.warnings += entry.with_severity(Severity::Warning).count();
-        self.unreadable += usize::from(entry.is_unreadable());
-    }
-}
 
 impl Entry {
     /// An entry for what stands at `place`, with nothing said about it yet.

@@ -4,27 +4,26 @@ use super::contract_source::ContractSource;
 use super::report::{Condition, Entry, Finding, Violation, WorkloadFinding};
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::rules::finding::Severity;
-use crate::rules::secret_contract::state::{self, Report, Verdict};
+use crate::rules::secret_contract::state::{self, Report};
 
 /// Writes what a report says into the entry of its contract, lists whole and sorted.
 pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
-    entry.conditions = report
-        .conditions
-        .iter()
-        .map(|(condition, verdict)| Condition {
-            type_: condition.as_str(),
-            status: verdict.status,
-            reason: verdict.reason.as_str(),
-            message: verdict.message(),
-        })
-        .collect();
+    for (condition, verdict) in &report.conditions {
+        let (status, reason, message) = (verdict.status, verdict.reason.as_str(), verdict.message());
+        if *condition != ContractCondition::Ready && status == ConditionStatus::False {
+            let counts = state::counts(*condition, source.contract.policy);
+            let severity = if counts { Severity::Error } else { Severity::Warning };
+            let parts = source.faults(*condition, verdict, report);
+            entry.findings.push(Finding::new(severity, reason, &message, "").with_parts(parts));
+        }
+        entry.conditions.push(Condition { type_: condition.as_str(), status, reason, message });
+    }
     entry.missing_keys.clone_from(&report.missing_keys);
     entry.missing_keys.sort_unstable();
     entry.violations = report.violations.iter().map(violation).collect();
     entry.violations.sort_by(|left, right| (&left.key, left.rule).cmp(&(&right.key, right.rule)));
     entry.workload_findings = report.workload_findings.iter().map(workload_finding).collect();
-    entry.findings.extend(failures(report, source));
     entry.findings.extend(notes(report, source));
     unknown(entry, report, source, strict);
 }
@@ -47,20 +46,6 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
         reason: found.reason.as_str(),
         message: found.message(),
     }
-}
-
-/// A check that is False is an error where it counts in Ready, else a warning.
-fn failures(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
-    let failed = report.conditions.iter().filter(|(condition, verdict)| {
-        *condition != ContractCondition::Ready && verdict.status == ConditionStatus::False
-    });
-    let finding = |(condition, verdict): &(ContractCondition, Verdict)| {
-        let counts = state::counts(*condition, source.contract.policy);
-        let severity = if counts { Severity::Error } else { Severity::Warning };
-        let parts = source.faults(*condition, verdict, report);
-        Finding::new(severity, verdict.reason.as_str(), &verdict.message(), "").with_parts(parts)
-    };
-    failed.map(finding).collect()
 }
 
 /// What is no fault but worth knowing.

@@ -5,7 +5,8 @@ use serde_json::Value;
 
 use super::report::{CheckReason, Finding};
 use crate::api::Kind;
-use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
+use crate::api::conditions::READY;
+use crate::cli::{conditions, words};
 use crate::rules::finding::Severity;
 
 /// A note on Ready of an object, whose `stored` version was looked up.
@@ -16,40 +17,26 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
         let fault = "Ready cannot be told beforehand: it is the outcome of what the controller does";
         return say(unknown, fault, "once it is applied, covenant status tells it");
     };
-    let conditions = stored.pointer("/status/conditions").and_then(Value::as_array);
-    let ready = conditions.into_iter().flatten().find(|condition| condition["type"] == "Ready");
-    let Some(ready) = ready else {
+    let Some(ready) = conditions(stored).into_iter().find(|condition| condition.type_ == READY) else {
         return say(
             unknown,
             "the controller has not looked at the stored object yet",
             "covenant status tells what it says",
         );
     };
-    let word = |field: &str| ready.get(field).and_then(Value::as_str).unwrap_or_default();
     let fault = format!(
         "in the cluster Ready is {} since {}: {}",
-        word("status"),
-        word("lastTransitionTime"),
-        word("message")
+        ready.status, ready.last_transition_time, ready.message
     );
     let generation = stored.pointer("/metadata/generation").and_then(Value::as_i64);
     let limit = if !holds(stored.get("spec"), object.get("spec")) {
         "that is about the stored spec, which is another one than this"
-    } else if ready.get("observedGeneration").and_then(Value::as_i64) < generation {
+    } else if ready.observed_generation < generation {
         "that is about an older spec; the controller has not looked at this one yet"
     } else {
         ""
     };
-    say(known(kind, word("reason")).unwrap_or(unknown), &fault, limit)
-}
-
-fn known(kind: Kind, reason: &str) -> Option<&'static str> {
-    match kind {
-        Kind::PostgreSQLInstance => InstanceReason::from_word(reason).map(InstanceReason::as_str),
-        Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::as_str),
-        Kind::PostgreSQLTenant => TenantReason::from_word(reason).map(TenantReason::as_str),
-        Kind::SecretContract => None,
-    }
+    say(words::reason(kind, &ready.reason).map_or(unknown, |(reason, _)| reason), &fault, limit)
 }
 
 /// Whether all that is given is stored just so. What the API server added does not count.

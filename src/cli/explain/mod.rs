@@ -8,17 +8,9 @@ use std::fmt::Write as _;
 use super::exit::Failure;
 use super::kinds::{kind, short_names};
 use super::layout::{Style, paragraphs, remedy};
-use super::words::{self, Place, Word};
+use super::words::{self, Word};
 use crate::api::Kind;
 use crate::rules::suggestion::nearest;
-
-/// Flags of `covenant explain`.
-#[derive(Clone, Debug, clap::Args)]
-pub struct Flags {
-    /// A word as it stands in an answer, or KIND.field.path; upper or lower case. By default all words are listed.
-    #[arg(value_name = "WORD|KIND.FIELD")]
-    pub topic: Option<String>,
-}
 
 /// What there is to say about a topic.
 pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
@@ -66,15 +58,10 @@ fn listed() -> String {
         paragraphs(&kinds, 4, Style::of_output().width)
     );
     let words = words::all();
-    for (place, heading) in [
-        (Place::Contract, "WHY A CONTRACT IS OR IS NOT READY"),
-        (Place::Claim, "WHY A POSTGRESQL OBJECT IS OR IS NOT READY"),
-        (Place::Refusal, "WHY AN OBJECT IS REFUSED, OR CANNOT BE JUDGED"),
-        (Place::Rule, "RULES FOR WHAT IS ADMITTED, AS LOGS AND CODE SCANNING NAME THEM"),
-    ] {
+    for heading in words::HEADINGS {
         let _ = writeln!(text, "\n{heading}");
         let mut here: Vec<(&str, Vec<&str>)> = Vec::new();
-        for word in words.iter().filter(|word| word.place == place) {
+        for word in words.iter().filter(|word| word.heading == heading) {
             match here.iter_mut().find(|(of, _)| *of == word.of) {
                 Some((_, names)) => names.push(&word.word),
                 None => here.push((&word.of, vec![&word.word])),

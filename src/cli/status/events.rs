@@ -10,7 +10,7 @@ use crate::api::Kind;
 use crate::cli::exit::printable;
 use crate::cli::layout::{Style, fault};
 use crate::cli::server::Server;
-use crate::cli::text_at;
+use crate::cli::{conditions, text_at};
 use crate::rules::facts::ReadFailure;
 
 /// How many Events of one object are shown.
@@ -56,8 +56,8 @@ impl Events {
         } else {
             String::from("  Events:\n")
         };
-        let conditions = object.pointer("/status/conditions").and_then(Value::as_array);
-        let said: Vec<&str> = conditions.into_iter().flatten().map(|one| text_at(one, "/message")).collect();
+        let conditions = conditions(object);
+        let said: Vec<&str> = conditions.iter().map(|condition| condition.message.as_str()).collect();
         for event in shown {
             told.push_str(&fault(&printable(&line(event, &said, now)), 4, Style::of_output().width));
         }

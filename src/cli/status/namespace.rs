@@ -8,6 +8,7 @@ use super::{Group, unreadable};
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::server::Server;
+use crate::cli::text_at;
 use crate::rules::facts::ReadFailure;
 
 /// All of it, in the order of the kinds, and whether all could be read. Without a namespace: all that the cluster has. An
@@ -18,7 +19,8 @@ use crate::rules::facts::ReadFailure;
 pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Group>, bool), Failure> {
     let place = |kind: Kind| namespace.filter(|_| kind.namespaced());
     let listed = Kind::ALL.map(|kind| (kind, server.list(kind, place(kind))));
-    let used = Used::by(namespace, &listed);
+    let [_, _, databases, tenants] = listed.each_ref().map(|(_, found)| found.as_deref().unwrap_or_default());
+    let (used, has_tenants) = (used(namespace, tenants, databases), !tenants.is_empty());
     let has_nothing = listed.iter().all(|(_, found)| found.is_err());
     let mut groups = Vec::new();
     let mut failures: Vec<Failure> = Vec::new();
@@ -27,7 +29,9 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Group>
         let is_own = kind.namespaced() || namespace.is_none();
         match found {
             Ok(mut objects) => {
-                objects.retain(|object| is_own || used.has(kind, object));
+                objects.retain(|object| {
+                    is_own || used.contains(&(kind, text_at(object, "/metadata/name").to_owned()))
+                });
                 groups.push(Group { kind, objects, is_named: false, counts: is_own });
             }
             Err(ReadFailure::Status(401 | 403)) if !kind.namespaced() => hidden.push(format!("{kind}s")),
@@ -43,7 +47,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Group>
         return Err(failures.swap_remove(0));
     }
     failures.iter().for_each(tell);
-    if used.any && !hidden.is_empty() {
+    if has_tenants && !hidden.is_empty() {
         tell(format!(
             "{} are not shown: they are the platform's, and you may not list them",
             hidden.join(" and ")
@@ -53,47 +57,22 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Group>
 }
 
 /// The Databases and Instances that the Tenants of a namespace use, by name.
-#[derive(Default)]
-struct Used {
-    /// Whether there is a Tenant at all.
-    any: bool,
-    databases: BTreeSet<String>,
-    instances: BTreeSet<String>,
-}
-
-impl Used {
-    fn by(namespace: Option<&str>, listed: &[(Kind, Result<Vec<Value>, ReadFailure>)]) -> Self {
-        let mut used = Self::default();
-        let of = |kind: Kind| {
-            let found = listed.iter().filter(move |(of, _)| *of == kind);
-            found.flat_map(|(_, objects)| objects.iter().flatten())
-        };
-        for tenant in of(Kind::PostgreSQLTenant) {
-            used.any = true;
-            let names = ["/spec/databaseRef/name", "/status/databaseRef/name"];
-            used.databases.extend(names.into_iter().filter_map(|pointer| text(tenant, pointer)));
-            used.instances.extend(text(tenant, "/spec/provision/instanceRef/name"));
-        }
-        for database in of(Kind::PostgreSQLDatabase) {
-            let name = text(database, "/metadata/name").unwrap_or_default();
-            if text(database, "/spec/tenantRef/namespace").as_deref() == namespace {
-                used.databases.insert(name.clone());
-            }
-            if used.databases.contains(&name) {
-                used.instances.extend(text(database, "/spec/instanceRef/name"));
-            }
-        }
-        used
+fn used(namespace: Option<&str>, tenants: &[Value], databases: &[Value]) -> BTreeSet<(Kind, String)> {
+    let named = |kind, object, pointer| (kind, text_at(object, pointer).to_owned());
+    let mut used = BTreeSet::new();
+    for tenant in tenants {
+        used.insert(named(Kind::PostgreSQLDatabase, tenant, "/spec/databaseRef/name"));
+        used.insert(named(Kind::PostgreSQLDatabase, tenant, "/status/databaseRef/name"));
+        used.insert(named(Kind::PostgreSQLInstance, tenant, "/spec/provision/instanceRef/name"));
     }
-
-    fn has(&self, kind: Kind, object: &Value) -> bool {
-        let names = if kind == Kind::PostgreSQLDatabase { &self.databases } else { &self.instances };
-        text(object, "/metadata/name").is_some_and(|name| names.contains(&name))
+    for database in databases {
+        let own = named(Kind::PostgreSQLDatabase, database, "/metadata/name");
+        if used.contains(&own) || Some(text_at(database, "/spec/tenantRef/namespace")) == namespace {
+            used.extend([own, named(Kind::PostgreSQLInstance, database, "/spec/instanceRef/name")]);
+        }
     }
-}
-
-fn text(object: &Value, pointer: &str) -> Option<String> {
-    object.pointer(pointer).and_then(Value::as_str).map(str::to_owned)
+    used.retain(|(_, name)| !name.is_empty());
+    used
 }
 
 #[cfg(test)]
@@ -111,14 +90,9 @@ mod tests {
             database("asked", "", "new"),
         ];
         let tenant = json!({"metadata": {"name": "web"}, "spec": {"databaseRef": {"name": "asked"}}});
-        let listed = [(Kind::PostgreSQLDatabase, Ok(databases)), (Kind::PostgreSQLTenant, Ok(vec![tenant]))];
-        let used = Used::by(Some("shop"), &listed);
-        let names = |of: &BTreeSet<String>| of.iter().cloned().collect::<Vec<_>>();
-        assert_eq!(
-            (names(&used.databases), names(&used.instances)),
-            (vec!["asked".to_owned(), "kept".to_owned()], vec!["new".to_owned(), "old".to_owned()])
-        );
-        assert!(used.has(Kind::PostgreSQLInstance, &json!({"metadata": {"name": "old"}})));
-        assert!(!used.has(Kind::PostgreSQLDatabase, &json!({"metadata": {"name": "other"}})));
+        let (database, instance) = (Kind::PostgreSQLDatabase, Kind::PostgreSQLInstance);
+        let expected = [(database, "asked"), (database, "kept"), (instance, "new"), (instance, "old")];
+        let expected = BTreeSet::from(expected.map(|(kind, name)| (kind, name.to_owned())));
+        assert_eq!(used(Some("shop"), &[tenant], &databases), expected);
     }
 }

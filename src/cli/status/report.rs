@@ -1,7 +1,5 @@
 //! What there is to say of one object: whether it is Ready, what keeps it from that fault by fault, and the next step.
 
-use std::fmt;
-
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
@@ -9,10 +7,11 @@ use super::advice;
 use super::commands::command;
 use crate::api::Kind;
 use crate::api::conditions::{
-    Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseReason, InstanceReason,
-    PodsCondition, READY, TenantReason, WorkloadFindingReason,
+    Condition, ConditionStatus, ContractCondition, ContractReason, PodsCondition, READY, TenantReason,
+    WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
+use crate::cli::{conditions, words};
 use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, message_of_findings, notes_of};
 use crate::rules::{Installation, shape, spec_of};
@@ -67,16 +66,12 @@ pub(super) struct Remedy {
     pub(super) is_in_faults: bool,
 }
 
-impl fmt::Display for Remedy {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.step)?;
-        self.command.iter().try_for_each(|command| write!(formatter, ": {command}"))
-    }
-}
-
 impl Serialize for Remedy {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
+        match &self.command {
+            Some(command) => format!("{}: {command}", self.step).serialize(serializer),
+            None => self.step.serialize(serializer),
+        }
     }
 }
 
@@ -84,10 +79,7 @@ impl Report {
     /// What the status of an object says.
     pub(super) fn of(kind: Kind, object: &Value) -> Self {
         let text_at = |pointer: &str| object.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
-        let conditions: Vec<Condition> = object
-            .pointer("/status/conditions")
-            .and_then(|conditions| serde_json::from_value(conditions.clone()).ok())
-            .unwrap_or_default();
+        let conditions = conditions(object);
         let generation = object.pointer("/metadata/generation").and_then(Value::as_i64);
         let ready = conditions.iter().find(|condition| condition.type_ == READY);
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
@@ -160,12 +152,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
 
 /// What to do about a reason, as its definition says.
 fn next_step(kind: Kind, reason: &str) -> &'static str {
-    let step = match kind {
-        Kind::SecretContract => ContractReason::from_word(reason).map(ContractReason::next_step),
-        Kind::PostgreSQLInstance => InstanceReason::from_word(reason).map(InstanceReason::next_step),
-        Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::next_step),
-        Kind::PostgreSQLTenant => TenantReason::from_word(reason).map(TenantReason::next_step),
-    };
+    let step = words::reason(kind, reason).map(|(_, step)| step);
     step.unwrap_or("this reason is of a later version; use the covenant of that version")
 }
 
@@ -264,6 +251,7 @@ fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<St
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::api::conditions::{DatabaseReason, InstanceReason};
 
     #[test]
     fn every_reason_that_is_not_true_has_a_next_step() {

@@ -51,22 +51,10 @@ fn awaited(server: &Server, groups: &[Group]) -> Result<Option<String>, Failure>
     for group in groups.iter().filter(|group| group.counts) {
         for object in &group.objects {
             let report = Report::of(group.kind, object);
-            if !report.is_ready() {
-                return Ok(Some(format!("{} is not Ready", report.title())));
-            }
-            if group.kind == Kind::PostgreSQLDatabase && awaits_rotation(object) {
-                return Ok(Some(format!("the new password of {} is not set", report.title())));
+            if let Some(awaited) = awaited_in_status(group.kind, object, &report) {
+                return Ok(Some(awaited));
             }
             if group.kind == Kind::SecretContract {
-                if !are_pods_current(object) {
-                    return Ok(Some(format!("PodsCurrent of {} is not True", report.title())));
-                }
-                if !can_pods_start(object) {
-                    return Ok(Some(format!(
-                        "a workload of {} needs a key that the Secret lacks",
-                        report.title()
-                    )));
-                }
                 contracts.push((report, object));
             }
         }
@@ -102,6 +90,26 @@ fn awaited(server: &Server, groups: &[Group]) -> Result<Option<String>, Failure>
     Ok(None)
 }
 
+/// What is still to be waited for, as far as the object itself shows it.
+fn awaited_in_status(kind: Kind, object: &Value, report: &Report) -> Option<String> {
+    let title = report.title();
+    let SecretContractStatus { conditions, workload_findings, .. } = stored(object);
+    let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
+    if !report.is_ready() {
+        Some(format!("{title} is not Ready"))
+    } else if kind == Kind::PostgreSQLDatabase && awaits_rotation(object) {
+        Some(format!("the new password of {title} is not set"))
+    } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
+        Some(format!("PodsCurrent of {title} is not True"))
+    } else if workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
+    {
+        // A Pod that cannot start is not outdated, but it does not have the new content either.
+        Some(format!("a workload of {title} needs a key that the Secret lacks"))
+    } else {
+        None
+    }
+}
+
 /// A new password that was asked for, of a database whose Secret one of the contracts is about.
 fn pending_rotation(server: &Server, contracts: &[(Report, &Value)]) -> Result<Option<String>, ReadFailure> {
     for contracts in contracts.chunk_by(|(one, _), (next, _)| one.namespace == next.namespace) {
@@ -135,16 +143,4 @@ fn awaits_rotation(database: &Value) -> bool {
 
 fn names_workloads(contract: &Value) -> bool {
     !EffectiveContract::of_object(contract).workloads.is_empty()
-}
-
-/// A Pod that cannot start is not outdated, but it does not have the new content either.
-fn can_pods_start(contract: &Value) -> bool {
-    let findings = stored::<SecretContractStatus>(contract).workload_findings;
-    findings.iter().all(|finding| finding.reason != WorkloadFindingReason::KeyNotInSecret.as_str())
-}
-
-fn are_pods_current(contract: &Value) -> bool {
-    let conditions = stored::<SecretContractStatus>(contract).conditions;
-    let found = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
-    found.map_or_else(|| !names_workloads(contract), |condition| condition.status == ConditionStatus::True)
 }

@@ -21,7 +21,8 @@ const STEP: usize = 2;
 /// The report without its counts.
 pub fn render(report: &Report, style: Style) -> String {
     let mut notes = HashSet::new();
-    let mut entries = Vec::new();
+    let mut text = String::new();
+    let (mut last_file, mut last_heading) = (None, String::new());
     for entry in report.results.iter().filter(|entry| !entry.on_stderr) {
         let mut lines = Vec::new();
         for finding in &entry.findings {
@@ -31,27 +32,23 @@ pub fn render(report: &Report, style: Style) -> String {
             }
         }
         lines.extend(entry.doubts.iter().map(|part| ReportLine::single(None, None, part, "", style)));
-        if !lines.is_empty() {
-            entries.push((&entry.file, heading(entry), with_remedies(&lines, style)));
+        if lines.is_empty() {
+            continue;
         }
-    }
-    let mut text = String::new();
-    for of_file in entries.chunk_by(|(file, ..), (next, ..)| file == next) {
-        let mut previous = None;
-        for (file, heading, lines) in of_file {
-            if previous.is_none() {
-                let _ =
-                    writeln!(text, "{}", style.paint(Paint::Bold, &printable(source::display_name(file))));
-            }
-            // Broken items of one list all have the heading of its document.
-            if previous.replace(heading) != Some(heading) {
-                let _ = writeln!(text, "  {heading}");
-            }
-            text += lines;
+        if last_file.replace(&entry.file) != Some(&entry.file) {
+            let gap = if text.is_empty() { "" } else { "\n" };
+            let file = printable(source::display_name(&entry.file));
+            let _ = writeln!(text, "{gap}{}", style.paint(Paint::Bold, &file));
+            last_heading.clear();
         }
-        text.push('\n');
+        // Broken items of one list all have the heading of its document.
+        if last_heading != heading(entry) {
+            last_heading = heading(entry);
+            let _ = writeln!(text, "  {last_heading}");
+        }
+        text += &with_remedies(&lines, style);
     }
-    text
+    if text.is_empty() { text } else { text + "\n" }
 }
 
 /// What an object is called, and what would become of it.
