@@ -69,7 +69,7 @@ pub(super) async fn run<R: Reconciler>(
                     queue.add(object, Instant::now() + pause);
                 }
             }
-            Some(object) = due.next() => queue.add(object, Instant::now()),
+            Some(object) = due.next() => queue.changed(object, Instant::now()),
             object = queue.next(), if passes.len() < R::CONCURRENCY => {
                 passes.push(pass(kind, reconciler, object, metrics));
             }

@@ -3,10 +3,14 @@
 //! kube's scheduler hands out overdue objects in the order of their hashes, so under load some wait for as long as it lasts.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::engine::Key;
+
+/// A change goes before scheduled passes, which come by the thousand, unless they are overdue by more than this.
+const HEAD_START: Duration = Duration::from_mins(1);
 
 #[derive(Default)]
 pub(super) struct Queue {
@@ -22,6 +26,11 @@ impl Queue {
         self.in_order.remove(&(*due, object.clone()));
         *due = at.min(*due);
         self.in_order.insert((*due, object));
+    }
+
+    /// Makes an object due at once, because it or something that it depends on has changed.
+    pub(super) fn changed(&mut self, object: Key, now: Instant) {
+        self.add(object, now.checked_sub(HEAD_START).unwrap_or(now));
     }
 
     /// Waits for the first object that is due and not running. It is running until [`done`](Self::done). Cancel safe.
@@ -43,8 +52,6 @@ impl Queue {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use futures::FutureExt as _;
 
     use super::*;
@@ -65,6 +72,17 @@ mod tests {
             assert_eq!(queue.next().await, key(number));
         }
         assert!(queue.in_order.is_empty() && queue.due.is_empty());
+    }
+
+    #[tokio::test]
+    async fn a_change_overtakes_scheduled_passes_but_does_not_starve_them() {
+        let (mut queue, due) = (Queue::default(), Instant::now());
+        queue.add(key("scheduled"), due);
+        queue.changed(key("soon"), due + HEAD_START / 2);
+        queue.changed(key("late"), due + HEAD_START + Duration::from_millis(1));
+        for name in ["soon", "scheduled", "late"] {
+            assert_eq!(queue.next().await, key(name));
+        }
     }
 
     #[tokio::test]
