@@ -2,6 +2,7 @@
 //! change of a Secret.
 
 use std::collections::HashMap;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
@@ -79,12 +80,13 @@ async fn make(cluster: &Cluster, user: usize) {
     }
 }
 
-/// Changes one Secret; its new version, and when that was stored.
-async fn change(cluster: &Cluster, number: usize) -> (String, Instant) {
+/// Changes one Secret; its new version, and the time from the request until that was stored.
+async fn change(cluster: &Cluster, number: usize) -> (String, Range<Instant>) {
+    let sent = Instant::now();
     let path = format!("{}/web-{}", secrets(&namespace(number % NAMESPACES)), number / NAMESPACES);
     let changed = cluster.rest.patch(&path, &json!({"stringData": {"USER": "Not a user"}})).await;
     let changed = changed.success("a change");
-    (changed["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned(), Instant::now())
+    (changed["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned(), sent..Instant::now())
 }
 
 /// When each version of a Secret was judged, for as many as are changed.
@@ -103,8 +105,8 @@ async fn verdicts(
     judged
 }
 
-/// Changes Secrets at an even pace; how long the verdict on each took.
-async fn latencies(cluster: &Cluster) -> Vec<Duration> {
+/// Changes Secrets at an even pace; how long each write took, which shows a slow API server, and the verdict after it.
+async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     let kind = Kind::SecretContract;
     let client = client::connect(Some(cluster.covenant.plane.kubeconfig()), "bar").await.expect("a client");
     let gvk = GroupVersionKind::gvk(kind.group(), kind.version(), kind.as_str());
@@ -120,8 +122,9 @@ async fn latencies(cluster: &Cluster) -> Vec<Duration> {
         change(cluster, number).await
     }));
     let (stored, judged) = join(changes, verdicts(events)).await;
-    let latency =
-        |(version, stored): (String, Instant)| Some(judged.get(&version)?.saturating_duration_since(stored));
+    let latency = |(version, write): (String, Range<Instant>)| {
+        Some((write.end - write.start, judged.get(&version)?.saturating_duration_since(write.end)))
+    };
     stored.into_iter().filter_map(latency).collect()
 }
 
@@ -153,15 +156,18 @@ fn many(_: &Rig) -> Outcome {
                 std::thread::sleep(Duration::from_millis(200));
             }
             let listed = begun.elapsed();
-            let mut latencies = cluster.wait(latencies(cluster));
+            let (mut writes, mut latencies) = cluster.wait(latencies(cluster));
+            writes.sort_unstable();
             latencies.sort_unstable();
             let (p99, judged) = (percentile(&latencies, 0.99), latencies.len());
             let (now, most) = (mib(memory(pid, "VmRSS")), mib(memory(pid, "VmHWM")));
             let figure = format!(
-                "{now:.0} MiB, {most:.0} at most; all judged in {:.0} s; {judged} changes: p50 {:.0} ms, p99 {:.0} ms",
+                "{now:.0} MiB, {most:.0} at most; all judged in {:.0} s; {judged} changes: p50 {:.0} ms, p99 {:.0} ms; \
+                 p99 of the write to the Secret alone {:.0} ms",
                 listed.as_secs_f64(),
                 millis(percentile(&latencies, 0.5)),
-                millis(p99)
+                millis(p99),
+                millis(percentile(&writes, 0.99))
             );
             let holds = most <= 80.0 && judged == CHANGES && p99 <= Duration::from_millis(100);
             Outcome::of(holds, figure)
