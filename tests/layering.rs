@@ -188,14 +188,15 @@ fn pure_modules_have_no_clock_no_io_and_no_log() {
 }
 
 #[test]
-fn only_one_module_reads_or_writes_an_admission_review() {
+fn one_module_reads_and_one_writes_an_admission_review() {
     for source in sources() {
-        let inside = source.path.starts_with("webhook/review");
+        let inside =
+            ["webhook/review.rs", "webhook/answer.rs"].iter().any(|file| source.path == Path::new(file));
         for (line, text) in code(&source) {
             let names_it = text.contains("\"admission.k8s.io/v1\"") || text.contains("kube::core::admission");
             assert!(
                 inside || !names_it,
-                "src/{}:{line}: only webhook::review knows the envelope",
+                "src/{}:{line}: only webhook::review and webhook::answer know the envelope",
                 source.path.display()
             );
         }

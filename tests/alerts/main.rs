@@ -47,7 +47,7 @@ fn source() -> String {
 #[test]
 fn every_alert_speaks_of_figures_that_there_are() {
     let source = source();
-    let registered = regex::Regex::new(r#"(?:register|metric)\(\s*"(covenant_[a-z_]+)""#).unwrap();
+    let registered = regex::Regex::new(r#"(?:register\(|add\(\s*registry,)\s*"(covenant_[a-z_]+)""#).unwrap();
     let figures: BTreeSet<&str> =
         registered.captures_iter(&source).map(|found| found.get(1).unwrap().as_str()).collect();
     assert!(figures.len() > 20, "the source has other figures than {figures:?}");
@@ -62,7 +62,7 @@ fn every_alert_speaks_of_figures_that_there_are() {
         for found in matcher.captures_iter(expression) {
             let (label, value) = (&found[1], &found[2]);
             assert!(
-                source.contains(&format!("\"{value}\"")) && source.contains(&format!("{label}: ")),
+                source.contains(&format!("\"{value}\"")) && source.contains(&format!("(\"{label}\", ")),
                 "{name} asks for {label}=\"{value}\", which nothing sets"
             );
         }
