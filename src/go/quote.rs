@@ -37,9 +37,13 @@ pub fn quote_bounded(text: &str) -> String {
 /// `text` as Go's `encoding/json` writes a string, quotes included: `<`, `>`, `&`, U+2028 and U+2029 are escaped,
 /// other text beyond ASCII is not.
 pub fn json_string(text: &str) -> String {
-    let json = serde_json::Value::from(text).to_string();
-    escaped_json(&json, |character| matches!(character, '<' | '>' | '&' | '\u{2028}' | '\u{2029}'))
-        .into_owned()
+    json(&text.into())
+}
+
+/// The same for any value.
+pub(crate) fn json(value: &serde_json::Value) -> String {
+    let is_escaped = |character| matches!(character, '<' | '>' | '&' | '\u{2028}' | '\u{2029}');
+    escaped_json(&value.to_string(), is_escaped).into_owned()
 }
 
 /// `text` for a terminal or a log: what does not print is written as [`quote`] writes it, all else stays. So nothing in it

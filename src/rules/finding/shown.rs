@@ -40,7 +40,7 @@ impl Shown {
                 Some(float) => go_float(float),
                 None => number.to_string(),
             }),
-            other => Self::Plain(go_json(other)),
+            other => Self::Plain(quote::json(other)),
         }
     }
 
@@ -69,22 +69,4 @@ fn go_float(float: f64) -> String {
         }
         _ => float.to_string(),
     }
-}
-
-/// JSON as Go writes it: the characters that could end a script in a web page are escaped.
-fn go_json(value: &Value) -> String {
-    let mut text = value.to_string();
-    // They stand only inside strings, so the text stays the same JSON.
-    for (character, escaped) in [
-        ('<', "\\u003c"),
-        ('>', "\\u003e"),
-        ('&', "\\u0026"),
-        ('\u{2028}', "\\u2028"),
-        ('\u{2029}', "\\u2029"),
-    ] {
-        if text.contains(character) {
-            text = text.replace(character, escaped);
-        }
-    }
-    text
 }
