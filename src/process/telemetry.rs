@@ -104,7 +104,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for Json
         mut writer: Writer<'_>,
         event: &Event<'_>,
     ) -> fmt::Result {
-        let mut line = String::new();
+        let mut line = String::with_capacity(512);
         format().json().flatten_event(true).without_time().format_event(
             context,
             Writer::new(&mut line),

@@ -20,6 +20,8 @@ pub struct Decision {
     pub ratcheted: usize,
     /// Why a deletion is refused.
     pub refusal: Option<Refusal>,
+    /// The identifiers of the rules that found something, joined by commas.
+    pub rule_ids: String,
 }
 
 impl Decision {
@@ -31,19 +33,6 @@ impl Decision {
     /// Whether it misses another object. The API server may have told the caller of that object before it has told us.
     pub fn misses_another_object(&self) -> bool {
         self.findings.errors().any(|finding| finding.fault == Fault::NotFound)
-    }
-
-    /// The rules that found something, each once, in the order of the findings.
-    pub fn rule_ids(&self) -> Option<String> {
-        let kind = self.kind?;
-        let mut rules = Vec::from_iter(self.refusal.as_ref().map(|refusal| refusal.rule));
-        for finding in &self.findings {
-            if !rules.contains(&finding.rule) {
-                rules.push(finding.rule);
-            }
-        }
-        let ids: Vec<String> = rules.into_iter().map(|rule| rule.identifier(kind)).collect();
-        (!ids.is_empty()).then(|| ids.join(","))
     }
 }
 
@@ -68,7 +57,19 @@ pub fn validate(review: &Review, installation: &Installation, view: &View) -> De
         findings.extend(view.look(|world| rules::beside(kind, object, old, world)));
         findings = findings.in_document_order(rules::order(kind));
     }
-    Decision { kind: Some(kind), findings, ratcheted, refusal: None }
+    let rule_ids = rule_ids(kind, &findings);
+    Decision { kind: Some(kind), findings, ratcheted, refusal: None, rule_ids }
+}
+
+/// Each rule once, in the order of the findings.
+fn rule_ids(kind: Kind, findings: &Findings) -> String {
+    let mut rules = Vec::new();
+    for finding in findings {
+        if !rules.contains(&finding.rule) {
+            rules.push(finding.rule);
+        }
+    }
+    rules.iter().map(|rule| rule.identifier(kind)).collect::<Vec<_>>().join(",")
 }
 
 /// Judges a review of DELETE.
@@ -78,7 +79,8 @@ pub fn protect(review: &Review, _: &Installation, view: &View) -> Decision {
         && let (Some(kind), Some(old)) = (review.our_kind(), &review.old_object)
         && let Some(refusal) = view.look(|world| protection::protect(kind, old, world))
     {
-        return Decision { kind: Some(kind), refusal: Some(refusal), ..Decision::default() };
+        let rule_ids = refusal.rule.identifier(kind);
+        return Decision { kind: Some(kind), refusal: Some(refusal), rule_ids, ..Decision::default() };
     }
     Decision::default()
 }

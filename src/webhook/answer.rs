@@ -1,6 +1,6 @@
 //! Builds the answer: a complete v1 `AdmissionReview`, with a status that the API server hands to the user unchanged.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 use serde::Serialize;
 
@@ -40,9 +40,19 @@ struct Response<'a> {
     status: Option<Status<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
-    /// For the API server's audit event. They hold no user's data.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    audit_annotations: BTreeMap<&'static str, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    audit_annotations: Option<AuditAnnotations<'a>>,
+}
+
+/// For the API server's audit event. They hold no user's data.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct AuditAnnotations<'a> {
+    version: &'static str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    rule_ids: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ratcheted: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -64,6 +74,19 @@ struct Details<'a> {
     causes: Vec<Cause>,
 }
 
+impl Details<'_> {
+    /// All causes in one line, as apimachinery joins errors.
+    fn message(&self) -> String {
+        let (open, close) = if self.causes.len() == 1 { ("", "") } else { ("[", "]") };
+        let mut message = String::with_capacity(CAPACITY / 2);
+        message.extend([self.kind, ".", self.group, " \"", self.name, "\" is invalid: ", open]);
+        for (index, cause) in self.causes.iter().enumerate() {
+            message.extend([if index == 0 { "" } else { ", " }, &cause.field, ": ", &cause.message]);
+        }
+        message + close
+    }
+}
+
 #[derive(Serialize)]
 struct Cause {
     reason: &'static str,
@@ -80,24 +103,22 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
         // The form of the built-in kinds. The message is complete in itself: with several objects in one run, `kubectl`
         // shows nothing else.
         let (group, kind, name) = (&review.kind.group, &review.kind.kind, review.shown_name());
-        let causes = causes(&decision.findings);
-        let message = format!("{kind}.{group} \"{name}\" is invalid: {}", aggregate(&causes));
-        let details = Some(Details { group, kind, name, causes });
-        Some(Status { status: "Failure", code: 422, reason: "Invalid", message, details })
+        let details = Details { group, kind, name, causes: causes(&decision.findings) };
+        let message = details.message();
+        Some(Status { status: "Failure", code: 422, reason: "Invalid", message, details: Some(details) })
     } else {
         None
     };
-    let annotations = [
-        ("version", decision.kind.map(|_| env!("CARGO_PKG_VERSION").to_owned())),
-        ("rule-ids", decision.rule_ids()),
-        ("ratcheted", (decision.ratcheted > 0).then(|| decision.ratcheted.to_string())),
-    ];
     let response = Response {
         uid: &review.uid,
         allowed: decision.is_allowed(),
         status,
         warnings: warnings(&decision.findings),
-        audit_annotations: annotations.into_iter().filter_map(|(key, value)| Some((key, value?))).collect(),
+        audit_annotations: decision.kind.map(|_| AuditAnnotations {
+            version: env!("CARGO_PKG_VERSION"),
+            rule_ids: &decision.rule_ids,
+            ratcheted: (decision.ratcheted > 0).then(|| decision.ratcheted.to_string()),
+        }),
     };
     let envelope = Envelope { api_version: "admission.k8s.io/v1", kind: "AdmissionReview", response };
     let mut json = Vec::with_capacity(CAPACITY);
@@ -130,14 +151,6 @@ fn causes(findings: &Findings) -> Vec<Cause> {
     causes
 }
 
-/// The causes in one line, as apimachinery joins errors.
-fn aggregate(causes: &[Cause]) -> String {
-    let lines: Vec<String> =
-        causes.iter().map(|cause| [&cause.field, ": ", &cause.message].concat()).collect();
-    let list = lines.join(", ");
-    if lines.len() == 1 { list } else { ["[", &list, "]"].concat() }
-}
-
 /// At most ten, none repeated.
 fn warnings(findings: &Findings) -> Vec<String> {
     let mut seen = HashSet::new();
@@ -153,12 +166,9 @@ fn warnings(findings: &Findings) -> Vec<String> {
 
 /// How long a text is as JSON, in bytes.
 fn written(text: &str) -> usize {
-    let of = |byte| match byte {
-        b'"' | b'\\' => 2,
-        0..0x20 => 6,
-        _ => 1,
-    };
-    text.bytes().map(of).sum()
+    let quoted = text.bytes().filter(|byte| matches!(byte, b'"' | b'\\')).count();
+    let controls = text.bytes().filter(|byte| *byte < b' ').count();
+    text.len() + quoted + controls * "u0000".len()
 }
 
 /// A warning is dropped by the API server when it holds a control character, and cut when it is long: neither may

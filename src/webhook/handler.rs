@@ -177,17 +177,17 @@ impl Handler {
         #[expect(clippy::cast_precision_loss, reason = "a body is far below 2^52 bytes")]
         self.metrics.body_bytes.observe(received.body.len() as f64);
         let until = (deadline - 2 * LOOK).min(started + SEEN);
-        let (review, decision) = loop {
-            let (review, decision) = self.decide(judge, received.clone(), deadline).await?;
+        let (review, decision, answer) = loop {
+            let (review, decision, answer) = self.decide(judge, received.clone(), deadline).await?;
             if !decision.misses_another_object() || Instant::now() >= until {
-                break (review, decision);
+                break (review, decision, answer);
             }
             // The API server may have told the caller of that object before it tells us.
             sleep(LOOK).await;
         };
         self.report(&review, &decision, started, trace);
         let json = [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))];
-        Ok((json, Body::from(answer(&review, &decision))).into_response())
+        Ok((json, Body::from(answer)).into_response())
     }
 
     /// How long a review may take. An API server rounds `?timeout=` up to a second and does not lower it when it tries again,
@@ -233,13 +233,13 @@ impl Handler {
         Ok([place, memory])
     }
 
-    /// Reads and judges a review in its turn.
+    /// Reads, judges and answers a review in its turn.
     async fn decide(
         self: &Arc<Self>,
         judge: Judge,
         received: Arc<Received>,
         deadline: Instant,
-    ) -> Result<(Review, Decision), Failure> {
+    ) -> Result<(Review, Decision, Vec<u8>), Failure> {
         let is_large = received.body.len() > LARGE;
         let turns = if is_large { self.limits.concurrent_reviews } else { 1 };
         let turns = self.turns.clone().acquire_many_owned(u32::try_from(turns).unwrap_or(u32::MAX));
@@ -251,7 +251,9 @@ impl Handler {
             let (_turn, _judged) = (turn, Counted::new(&handler.metrics.in_flight));
             let review = Review::read(&received.body)?;
             let decision = judge(&review, &handler.installation, &handler.view);
-            Ok((review, decision))
+            let answer = answer(&review, &decision);
+            // The objects are what takes memory, so they go before the next review has its turn.
+            Ok((Review { object: None, old_object: None, ..review }, decision, answer))
         };
         // A panic ends only the task.
         let mut work = if is_large { spawn_blocking(work) } else { tokio::spawn(async { work() }) };
@@ -278,7 +280,7 @@ impl Handler {
                 name = review.name,
                 operation,
                 verdict,
-                rules = decision.rule_ids().unwrap_or_default(),
+                rules = decision.rule_ids,
                 seconds = started.elapsed().as_secs_f64(),
                 trace_id = trace.as_ref().map(|trace| trace.trace_id.as_str()),
                 span_id = trace.as_ref().map(|trace| trace.span_id.as_str()),
