@@ -13,7 +13,7 @@ use crate::api::conditions::{
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::cli::{conditions, words};
 use crate::rules::finding::Finding;
-use crate::rules::secret_contract::state::{counts, message_of_findings, notes_of};
+use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
 use crate::rules::{Installation, shape, spec_of};
 
 /// How many faults of one condition are shown.
@@ -32,7 +32,7 @@ pub(super) struct Report {
     pub(super) reason: Option<String>,
     pub(super) phase: Option<String>,
     pub(super) problems: Vec<Problem>,
-    /// What is no fault but worth knowing.
+    /// The whole message of each condition that is True and has a note.
     pub(super) notes: Vec<String>,
     /// What Ready says, perhaps of an older spec.
     #[serde(skip)]
@@ -97,12 +97,10 @@ impl Report {
             reason: ready.map(|ready| ready.reason.clone()),
             phase: text_at("/status/phase"),
             problems,
-            // Of a condition that is not True the whole message is told.
             notes: conditions
                 .iter()
-                .filter(|condition| condition.status == ConditionStatus::True)
-                .filter(|condition| condition.type_ != READY || kind != Kind::SecretContract)
-                .flat_map(|condition| notes_of(&condition.message).map(str::to_owned))
+                .filter(|condition| condition.status == ConditionStatus::True && has_note(&condition.message))
+                .map(|condition| condition.message.clone())
                 .collect(),
             stored,
             is_outdated,

@@ -53,7 +53,7 @@ pub(super) fn of(report: &Report, style: Style) -> String {
         text.extend(problem.remedy.iter().map(|step| remedy_lines(step, indentation, style)));
     }
     for note in &report.notes {
-        text.push_str(&fault(&format!("note: {}", printable(note)), CONDITION, style.width));
+        text.push_str(&fault(&printable(note), CONDITION, style.width));
     }
     text
 }
@@ -76,7 +76,9 @@ mod tests {
 
     use super::*;
     use crate::api::Kind;
+    use crate::api::conditions::ContractCondition;
     use crate::rules::finding::Finding;
+    use crate::rules::secret_contract::state;
     use crate::rules::{Installation, shape};
 
     fn contract(conditions: &Value, rest: &Value) -> Value {
@@ -142,6 +144,18 @@ mod tests {
     }
 
     #[test]
+    fn a_message_with_a_note_is_shown_whole() {
+        let message = "The keys are valid. Note: a line break ends the value of \"Note: a\".";
+        let conditions = json!([
+            condition("SecretExists", "True", "SecretFound", "The Secret exists."),
+            condition("KeysValid", "True", "RulesSatisfied", message),
+            condition("Ready", "True", "ContractSatisfied", "All passed."),
+        ]);
+        let (text, _) = of_contract(&contract(&conditions, &json!({})), 100);
+        assert_eq!(text, format!("SecretContract shop/web is Ready\n  {message}\n"));
+    }
+
+    #[test]
     fn a_ready_object_and_an_outdated_one_differ() {
         let ready = json!([condition("Ready", "True", "ContractSatisfied", "all passed")]);
         let mut object = contract(&ready, &json!({}));
@@ -162,8 +176,9 @@ mod tests {
         object["status"] = Value::Null;
         let findings = shape(Kind::SecretContract, &object, &Installation::default());
         let faults: Vec<String> = findings.errors().map(Finding::line).collect();
-        object["status"]["conditions"] =
-            json!([condition("Ready", "False", "InvalidSpec", &faults.join("; "))]);
+        let judged = state::Report::of_invalid_spec(&findings).unwrap();
+        let message = judged.verdict(ContractCondition::Ready).unwrap().message();
+        object["status"]["conditions"] = json!([condition("Ready", "False", "InvalidSpec", &message)]);
         let (text, _) = of_contract(&object, usize::MAX);
         assert_eq!(faults.len(), 2);
         assert!(faults.iter().all(|fault| text.lines().any(|line| line.trim() == fault)), "{text}");

@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
 pub use ready::counts;
-pub use workloads::{doubt as workload_doubt, message_of_findings, notes_of, selected_containers};
+pub use workloads::{doubt as workload_doubt, has_note, message_of_findings, selected_containers};
 
 use crate::api::Message;
 use crate::api::conditions::{

@@ -17,7 +17,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use self::message::Group;
-pub use self::message::{notes_of, of_findings as message_of_findings};
+pub use self::message::{has_note, of_findings as message_of_findings};
 pub use self::selection::selected_containers;
 use self::start::Variables;
 use super::{Verdict, WorkloadFinding};

@@ -110,9 +110,9 @@ pub(in super::super) fn note(text: &str) -> String {
     format!("{NOTE}{text}.")
 }
 
-/// The notes in the condition's message.
-pub fn notes_of(message: &str) -> impl Iterator<Item = &str> {
-    message.split(NOTE).skip(1).map(str::trim_end)
+/// Whether the message of a condition has a note.
+pub fn has_note(message: &str) -> bool {
+    message.contains(NOTE)
 }
 
 /// One message of all groups: of each as many of the first sentences as fit, and the count of the rest. The very first
