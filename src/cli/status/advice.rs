@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
-use super::report::{Problem, Remedy, Report};
+use super::Subject;
+use super::report::{Problem, Remedy};
 use crate::api::conditions::{ConditionStatus, ContractReason, PodsCondition, PodsReason, READY};
 use crate::api::secret_contract::{EffectiveContract, WorkloadStatus};
 use crate::api::{Kind, names, raw};
@@ -67,21 +68,19 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
     R::ALL.iter().filter_map(problem).collect()
 }
 
-/// The Tenants of each namespace that was asked about; none where the caller may not list them.
-#[derive(Default)]
-pub(super) struct Tenants(HashMap<String, Vec<Value>>);
-
-impl Tenants {
-    /// Replaces the advice to change a Secret that Covenant delivers: it would undo the change.
-    pub(super) fn advise(&mut self, server: &Server, contract: &Value, report: &mut Report) {
+/// Replaces the advice to change a Secret that Covenant delivers: it would undo the change.
+pub(super) fn for_delivered_secrets(server: &Server, subjects: &mut [Subject]) {
+    // By namespace; none where the caller may not list them.
+    let mut tenants = HashMap::new();
+    for Subject { object: contract, report, .. } in subjects {
         let (Some(namespace), Some(secret)) =
             (&report.namespace, EffectiveContract::of_object(contract).secret_name)
         else {
-            return;
+            continue;
         };
         for problem in &mut report.problems {
             let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
-            let tenants = self.0.entry(namespace.clone()).or_insert_with(list);
+            let tenants = tenants.entry(namespace.clone()).or_insert_with(list);
             let tenant = tenants.iter().find(|tenant| text_at(tenant, "/status/secretName") == secret);
             if let Some(remedy) = tenant.and_then(|tenant| of_delivered(&problem.reason, contract, tenant)) {
                 problem.remedy = Some(remedy);

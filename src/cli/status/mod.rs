@@ -9,6 +9,7 @@ mod report;
 mod text;
 mod wait;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use events::Events;
@@ -100,22 +101,29 @@ fn target(text: &str) -> Result<Target, String> {
     }
 }
 
-/// Objects of one kind.
-struct Group {
+/// An object that was read, and what its status says.
+struct Subject {
     kind: Kind,
-    objects: Vec<Value>,
-    /// Whether each was asked for by its name; then its Events are shown even if it is Ready.
+    object: Value,
+    report: Report,
+    /// Whether it was asked for by its name; then its Events are shown even if it is Ready.
     is_named: bool,
-    /// Whether the exit code depends on them.
+    /// Whether the exit code depends on it.
     counts: bool,
+}
+
+impl Subject {
+    fn new(kind: Kind, object: Value) -> Self {
+        Self { kind, report: Report::of(kind, &object), object, is_named: false, counts: true }
+    }
 }
 
 /// What `covenant status -o json` prints.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Answer {
+struct Answer<'a> {
     api_version: &'static str,
-    results: Vec<Report>,
+    results: Vec<&'a Report>,
 }
 
 /// Runs the command.
@@ -137,45 +145,47 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         if targets.is_empty() {
             return namespace::of(&server, namespace);
         }
-        let groups = targets.iter().map(|target| group(&server, target.clone(), namespace));
-        Ok((groups.collect::<Result<_, _>>()?, true))
+        let mut subjects = Vec::new();
+        for target in &targets {
+            subjects.extend(read_target(&server, target, namespace)?);
+        }
+        Ok((subjects, true))
     };
-    let (groups, mut is_good) = match flags.wait {
+    let (mut subjects, is_complete) = match flags.wait {
         Some(limit) => wait::wait(&server, limit, read)?,
         None => read()?,
     };
-    let mut tenants = advice::Tenants::default();
-    let mut results = Vec::new();
-    let mut texts = Vec::new();
-    for group in &groups {
-        // Read once for the group, and only if they are shown.
-        let mut events: Option<Events> = None;
-        for object in &group.objects {
-            let mut report = Report::of(group.kind, object);
-            tenants.advise(&server, object, &mut report);
-            is_good &= !group.counts || report.is_ready();
-            if flags.output == Output::Text {
-                let mut text = text::of(&report, Style::of_output());
-                // That Events cannot be read is said once.
-                if (group.is_named || !report.is_ready()) && events.as_ref().is_none_or(Events::are_known) {
-                    let events = events.get_or_insert_with(|| Events::read(&server, group.kind, namespace));
-                    text += &events.of(object, now());
-                }
-                texts.push(text);
-            }
-            results.push(report);
-        }
-    }
+    advice::for_delivered_secrets(&server, &mut subjects);
     match flags.output {
-        Output::Json => print_json(&Answer { api_version: API_VERSION, results })?,
-        Output::Text if texts.is_empty() => {
+        Output::Json => {
+            let results = subjects.iter().map(|subject| &subject.report).collect();
+            print_json(&Answer { api_version: API_VERSION, results })?
+        }
+        Output::Text if subjects.is_empty() => {
             let what =
                 if flags.targets.is_empty() { "objects of Covenant's kinds" } else { "objects of this kind" };
             print(&format!("no {what}{}\n", place(is_namespaced, namespace)))?
         }
-        Output::Text => print(&texts.join("\n"))?,
+        Output::Text => print(&text_with_events(&server, namespace, &subjects))?,
     };
-    Ok(if is_good { Code::Good } else { Code::Found })
+    let are_ready = subjects.iter().all(|subject| !subject.counts || subject.report.is_ready());
+    Ok(if is_complete && are_ready { Code::Good } else { Code::Found })
+}
+
+/// The Events of a kind are read once, and only if they are shown.
+fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subject]) -> String {
+    let mut events = BTreeMap::new();
+    let mut texts = Vec::new();
+    for Subject { kind, object, report, is_named, .. } in subjects {
+        let mut text = text::of(report, Style::of_output());
+        // That Events cannot be read is said once.
+        if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
+            let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
+            text += &events.of(object, now());
+        }
+        texts.push(text);
+    }
+    texts.join("\n")
 }
 
 /// Where objects are, for the end of a sentence.
@@ -188,23 +198,23 @@ fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
 }
 
 /// Reads what was asked for: one object, or all of a kind.
-fn group(server: &Server, target: Target, namespace: Option<&str>) -> Result<Group, Failure> {
-    let Target { kind, name } = target;
+fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Result<Vec<Subject>, Failure> {
+    let kind = target.kind;
     let in_kind = namespace.filter(|_| kind.namespaced());
-    let Some(name) = name else {
+    let Some(name) = &target.name else {
         let objects =
             server.list(kind, in_kind).map_err(|failure| unreadable(kind, "list", namespace, failure))?;
-        return Ok(Group { kind, objects, is_named: false, counts: true });
+        return Ok(objects.into_iter().map(|object| Subject::new(kind, object)).collect());
     };
     let found =
-        server.get(kind, in_kind, &name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
+        server.get(kind, in_kind, name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
     let Some(object) = found else {
         let title = in_kind.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}"));
         let get = in_kind.map_or_else(String::new, |namespace| format!(" --namespace {namespace}"));
         let remedy = format!("kubectl get {}{get} lists what there is", kind.resource());
         return Err(Failure::new(format!("there is no {kind} {title}"), remedy));
     };
-    Ok(Group { kind, objects: vec![object], is_named: true, counts: true })
+    Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])
 }
 
 /// Why objects of a kind could not be read, and what to do.

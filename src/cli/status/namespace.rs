@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Group, unreadable};
+use super::{Subject, unreadable};
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::server::Server;
@@ -16,23 +16,23 @@ use crate::rules::facts::ReadFailure;
 ///
 /// # Errors
 /// Nothing of it could be read.
-pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Group>, bool), Failure> {
+pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subject>, bool), Failure> {
     let place = |kind: Kind| namespace.filter(|_| kind.namespaced());
     let listed = Kind::ALL.map(|kind| (kind, server.list(kind, place(kind))));
     let [_, _, databases, tenants] = listed.each_ref().map(|(_, found)| found.as_deref().unwrap_or_default());
     let (used, has_tenants) = (used(namespace, tenants, databases), !tenants.is_empty());
     let has_nothing = listed.iter().all(|(_, found)| found.is_err());
-    let mut groups = Vec::new();
+    let mut subjects = Vec::new();
     let mut failures: Vec<Failure> = Vec::new();
     let mut hidden = Vec::new();
     for (kind, found) in listed {
         let is_own = kind.namespaced() || namespace.is_none();
         match found {
-            Ok(mut objects) => {
-                objects.retain(|object| {
-                    is_own || used.contains(&(kind, text_at(object, "/metadata/name").to_owned()))
-                });
-                groups.push(Group { kind, objects, is_named: false, counts: is_own });
+            Ok(objects) => {
+                let all = objects
+                    .into_iter()
+                    .map(|object| Subject { counts: is_own, ..Subject::new(kind, object) });
+                subjects.extend(all.filter(|one| is_own || used.contains(&(kind, one.report.name.clone()))));
             }
             Err(ReadFailure::Status(401 | 403)) if !kind.namespaced() => hidden.push(format!("{kind}s")),
             Err(failure) => {
@@ -53,7 +53,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Group>
             hidden.join(" and ")
         ));
     }
-    Ok((groups, failures.is_empty()))
+    Ok((subjects, failures.is_empty()))
 }
 
 /// The Databases and Instances that the Tenants of a namespace use, by name.

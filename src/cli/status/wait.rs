@@ -5,8 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::Group;
-use super::report::Report;
+use super::Subject;
 use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
 use crate::api::postgresql_database::effective::is_rotation_pending;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
@@ -23,22 +22,22 @@ const PAUSE: Duration = Duration::from_secs(1);
 pub(super) fn wait(
     server: &Server,
     limit: Duration,
-    read: impl Fn() -> Result<(Vec<Group>, bool), Failure>,
-) -> Result<(Vec<Group>, bool), Failure> {
+    read: impl Fn() -> Result<(Vec<Subject>, bool), Failure>,
+) -> Result<(Vec<Subject>, bool), Failure> {
     let begun = Instant::now();
     // A wrong name or a missing right ends the command at once. Later failures may pass.
-    let (mut groups, true) = read()? else {
+    let (mut subjects, true) = read()? else {
         return Err(Failure::new("not all objects can be read", "name those to wait for, as in sctr/web"));
     };
     loop {
-        let Some(awaited) = awaited(server, &groups)? else { return Ok((groups, true)) };
+        let Some(awaited) = awaited(server, &subjects)? else { return Ok((subjects, true)) };
         if begun.elapsed() >= limit {
             tell(format!("timed out: {awaited}"));
-            return Ok((groups, false));
+            return Ok((subjects, false));
         }
         std::thread::sleep(PAUSE);
         match read() {
-            Ok((newer, true)) => groups = newer,
+            Ok((newer, true)) => subjects = newer,
             Err(failure) if begun.elapsed() >= limit => return Err(failure),
             _ => {}
         }
@@ -46,25 +45,17 @@ pub(super) fn wait(
 }
 
 /// The first thing that is still to be waited for.
-fn awaited(server: &Server, groups: &[Group]) -> Result<Option<String>, Failure> {
-    let mut contracts = Vec::new();
-    for group in groups.iter().filter(|group| group.counts) {
-        for object in &group.objects {
-            let report = Report::of(group.kind, object);
-            if let Some(awaited) = awaited_in_status(group.kind, object, &report) {
-                return Ok(Some(awaited));
-            }
-            if group.kind == Kind::SecretContract {
-                contracts.push((report, object));
-            }
-        }
+fn awaited(server: &Server, subjects: &[Subject]) -> Result<Option<String>, Failure> {
+    if let Some(awaited) = subjects.iter().filter(|subject| subject.counts).find_map(awaited_in_status) {
+        return Ok(Some(awaited));
     }
+    let contracts: Vec<_> = subjects.iter().filter(|subject| subject.kind == Kind::SecretContract).collect();
     let unknown_rotation = |failure| Some(format!("whether a rotation is pending is not known: {failure}"));
     // Before the versions are compared, so that a rotation that ends meanwhile shows in them.
     if let Some(rotation) = pending_rotation(server, &contracts).unwrap_or_else(unknown_rotation) {
         return Ok(Some(rotation));
     }
-    for (report, object) in &contracts {
+    for Subject { report, object, .. } in &contracts {
         let namespace = report.namespace.as_deref().unwrap_or_default();
         let observed = stored::<SecretContractStatus>(object).observed_secret.unwrap_or_default();
         match server.secret_version(namespace, &observed.name) {
@@ -84,20 +75,20 @@ fn awaited(server: &Server, groups: &[Group]) -> Result<Option<String>, Failure>
             }
         }
     }
-    for (report, _) in contracts.iter().filter(|(_, object)| !names_workloads(object)) {
+    for Subject { report, .. } in contracts.iter().filter(|contract| !names_workloads(&contract.object)) {
         tell(format!("{} has no spec.workloadRefs, so no Pods were waited for", report.title()));
     }
     Ok(None)
 }
 
 /// What is still to be waited for, as far as the object itself shows it.
-fn awaited_in_status(kind: Kind, object: &Value, report: &Report) -> Option<String> {
+fn awaited_in_status(Subject { kind, object, report, .. }: &Subject) -> Option<String> {
     let title = report.title();
     let SecretContractStatus { conditions, workload_findings, .. } = stored(object);
     let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
     if !report.is_ready() {
         Some(format!("{title} is not Ready"))
-    } else if kind == Kind::PostgreSQLDatabase && awaits_rotation(object) {
+    } else if *kind == Kind::PostgreSQLDatabase && awaits_rotation(object) {
         Some(format!("the new password of {title} is not set"))
     } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
@@ -111,14 +102,14 @@ fn awaited_in_status(kind: Kind, object: &Value, report: &Report) -> Option<Stri
 }
 
 /// A new password that was asked for, of a database whose Secret one of the contracts is about.
-fn pending_rotation(server: &Server, contracts: &[(Report, &Value)]) -> Result<Option<String>, ReadFailure> {
-    for contracts in contracts.chunk_by(|(one, _), (next, _)| one.namespace == next.namespace) {
-        let namespace = contracts.first().and_then(|(report, _)| report.namespace.as_deref());
+fn pending_rotation(server: &Server, contracts: &[&Subject]) -> Result<Option<String>, ReadFailure> {
+    for contracts in contracts.chunk_by(|one, next| one.report.namespace == next.report.namespace) {
+        let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
         for tenant in if_visible(server.list(Kind::PostgreSQLTenant, namespace))? {
             let secret = text_at(&tenant, "/status/secretName");
             let name = text_at(&tenant, "/status/databaseRef/name");
             if !name.is_empty()
-                && contracts.iter().any(|(_, contract)| text_at(contract, "/spec/secretRef/name") == secret)
+                && contracts.iter().any(|one| text_at(&one.object, "/spec/secretRef/name") == secret)
                 && let Some(database) = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
                 && awaits_rotation(&database)
             {
