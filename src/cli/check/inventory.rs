@@ -11,7 +11,6 @@ use super::facts::{Fact, InputFacts, Key, key};
 use super::report::{CheckReason, Entry, Finding, Verdict};
 use super::secret;
 use crate::api::{Kind, Message};
-use crate::cli::exit::tell;
 use crate::cli::input::object::{Item, Object, Place};
 use crate::cli::input::source;
 use crate::cli::input::yaml::repeated_keys;
@@ -37,6 +36,8 @@ pub struct Inventory {
     pub facts: InputFacts,
     /// Objects that are neither ours nor facts.
     pub skipped: usize,
+    /// Lines for standard error about what cannot be read.
+    pub diagnostics: Vec<String>,
 }
 
 impl Inventory {
@@ -59,7 +60,7 @@ impl Inventory {
             Item::Object(object) => self.add_object(object),
             Item::Broken(place, problem) => self.report(unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
-                tell(format!("{}: {problem}", place.file_and_line()));
+                self.diagnostics.push(format!("{}: {problem}", place.file_and_line()));
                 self.report(Entry { on_stderr: true, ..unreadable(&place, &problem) });
             }
             Item::Patch(object, note) => {

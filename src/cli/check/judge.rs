@@ -12,7 +12,6 @@ use super::report::{Entry, Report, Verdict};
 use super::{describe, lookup, stored};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::{Kind, raw};
-use crate::cli::exit::tell;
 use crate::cli::input::object::Object;
 use crate::cli::server::Server;
 use crate::rules;
@@ -21,10 +20,19 @@ use crate::rules::finding::{Findings, Holder};
 use crate::rules::secret_contract::state;
 use crate::rules::world::Objects;
 
-/// Judges all objects at the time `now`. What the input lacks is looked up in `server`.
-pub fn judge(mut inventory: Inventory, server: Option<Server>, now: Timestamp, strict: bool) -> Report {
+/// Judges all objects at the time `now`. What the input lacks is looked up in `server`. Returns the report, and the lines
+/// for standard error.
+pub fn judge(
+    mut inventory: Inventory,
+    server: Option<Server>,
+    now: Timestamp,
+    strict: bool,
+) -> (Report, Vec<String>) {
     let has_claims = inventory.objects.values().any(|(kind, _)| rules::stands_beside_others(*kind));
-    let mut claims = server.as_ref().filter(|_| has_claims).map(lookup::claims).unwrap_or_default();
+    let mut claims = match &server {
+        Some(server) if has_claims => lookup::claims(server, &mut inventory.diagnostics),
+        _ => Objects::new(),
+    };
     let mut references = HashSet::new();
     for (kind, object) in inventory.objects.values() {
         let namespace = inventory.namespace_of(object);
@@ -37,7 +45,7 @@ pub fn judge(mut inventory: Inventory, server: Option<Server>, now: Timestamp, s
     let entries = std::mem::take(&mut inventory.entries);
     // Each object is freed once it is judged, which makes room for the report.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut judge = Judge { inventory, claims, server, warnings: HashSet::new(), now, strict };
+    let mut judge = Judge { inventory, claims, server, now, strict };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
@@ -47,7 +55,7 @@ pub fn judge(mut inventory: Inventory, server: Option<Server>, now: Timestamp, s
             results.push(entry);
         }
     }
-    Report::new(results, judge.inventory.skipped)
+    (Report::new(results, judge.inventory.skipped), judge.inventory.diagnostics)
 }
 
 struct Judge {
@@ -55,8 +63,6 @@ struct Judge {
     /// The objects of the PostgreSQL kinds. Those of the input replace the stored ones.
     claims: Objects,
     server: Option<Server>,
-    /// The warnings about the server so far; each is printed once.
-    warnings: HashSet<String>,
     now: Timestamp,
     /// Whether an Unknown Ready is an error.
     strict: bool,
@@ -87,8 +93,8 @@ impl Judge {
     fn stored(&mut self, kind: Kind, Entry { namespace, name, .. }: &Entry) -> Option<Value> {
         self.server.as_ref()?.get(kind, namespace.as_deref(), name.as_deref()?).unwrap_or_else(|failure| {
             let warning = format!("{}; each is judged as a new one", lookup::not_known(kind, failure));
-            if self.warnings.insert(warning.clone()) {
-                tell(warning);
+            if !self.inventory.diagnostics.contains(&warning) {
+                self.inventory.diagnostics.push(warning);
             }
             None
         })

@@ -1,7 +1,6 @@
-//! `--server`: reads from the caller's cluster what the input lacks, and warns of what cannot be read.
+//! `--server`: reads from the caller's cluster what the input lacks.
 
 use crate::api::Kind;
-use crate::cli::exit::tell;
 use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::world::Objects;
@@ -21,8 +20,8 @@ pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
     }
 }
 
-/// The stored objects of the PostgreSQL kinds.
-pub fn claims(server: &Server) -> Objects {
+/// The stored objects of the PostgreSQL kinds. Adds to `diagnostics` what cannot be read.
+pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
     let mut objects = Objects::new();
     let mut complete = true;
     let mut forbidden = Vec::new();
@@ -33,12 +32,12 @@ pub fn claims(server: &Server) -> Objects {
             Ok(found) => objects.replace(kind, found),
             Err(ReadFailure::Status(403)) => forbidden.push(format!("{kind}s")),
             Err(failure) => {
-                tell(format!("{}; claims are not judged beside them", not_known(kind, failure)));
+                diagnostics.push(format!("{}; claims are not judged beside them", not_known(kind, failure)));
             }
         }
     }
     if !forbidden.is_empty() {
-        tell(format!(
+        diagnostics.push(format!(
             "you may not list {} everywhere, so whether a name is taken already is not known; kubectl apply \
              --dry-run=server tells",
             forbidden.join(", ")

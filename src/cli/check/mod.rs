@@ -25,7 +25,7 @@ use std::path::{Path, PathBuf};
 use jiff::Timestamp;
 
 use super::args::{ClusterFlags, namespace};
-use super::exit::{Code, Failure};
+use super::exit::{Code, Failure, tell};
 use super::input::Input;
 use super::input::object::Item;
 use super::print;
@@ -123,7 +123,9 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     for path in &paths {
         input.each(path, |item| inventory.add(item))?;
     }
-    let report = judge::judge(inventory, server, flags.now.unwrap_or_else(clock::now), flags.strict);
+    let (report, diagnostics) =
+        judge::judge(inventory, server, flags.now.unwrap_or_else(clock::now), flags.strict);
+    diagnostics.iter().for_each(tell);
     flags.output.unwrap_or_else(Output::by_default).print(&report, flags.quiet)?;
     Ok(code(&report.summary))
 }

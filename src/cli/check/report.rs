@@ -89,7 +89,7 @@ pub struct Entry {
     /// What keeps people from knowing whether a contract is Ready, where no finding says it.
     #[serde(skip)]
     pub doubts: Vec<Part>,
-    /// Whether it was already printed on standard error.
+    /// Whether it is printed on standard error, and so left out of the text.
     #[serde(skip)]
     pub on_stderr: bool,
 }
