@@ -133,6 +133,14 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     let told = wait(lab.plane().kubeconfig());
     assert!(told.code == 1 && told.err.contains("the new password"), "{}", told.err);
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
-    kubectl("delete sctr/shop", None);
+
+    let is_delivery = |write: &Write| write.target.contains("/secrets/main-shop-postgresql");
+    lab.rig.on(usize::MAX, Fault::Answer(403), is_delivery);
     world.server.restart().unwrap();
+    lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    let told = wait(lab.plane().kubeconfig());
+    assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
+    lab.rig.clear();
+    kubectl("delete sctr/shop", None);
 }
