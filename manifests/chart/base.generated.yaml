@@ -3802,6 +3802,8 @@ webhook/validating-webhook-configuration.yaml: |
   # refused, sets the two CREATE and UPDATE entries to Fail; what slipped in before, it judges itself. The entry for DELETE
   # stays Ignore for ever: finalizers are the real guard there, and a deletion must not wait for a webhook.
   #
+  # The controller has this file compiled in, and restores the entries from it when somebody edits them in the cluster.
+  #
   # caBundle is not written here: the certificate variants bring it (docs/certificates.md).
   #
   # The matchConditions skip an update that leaves the spec alone (labels, finalizers, a migration of stored objects), so

@@ -3,10 +3,12 @@
 //! An installation may differ in what is not listed in [`FIELDS`]: in entries beside ours, in labels and annotations, in the
 //! Service's port, and in a `clientConfig.url` instead of a Service.
 
+use k8s_openapi::ByteString;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::observed::{Configuration, Entry, Memory};
-use crate::api::{Kind, names, raw};
+use super::memory::Memory;
+use crate::api::names;
 
 /// Refuses what nobody answers.
 const FAIL: &str = "Fail";
@@ -30,6 +32,48 @@ pub const FIELDS: [&str; 12] = [
     "failurePolicy",
 ];
 
+/// The ValidatingWebhookConfiguration `covenant`. Serialized, it is a merge patch of the version that was read.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub struct Configuration {
+    /// The version that was read.
+    #[serde(rename = "metadata")]
+    pub version: Version,
+    /// Its entries.
+    #[serde(rename = "webhooks", default)]
+    pub entries: Vec<Entry>,
+}
+
+/// Exactly this version of exactly this object.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Version {
+    /// `metadata.uid`.
+    pub uid: String,
+    /// `metadata.resourceVersion`.
+    pub resource_version: String,
+}
+
+/// One entry of the configuration. Unlike the type of `k8s_openapi`, it keeps the fields that a newer Kubernetes adds.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Entry {
+    pub(super) name: String,
+    pub(super) failure_policy: String,
+    pub(super) client_config: ClientConfig,
+    #[serde(flatten)]
+    pub(super) other: Map<String, Value>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub(super) struct ClientConfig {
+    #[serde(rename = "caBundle", default)]
+    pub(super) bundle: ByteString,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) service: Option<Map<String, Value>>,
+    #[serde(flatten)]
+    other: Map<String, Value>,
+}
+
 /// What somebody has changed in an entry, and what is put back.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
@@ -40,6 +84,20 @@ pub struct Change {
 }
 
 impl Entry {
+    /// The same entry for a Service in `namespace`.
+    #[must_use]
+    pub fn in_namespace(mut self, namespace: &str) -> Self {
+        if let Some(service) = &mut self.client_config.service {
+            service.insert("namespace".to_owned(), namespace.into());
+        }
+        self
+    }
+
+    /// `caBundle`, decoded; empty where there is none.
+    pub(super) fn bundle(&self) -> &[u8] {
+        &self.client_config.bundle.0
+    }
+
     /// Whether it judges creation and change, so that it may come to Fail.
     fn is_judging(&self) -> bool {
         self.name == names::CONTRACT_ENTRY || self.name == names::CLAIM_ENTRY
@@ -47,8 +105,23 @@ impl Entry {
 
     /// Whether it is one of ours that leads to a Service.
     fn is_led_to_service(&self) -> bool {
-        let service = raw::object(self.whole.get("clientConfig"), "service");
-        names::WEBHOOK_ENTRIES.contains(&self.name.as_str()) && service.is_some()
+        names::WEBHOOK_ENTRIES.contains(&self.name.as_str()) && self.client_config.service.is_some()
+    }
+
+    /// Restores the shipped fields. The Service's port belongs to the installation, and so does a URL in place of the Service.
+    fn restore(&mut self, shipped: &Self) {
+        for field in FIELDS {
+            if let Some(value) = shipped.other.get(field) {
+                self.other.insert(field.to_owned(), value.clone());
+            } else if self.other.get(field) != Some(&json!({})) {
+                // An empty selector stays: API servers fill it in where there is none.
+                self.other.remove(field);
+            }
+        }
+        if let Some(service) = &mut self.client_config.service {
+            let fields = shipped.client_config.service.clone().into_iter().flatten();
+            service.extend(fields.filter(|(name, _)| name != "port"));
+        }
     }
 }
 
@@ -59,19 +132,24 @@ impl Configuration {
     }
 
     /// Whether both judging entries are there and refuse what nobody answers.
-    pub fn is_strict(&self) -> bool {
+    pub(super) fn is_strict(&self) -> bool {
         let judging = || self.entries.iter().filter(|entry| entry.is_judging());
         judging().count() == 2 && judging().all(|entry| entry.failure_policy == FAIL)
     }
 
+    /// The `caBundle` of each entry.
+    pub fn bundles(&self) -> impl Iterator<Item = &[u8]> {
+        self.entries.iter().map(Entry::bundle)
+    }
+
     /// Whether every entry has this bundle.
     pub(super) fn has_bundle(&self, bundle: &str) -> bool {
-        self.entries.iter().all(|entry| entry.bundle == bundle)
+        self.bundles().all(|found| found == bundle.as_bytes())
     }
 
     /// Whether the canary can meet an entry that has a bundle.
     pub(super) fn can_be_tried(&self) -> bool {
-        self.entries.iter().any(|entry| entry.name == names::CLAIM_ENTRY && !entry.bundle.is_empty())
+        self.entry(names::CLAIM_ENTRY).is_some_and(|entry| !entry.bundle().is_empty())
     }
 
     /// Whether entries are missing that cannot be made again: none is left that says how the webhook is reached.
@@ -80,24 +158,30 @@ impl Configuration {
             && !self.entries.iter().any(Entry::is_led_to_service)
     }
 
-    /// The entries as they should be, for a Service in `namespace`. Where no `bundle` is given, each keeps its own.
+    /// The configuration as it should be. Where no `bundle` is given, each entry keeps its own.
     ///
     /// An entry that was taken out comes back as long as another of ours is left. Where none is, the whole configuration was
     /// taken out of the way, and that is a person's to do.
-    pub(super) fn wanted(&self, namespace: &str, bundle: Option<&str>, memory: &Memory) -> Vec<Entry> {
+    pub(super) fn wanted(&self, shipped: &[Entry], bundle: Option<&str>, memory: &Memory) -> Self {
         let mut entries = self.entries.clone();
-        for (at, shipped) in shipped_entries(namespace).into_iter().enumerate() {
-            let name = raw::text(Some(&shipped), "name").unwrap_or_default();
-            if let Some(entry) = entries.iter_mut().find(|entry| entry.name == name) {
-                restore(&mut entry.whole, &shipped);
+        for (at, shipped) in shipped.iter().enumerate() {
+            if let Some(entry) = entries.iter_mut().find(|entry| entry.name == shipped.name) {
+                entry.restore(shipped);
             } else if let Some(sibling) = self.entries.iter().find(|entry| entry.is_led_to_service()) {
-                entries.insert(at.min(entries.len()), beside(sibling, &shipped));
+                // It is reached as its sibling is, and lets requests pass until it is known to be answered.
+                let mut entry = Entry {
+                    name: shipped.name.clone(),
+                    failure_policy: IGNORE.to_owned(),
+                    ..sibling.clone()
+                };
+                entry.restore(shipped);
+                entries.insert(at.min(entries.len()), entry);
             }
         }
         let goes_to_fail = memory.is_proven || memory.canary_after.is_some();
         for entry in &mut entries {
             if let Some(bundle) = bundle {
-                bundle.clone_into(&mut entry.bundle);
+                entry.client_config.bundle = ByteString(bundle.into());
             }
             if entry.name == names::PROTECT_ENTRY {
                 IGNORE.clone_into(&mut entry.failure_policy);
@@ -105,20 +189,20 @@ impl Configuration {
                 FAIL.clone_into(&mut entry.failure_policy);
             }
         }
-        entries
+        Self { version: self.version.clone(), entries }
     }
 
     /// What of `wanted` puts back what was right before; the rest is news.
-    pub(super) fn changes(&self, last_right: Option<&Self>, wanted: &[Entry]) -> Vec<Change> {
+    pub(super) fn changes(&self, last_right: Option<&Self>, wanted: &Self) -> Vec<Change> {
         let change = |wanted: &Entry| {
             let Some(found) = self.entry(&wanted.name) else {
                 return Change { entry: wanted.name.clone(), fields: vec!["entry"] };
             };
             let right = last_right.and_then(|right| right.entry(&wanted.name));
             let is_changed = |field: &&str| match *field {
-                "entry" => false,
                 "caBundle" => {
-                    found.bundle != wanted.bundle && right.is_some_and(|right| right.bundle == wanted.bundle)
+                    found.bundle() != wanted.bundle()
+                        && right.is_some_and(|right| right.bundle() == wanted.bundle())
                 }
                 // That of the third entry is shipped as it should be.
                 "failurePolicy" => {
@@ -126,111 +210,12 @@ impl Configuration {
                         && (wanted.name == names::PROTECT_ENTRY
                             || right.is_some_and(|right| right.failure_policy == wanted.failure_policy))
                 }
-                "service" => found.whole.get("clientConfig") != wanted.whole.get("clientConfig"),
-                field => found.whole.get(field) != wanted.whole.get(field),
+                "service" => found.client_config.service != wanted.client_config.service,
+                field => found.other.get(field) != wanted.other.get(field),
             };
             Change { entry: wanted.name.clone(), fields: FIELDS.into_iter().filter(is_changed).collect() }
         };
-        wanted.iter().map(change).filter(|change| !change.fields.is_empty()).collect()
-    }
-}
-
-/// The three entries as shipped and as an API server gives them back, for a Service in `namespace`; without bundle and
-/// `failurePolicy`.
-pub fn shipped_entries(namespace: &str) -> [Value; 3] {
-    let databases = [Kind::PostgreSQLDatabase, Kind::PostgreSQLInstance];
-    let judged = ["CREATE", "UPDATE"];
-    [
-        entry(
-            names::CONTRACT_ENTRY,
-            (namespace, "/validate"),
-            json!([rule(&judged, &[Kind::SecretContract], "Namespaced")]),
-        ),
-        entry(
-            names::CLAIM_ENTRY,
-            (namespace, "/validate"),
-            json!([
-                rule(&judged, &[Kind::PostgreSQLTenant], "Namespaced"),
-                rule(&judged, &databases, "Cluster")
-            ]),
-        ),
-        entry(
-            names::PROTECT_ENTRY,
-            (namespace, "/protect"),
-            json!([rule(&["DELETE"], &databases, "Cluster")]),
-        ),
-    ]
-}
-
-fn entry(name: &str, (namespace, path): (&str, &str), rules: Value) -> Value {
-    // Whatever leaves the spec alone passes without being asked about. A deletion has no new spec to compare.
-    let conditions = if name == names::PROTECT_ENTRY {
-        json!([])
-    } else {
-        json!([{"name": "spec-changes",
-            "expression": "request.operation != 'UPDATE' || object.?spec != oldObject.?spec"}])
-    };
-    json!({
-        "name": name,
-        "admissionReviewVersions": ["v1"],
-        "clientConfig": {
-            "service": {"name": names::WEBHOOK, "namespace": namespace, "path": path, "port": 443},
-        },
-        "rules": rules,
-        "matchConditions": conditions,
-        "matchPolicy": "Equivalent",
-        "namespaceSelector": {},
-        "objectSelector": {},
-        "sideEffects": "None",
-        "timeoutSeconds": 5,
-    })
-}
-
-fn rule(operations: &[&str], kinds: &[Kind], scope: &str) -> Value {
-    json!({
-        "apiGroups": kinds.first().map(|kind| [kind.group()]),
-        "apiVersions": [names::VERSION],
-        "operations": operations,
-        "resources": kinds.iter().map(|kind| kind.plural()).collect::<Vec<_>>(),
-        "scope": scope,
-    })
-}
-
-/// Puts every field in place that says something else than the shipped one. Of the Service the port is the installation's,
-/// and where there is a URL instead, that is too.
-fn restore(found: &mut Map<String, Value>, shipped: &Value) {
-    for (name, wanted) in shipped.as_object().into_iter().flatten() {
-        if name != "clientConfig" && said(found.get(name)) != said(Some(wanted)) {
-            found.insert(name.clone(), wanted.clone());
-        }
-    }
-    let service = found.get_mut("clientConfig").and_then(|config| config.get_mut("service"));
-    let wanted = shipped.pointer("/clientConfig/service").and_then(Value::as_object);
-    if let (Some(Value::Object(service)), Some(wanted)) = (service, wanted) {
-        let wanted = wanted.iter().filter(|(name, _)| *name != "port");
-        service.extend(wanted.map(|(name, value)| (name.clone(), value.clone())));
-    }
-}
-
-/// What a field says: to leave it out and to leave it empty is the same.
-fn said(value: Option<&Value>) -> Option<&Value> {
-    value.filter(|value| match value {
-        Value::Null => false,
-        Value::Array(items) => !items.is_empty(),
-        Value::Object(fields) => !fields.is_empty(),
-        _ => true,
-    })
-}
-
-/// The shipped entry, reached as its sibling is. It lets pass what nobody answers until it is known to be answered.
-fn beside(sibling: &Entry, shipped: &Value) -> Entry {
-    let mut whole = sibling.whole.clone();
-    restore(&mut whole, shipped);
-    Entry {
-        name: raw::text(Some(shipped), "name").unwrap_or_default().to_owned(),
-        bundle: sibling.bundle.clone(),
-        failure_policy: IGNORE.to_owned(),
-        whole,
+        wanted.entries.iter().map(change).filter(|change| !change.fields.is_empty()).collect()
     }
 }
 

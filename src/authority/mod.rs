@@ -26,16 +26,15 @@
 //! anew, a canary is sent again.
 
 mod entries;
+mod memory;
 mod observed;
 mod plan;
 mod step;
 #[cfg(test)]
 mod tests;
 
-pub use entries::{Change, FIELDS, describe, shipped_entries};
-pub use observed::{
-    AuthoritySecret, Certificate, Configuration, Entry, Leaf, Lifetimes, Memory, Mode, Observed, Secrets,
-    Version,
-};
+pub use entries::{Change, Configuration, Entry, FIELDS, Version, describe};
+pub use memory::Memory;
+pub use observed::{AuthoritySecret, Certificate, Leaf, Lifetimes, Mode, Observed, Secrets};
 pub use plan::plan;
 pub use step::{Former, Pass, Problem, Step, Validity};

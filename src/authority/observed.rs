@@ -1,7 +1,9 @@
-//! What a pass has read, and the little that it remembers.
+//! What a pass has read.
 
 use jiff::{SignedDuration, Timestamp};
-use serde_json::{Map, Value};
+
+use super::entries::{Configuration, Entry};
+use super::memory::Memory;
 
 /// A certificate of an authority.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,15 +21,6 @@ impl Certificate {
     pub fn is_valid_at(&self, now: Timestamp) -> bool {
         self.not_before <= now && now <= self.not_after
     }
-}
-
-/// Exactly this version of exactly this object.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Version {
-    /// `metadata.uid`.
-    pub uid: String,
-    /// `metadata.resourceVersion`.
-    pub resource_version: String,
 }
 
 /// The Secret `covenant-webhook-ca`.
@@ -54,28 +47,6 @@ pub struct Leaf {
     pub issuer: Option<Certificate>,
 }
 
-/// The ValidatingWebhookConfiguration `covenant`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Configuration {
-    /// The version that was read.
-    pub version: Version,
-    /// Its entries.
-    pub entries: Vec<Entry>,
-}
-
-/// One entry of the configuration.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
-    /// Its name.
-    pub name: String,
-    /// `clientConfig.caBundle`, decoded; empty where there is none.
-    pub bundle: String,
-    /// `failurePolicy`.
-    pub failure_policy: String,
-    /// All of it as it was read.
-    pub whole: Map<String, Value>,
-}
-
 /// The two Secrets of an installation that is its own authority.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Secrets {
@@ -92,18 +63,6 @@ pub enum Mode {
     SelfManaged(Option<Box<Secrets>>),
     /// Somebody else, who writes `caBundle` too.
     External,
-}
-
-/// What the process has seen of the configuration that stands there now. Nothing of it is known after a restart.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Memory {
-    /// For how long its `caBundle`s have been as they are.
-    pub held_for: SignedDuration,
-    /// For how long they had been so when the last canary came back; none where none has.
-    pub canary_after: Option<SignedDuration>,
-    /// This very configuration has had `failurePolicy` Fail, or a canary has come back through it, whatever was edited
-    /// since.
-    pub is_proven: bool,
 }
 
 /// How long things live.
@@ -137,12 +96,10 @@ pub struct Observed {
     pub lifetimes: Lifetimes,
     /// Who makes the certificates.
     pub mode: Mode,
-    /// The namespace of the webhook's Service.
-    pub namespace: String,
+    /// The entries as `manifests/webhook` ships them, with the Service in this installation's namespace.
+    pub shipped: Vec<Entry>,
     /// The configuration, if it could be read.
     pub configuration: Option<Configuration>,
-    /// The same configuration as it was when the process last saw it as it should be.
-    pub last_right: Option<Configuration>,
     /// What the process has seen of it.
     pub memory: Memory,
 }

@@ -2,7 +2,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::observed::{AuthoritySecret, Certificate, Configuration, Leaf, Lifetimes, Mode, Observed};
+use super::entries::Configuration;
+use super::observed::{AuthoritySecret, Certificate, Leaf, Lifetimes, Mode, Observed};
 use super::step::{Former, Pass, Problem, Step, Validity};
 
 /// How far before its making a certificate begins to be valid: some clocks are behind.
@@ -15,7 +16,7 @@ pub fn plan(observed: &Observed) -> Pass {
     let configuration = observed.configuration.as_ref();
     let kept = match &observed.mode {
         Mode::SelfManaged(Some(secrets)) => {
-            Some(Kept { observed, authority: &secrets.authority, leaf: secrets.leaf.as_ref(), configuration })
+            Some(Kept { observed, authority: &secrets.authority, leaf: secrets.leaf.as_ref() })
         }
         Mode::SelfManaged(None) | Mode::External => None,
     };
@@ -30,31 +31,28 @@ pub fn plan(observed: &Observed) -> Pass {
         Some(found) if observed.mode == Mode::External && !found.can_be_tried() => Some(Problem::NoBundle),
         _ => None,
     };
-    let repair = entries(observed, configuration, bundle.as_deref());
+    let repair = configuration.and_then(|found| repair(observed, found, bundle.as_deref()));
     let is_right = configuration.is_some() && repair.is_none();
     let step = kept
         .as_ref()
         .and_then(Kept::urgent)
         .or(repair)
         .or_else(|| kept.as_ref().and_then(Kept::patient))
-        .or_else(|| canary(observed, configuration));
+        .or_else(|| canary(observed));
     let due_in = if step.is_some() { None } else { kept.as_ref().and_then(Kept::due_in) };
     Pass { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
 }
 
 /// The configuration put right, all in one write. A bundle that is not known, or somebody else's, stays as it is.
-fn entries(observed: &Observed, configuration: Option<&Configuration>, bundle: Option<&str>) -> Option<Step> {
-    let found = configuration?;
-    let entries = found.wanted(&observed.namespace, bundle, &observed.memory);
-    let changes = found.changes(observed.last_right.as_ref(), &entries);
-    let configuration = found.version.clone();
-    (entries != found.entries).then_some(Step::ApplyConfiguration { configuration, entries, changes })
+fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> Option<Step> {
+    let wanted = found.wanted(&observed.shipped, bundle, &observed.memory);
+    let changes = found.changes(observed.memory.last_right.as_ref(), &wanted);
+    (wanted != *found).then_some(Step::ApplyConfiguration(wanted, changes))
 }
 
 /// A canary for bundles that none has come back with.
-fn canary(observed: &Observed, configuration: Option<&Configuration>) -> Option<Step> {
-    let is_needed =
-        configuration.is_some_and(Configuration::can_be_tried) && observed.memory.canary_after.is_none();
+fn canary(observed: &Observed) -> Option<Step> {
+    let is_needed = observed.configuration.as_ref()?.can_be_tried() && observed.memory.canary_after.is_none();
     is_needed.then_some(Step::SendCanary)
 }
 
@@ -63,7 +61,6 @@ struct Kept<'a> {
     observed: &'a Observed,
     authority: &'a AuthoritySecret,
     leaf: Option<&'a Leaf>,
-    configuration: Option<&'a Configuration>,
 }
 
 impl Kept<'_> {
@@ -115,7 +112,7 @@ impl Kept<'_> {
     /// `step`, once every API server may be taken to trust what is in the bundle: it has stood for long enough, and a canary
     /// has come back since.
     fn when_seen(&self, step: Step) -> Option<Step> {
-        let (configuration, bundle) = self.configuration.zip(self.bundle())?;
+        let (configuration, bundle) = self.observed.configuration.as_ref().zip(self.bundle())?;
         let (memory, enough) = (&self.observed.memory, self.observed.lifetimes.seen_after);
         let stands = configuration.has_bundle(&bundle) && configuration.can_be_tried();
         if !stands || memory.held_for < enough {
@@ -211,7 +208,7 @@ impl Kept<'_> {
         instants
             .extend(self.in_service().map(|(shown, _)| ends(shown.not_after, leaf)).into_iter().flatten());
         let left = instants.into_iter().flatten().map(|instant| instant.duration_since(self.now()) + MOMENT);
-        let is_waiting = self.configuration.is_some()
+        let is_waiting = self.observed.configuration.is_some()
             && (self.announced().is_some() || self.in_service().map(|(_, issuer)| issuer) != signing);
         let unseen = is_waiting.then(|| seen_after - self.observed.memory.held_for);
         left.chain(unseen).filter(SignedDuration::is_positive).min()

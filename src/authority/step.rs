@@ -3,8 +3,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::entries::Change;
-use super::observed::{Certificate, Entry, Version};
+use super::entries::{Change, Configuration};
+use super::observed::Certificate;
 
 /// What came of a pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,15 +53,8 @@ pub enum Step {
     RecordAuthorities(Former),
     /// Make a pair for the webhook, signed by the authority that signs.
     IssueLeaf(Validity),
-    /// Replace the entries of the configuration.
-    ApplyConfiguration {
-        /// The configuration that was judged.
-        configuration: Version,
-        /// Every entry as it should be.
-        entries: Vec<Entry>,
-        /// What of it puts back what somebody has changed.
-        changes: Vec<Change>,
-    },
+    /// Replace the entries of the configuration. The changes say which of that undoes somebody's edit.
+    ApplyConfiguration(Configuration, Vec<Change>),
     /// Send the canary: a dry run that the webhook must refuse.
     SendCanary,
 }
@@ -85,14 +78,6 @@ pub struct Validity {
 }
 
 impl Step {
-    /// What it puts back after an edit.
-    pub fn changes(&self) -> &[Change] {
-        match self {
-            Self::ApplyConfiguration { changes, .. } => changes,
-            _ => &[],
-        }
-    }
-
     /// Its name in metrics and logs; none where nothing is done.
     pub const fn name(&self) -> Option<&'static str> {
         Some(match self {
@@ -102,7 +87,7 @@ impl Step {
             Self::PromoteAuthority(..) => "PromoteAuthority",
             Self::RecordAuthorities(..) => "RecordAuthorities",
             Self::IssueLeaf(..) => "IssueLeaf",
-            Self::ApplyConfiguration { .. } => "ApplyConfiguration",
+            Self::ApplyConfiguration(..) => "ApplyConfiguration",
             Self::SendCanary => "SendCanary",
         })
     }

@@ -119,25 +119,6 @@ fn the_shipped_configuration_asks_about_our_kinds_alone() {
     assert_eq!(faults(&shipped()), Vec::<String>::new());
 }
 
-/// What the controller puts back after an edit is what this file says, with what an API server adds.
-#[test]
-fn the_controller_keeps_what_is_shipped() {
-    let shipped = shipped();
-    let kept = covenant::authority::shipped_entries("covenant-system");
-    for (entry, kept) in list(&shipped, "/webhooks").iter().zip(&kept) {
-        let mut expected = entry.clone();
-        let fields = expected.as_object_mut().unwrap();
-        fields.remove("failurePolicy");
-        for (field, empty) in
-            [("matchConditions", json!([])), ("namespaceSelector", json!({})), ("objectSelector", json!({}))]
-        {
-            fields.entry(field).or_insert(empty);
-        }
-        assert_eq!(*kept, expected);
-    }
-    assert_eq!(list(&shipped, "/webhooks").len(), kept.len());
-}
-
 #[test]
 fn there_is_no_mutating_webhook_and_no_second_configuration() {
     for folder in ["webhook", "controller", "rbac", "policies", "namespace"] {

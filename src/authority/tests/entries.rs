@@ -4,8 +4,8 @@ use super::*;
 
 /// What is applied: each entry's bundle and failurePolicy.
 fn applied(observed: &Observed) -> Vec<(String, String)> {
-    let Step::ApplyConfiguration { entries, .. } = observed.step() else { panic!("{:?}", observed.step()) };
-    entries.into_iter().map(|entry| (entry.bundle, entry.failure_policy)).collect()
+    let (entries, _) = observed.applied();
+    entries.into_iter().map(|entry| (entry.pem(), entry.failure_policy)).collect()
 }
 
 fn all(bundle: &str, judging: &str) -> Vec<(String, String)> {
@@ -27,7 +27,7 @@ fn a_settled_world_needs_nothing() {
 #[test]
 fn a_bundle_that_was_changed_is_put_right_with_all_else_in_one_write() {
     for bundle in ["", "garbage", "b;", "a;b;"] {
-        let observed = settled().with(|observed| observed.entries()[1].bundle = bundle.to_owned());
+        let observed = settled().with(|observed| observed.entries()[1].set_bundle(bundle));
         assert_eq!(applied(&observed), all("a;", "Fail"), "{bundle:?}");
         assert!(!plan(&observed).is_in_sync);
     }
@@ -71,7 +71,7 @@ fn a_foreign_entry_keeps_its_policy() {
     let observed = settled().with(|observed| {
         let mut foreign = observed.entries()[0].clone();
         foreign.name = "other.example.com".to_owned();
-        observed.entries()[0].bundle.clear();
+        observed.entries()[0].set_bundle("");
         observed.entries().push(foreign);
     });
     let mut expected = all("a;", "Fail");
@@ -96,7 +96,7 @@ fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
         "nobody can be reached"
     );
     assert_eq!(external("x;", "Ignore", Memory::default()).step(), Step::SendCanary);
-    assert_eq!(applied(&external("x;", "Ignore", passed)), all("x;", "Fail"));
+    assert_eq!(applied(&external("x;", "Ignore", passed.clone())), all("x;", "Fail"));
     let settled = plan(&external("x;", "Fail", passed));
     assert_eq!((settled.step, settled.is_in_sync), (Step::Idle, true));
 }

@@ -1,13 +1,17 @@
 //! The plan against worlds that are built by hand, and against one that lives.
 
 mod entries;
+mod memory;
 mod model;
 mod restoring;
 mod rotation;
 mod simulation;
 
+use std::sync::LazyLock;
+
 use jiff::{SignedDuration, Timestamp};
-use serde_json::Value;
+use k8s_openapi::ByteString;
+use serde_json::{Value, json};
 
 use super::*;
 use crate::api::names;
@@ -38,16 +42,36 @@ fn leaf(issuer: &Certificate, made: Timestamp) -> Leaf {
     Leaf { not_before: made - SignedDuration::from_hours(1), not_after, issuer: Some(issuer.clone()) }
 }
 
+/// The entries in the manifest.
+fn shipped() -> Vec<Entry> {
+    static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
+        let text = include_str!("../../../manifests/webhook/validating-webhook-configuration.yaml");
+        let manifest: Value = serde_saphyr::from_str(text).unwrap();
+        serde_json::from_value(manifest["webhooks"].clone()).unwrap()
+    });
+    ENTRIES.clone()
+}
+
 /// The shipped entries with this bundle and this policy of the judging ones.
 fn configuration(bundle: &str, judging: &str) -> Configuration {
-    let entry = |whole: Value| {
-        let name = whole["name"].as_str().unwrap().to_owned();
-        let failure_policy = if name == names::PROTECT_ENTRY { "Ignore" } else { judging }.to_owned();
-        let whole = whole.as_object().unwrap().clone();
-        Entry { name, bundle: bundle.to_owned(), failure_policy, whole }
-    };
-    let entries = shipped_entries(names::NAMESPACE).into_iter().map(entry).collect();
+    let mut entries = shipped();
+    for entry in &mut entries {
+        entry.set_bundle(bundle);
+        if entry.name != names::PROTECT_ENTRY {
+            judging.clone_into(&mut entry.failure_policy);
+        }
+    }
     Configuration { version: version(3), entries }
+}
+
+impl Entry {
+    fn pem(&self) -> String {
+        String::from_utf8(self.bundle().to_vec()).unwrap()
+    }
+
+    fn set_bundle(&mut self, bundle: &str) {
+        self.client_config.bundle = ByteString(bundle.into());
+    }
 }
 
 /// Everything is as it should be: `a` was made at noon, and so was its leaf.
@@ -56,9 +80,8 @@ fn settled() -> Observed {
     Observed {
         now: noon() + days(1),
         lifetimes: Lifetimes::default(),
-        namespace: names::NAMESPACE.to_owned(),
+        shipped: shipped(),
         configuration: Some(configuration(&a.pem, "Fail")),
-        last_right: Some(configuration(&a.pem, "Fail")),
         mode: Mode::SelfManaged(Some(Box::new(Secrets {
             leaf: Some(leaf(&a, noon())),
             authority: AuthoritySecret {
@@ -68,7 +91,13 @@ fn settled() -> Observed {
                 former_until: None,
             },
         }))),
-        memory: Memory { held_for: days(1), canary_after: Some(days(1)), is_proven: true },
+        memory: Memory {
+            held_for: days(1),
+            canary_after: Some(days(1)),
+            is_proven: true,
+            last_right: Some(configuration("a;", "Fail")),
+            ..Memory::default()
+        },
     }
 }
 
@@ -89,6 +118,13 @@ impl Observed {
 
     fn step(&self) -> Step {
         plan(self).step
+    }
+
+    /// The step, which must be a write of the configuration: its entries, and what it puts back.
+    fn applied(&self) -> (Vec<Entry>, Vec<Change>) {
+        let Step::ApplyConfiguration(wanted, changes) = self.step() else { panic!("{:?}", self.step()) };
+        assert_eq!(wanted.version, version(3));
+        (wanted.entries, changes)
     }
 
     /// The name of the step.

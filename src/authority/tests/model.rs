@@ -5,14 +5,6 @@ use super::*;
 /// How late an API server may learn of a bundle.
 const LAG: SignedDuration = SignedDuration::from_secs(50);
 
-/// What a process remembers, as the controller does.
-#[derive(Clone, Default)]
-struct Remembered {
-    /// The bundles, since when they stand, and when the last canary came back.
-    seen: Option<(Vec<String>, Timestamp, Option<Timestamp>)>,
-    is_proven: bool,
-}
-
 /// A step that was decided and is not yet carried out.
 struct Pending {
     read: Timestamp,
@@ -31,7 +23,7 @@ pub(super) struct Model {
     pub configuration: Configuration,
     pub lifetimes: Lifetimes,
     pub webhook_is_up: bool,
-    processes: [(Remembered, Option<Pending>); 2],
+    processes: [(Memory, Option<Pending>); 2],
     authority_version: u64,
     leaf_version: u64,
     versions: u64,
@@ -45,7 +37,7 @@ pub(super) struct Model {
 }
 
 fn bundles(configuration: &Configuration) -> Vec<String> {
-    configuration.entries.iter().map(|entry| entry.bundle.clone()).collect()
+    configuration.entries.iter().map(Entry::pem).collect()
 }
 
 impl Model {
@@ -109,13 +101,8 @@ impl Model {
     }
 
     fn observed(&mut self, process: usize) -> Observed {
-        let remembered = &mut self.processes[process].0;
+        self.processes[process].0.observe(&self.configuration, self.now.duration_since(noon()));
         let now_there = bundles(&self.configuration);
-        if remembered.seen.as_ref().is_none_or(|seen| seen.0 != now_there) {
-            remembered.seen = Some((now_there.clone(), self.now, None));
-        }
-        remembered.is_proven |= self.configuration.is_strict();
-        let (_, since, canary) = remembered.seen.clone().unwrap();
         let mut leaf = self.leaf.clone();
         let known = |issuer: &Certificate| {
             self.authority.announced.as_ref() == Some(issuer)
@@ -130,14 +117,9 @@ impl Model {
             now: self.now,
             lifetimes: self.lifetimes,
             mode: Mode::SelfManaged(Some(Box::new(Secrets { authority: self.authority.clone(), leaf }))),
-            namespace: names::NAMESPACE.to_owned(),
+            shipped: shipped(),
             configuration: Some(self.configuration.clone()),
-            last_right: None,
-            memory: Memory {
-                held_for: self.now.duration_since(since),
-                canary_after: canary.map(|time| time.duration_since(since)),
-                is_proven: remembered.is_proven,
-            },
+            memory: self.processes[process].0.clone(),
         }
     }
 
@@ -191,11 +173,11 @@ impl Model {
                 self.leaf_version += 1;
                 self.leaves.push(leaf);
             }
-            Step::ApplyConfiguration { configuration, entries, .. } => {
-                if configuration == self.configuration.version {
-                    self.configuration.entries = entries;
+            Step::ApplyConfiguration(wanted, _) => {
+                if wanted.version == self.configuration.version {
+                    self.configuration.entries = wanted.entries;
                     self.configuration.version = self.next_version();
-                    let bundle = self.configuration.entries[0].bundle.clone();
+                    let bundle = self.configuration.entries[0].pem();
                     self.bundles.push((self.now, bundle));
                 }
             }
@@ -204,10 +186,8 @@ impl Model {
                     let issuer = leaf.issuer.as_ref().unwrap();
                     leaf.not_after >= self.now && bundles.iter().all(|bundle| bundle.contains(&issuer.pem))
                 });
-                let remembered = &mut self.processes[process].0;
-                if let Some(seen) = remembered.seen.as_mut().filter(|_| is_accepted && self.webhook_is_up) {
-                    seen.2 = Some(self.now);
-                    remembered.is_proven = true;
+                if is_accepted && self.webhook_is_up {
+                    self.processes[process].0.canary_came_back();
                 }
             }
         }

@@ -1,28 +1,46 @@
 //! What somebody has changed in the entries is put back, all in one write, and told by its name; what is the
 //! installation's own is left alone.
 
-use serde_json::json;
-
 use super::*;
 
 /// The entries that are written and what is put back, once `edit` has changed the settled configuration.
-fn restored(edit: impl FnOnce(&mut Vec<Entry>)) -> (Vec<Value>, String) {
-    match settled().with(|observed| edit(observed.entries())).step() {
-        Step::ApplyConfiguration { entries, changes, configuration } => {
-            assert_eq!(configuration, version(3));
-            let whole = entries.into_iter().map(|entry| {
-                assert_eq!(entry.bundle, "a;");
-                Value::Object(entry.whole)
-            });
-            (whole.collect(), describe(&changes))
-        }
-        step => panic!("{step:?}"),
-    }
+fn restored(edit: impl FnOnce(&mut Vec<Entry>)) -> (Vec<Entry>, String) {
+    let (entries, changes) = settled().with(|observed| edit(observed.entries())).applied();
+    (entries, describe(&changes))
 }
 
-/// `pointer` of the shipped entry `at` changed to `value`.
+/// Sets `field` of the entry `at` to `value`.
 fn changed(entries: &mut [Entry], at: usize, field: &str, value: Value) {
-    entries[at].whole.insert(field.to_owned(), value);
+    let mut entry = json!(entries[at]);
+    entry[field] = value;
+    entries[at] = serde_json::from_value(entry).unwrap();
+}
+
+fn set_port(entry: &mut Entry) {
+    entry.client_config.service.as_mut().unwrap().insert("port".to_owned(), json!(8443));
+}
+
+#[test]
+fn what_is_written_is_what_was_read() {
+    let webhooks = json!([
+        {"name": "one", "failurePolicy": "Ignore", "new": [1],
+            "clientConfig": {"caBundle": "aGVsbG8=", "new": 2, "service": {"port": 8443, "new": 3}}},
+        {"name": "two", "failurePolicy": "Fail", "clientConfig": {"caBundle": "/w==", "url": "https://example.com"}},
+    ]);
+    let read =
+        json!({"metadata": {"name": "covenant", "uid": "u", "resourceVersion": "7"}, "webhooks": webhooks});
+    let found: Configuration = serde_json::from_value(read).unwrap();
+    assert_eq!(found.bundles().collect::<Vec<_>>(), [&b"hello"[..], b"\xff"]);
+    assert_eq!(json!(found), json!({"metadata": {"uid": "u", "resourceVersion": "7"}, "webhooks": webhooks}));
+}
+
+#[test]
+fn the_selectors_that_api_servers_fill_in_are_no_change() {
+    let observed = settled().with(|observed| {
+        changed(observed.entries(), 0, "namespaceSelector", json!({}));
+        changed(observed.entries(), 0, "objectSelector", json!({}));
+    });
+    assert_eq!(observed.step(), Step::Idle);
 }
 
 #[test]
@@ -45,12 +63,8 @@ fn every_field_that_was_changed_is_put_back_as_shipped_and_named() {
     ];
     for (at, field, value) in cases {
         let (entries, told) = restored(|entries| changed(entries, at, field, value.clone()));
-        let shipped = shipped_entries(names::NAMESPACE);
-        let name = shipped[at]["name"].as_str().unwrap();
-        assert_eq!(told, format!("{field} of {name:?}"));
-        for (entry, shipped) in entries.into_iter().zip(shipped) {
-            assert_eq!(entry, shipped, "{value}");
-        }
+        assert_eq!(told, format!("{field} of {:?}", names::WEBHOOK_ENTRIES[at]));
+        assert_eq!(entries, configuration("a;", "Fail").entries, "{value}");
     }
 }
 
@@ -60,13 +74,11 @@ fn many_changes_are_one_write_with_bundle_and_policy() {
         changed(observed.entries(), 0, "timeoutSeconds", json!(1));
         changed(observed.entries(), 0, "matchPolicy", json!("Exact"));
         observed.entries()[0].failure_policy = "Ignore".to_owned();
-        observed.entries()[1].bundle.clear();
+        observed.entries()[1].set_bundle("");
         observed.entries()[2].failure_policy = "Fail".to_owned();
     });
-    let Step::ApplyConfiguration { entries, changes, .. } = observed.step() else {
-        panic!("{:?}", observed.step())
-    };
-    let wanted: Vec<_> = entries.into_iter().map(|entry| (entry.bundle, entry.failure_policy)).collect();
+    let (entries, changes) = observed.applied();
+    let wanted: Vec<_> = entries.into_iter().map(|entry| (entry.pem(), entry.failure_policy)).collect();
     let one = |policy: &str| ("a;".to_owned(), policy.to_owned());
     assert_eq!(wanted, [one("Fail"), one("Fail"), one("Ignore")]);
     assert_eq!(
@@ -80,10 +92,10 @@ fn many_changes_are_one_write_with_bundle_and_policy() {
 fn the_service_is_put_back_but_for_its_port() {
     let (entries, told) = restored(|entries| {
         let service = json!({"name": "other", "namespace": "n", "path": "/", "port": 8443});
-        changed(entries, 1, "clientConfig", json!({"caBundle": "x", "service": service}));
+        changed(entries, 1, "clientConfig", json!({"caBundle": "YTs=", "service": service}));
     });
     let service = json!({"name": "covenant-webhook", "namespace": "covenant-system", "path": "/validate", "port": 8443});
-    assert_eq!(entries[1]["clientConfig"], json!({"caBundle": "x", "service": service}));
+    assert_eq!(json!(entries[1].client_config), json!({"caBundle": "YTs=", "service": service}));
     assert_eq!(told, "service of \"claim.database.ayatori.ddupan.top\"");
 }
 
@@ -92,29 +104,27 @@ fn what_is_the_installations_own_is_left_alone() {
     let observed = settled().with(|observed| {
         for (at, path) in [(0, "validate"), (1, "validate"), (2, "protect")] {
             let url = format!("https://covenant.example.com/{path}");
-            changed(observed.entries(), at, "clientConfig", json!({"caBundle": "x", "url": url}));
+            changed(observed.entries(), at, "clientConfig", json!({"caBundle": "YTs=", "url": url}));
         }
         changed(observed.entries(), 0, "somethingNew", json!("kept"));
         let mut foreign = observed.entries()[0].clone();
         foreign.name = "other.example.com".to_owned();
-        foreign.whole.insert("rules".to_owned(), json!([]));
+        foreign.other.insert("rules".to_owned(), json!([]));
         observed.entries().push(foreign);
     });
     assert_eq!(observed.step(), Step::Idle);
     // Where something else is put back they are kept too.
     let observed = observed.with(|observed| changed(observed.entries(), 0, "timeoutSeconds", json!(1)));
-    let Step::ApplyConfiguration { entries, .. } = observed.step() else { panic!("{:?}", observed.step()) };
-    assert_eq!(entries[0].whole["clientConfig"]["url"], "https://covenant.example.com/validate");
-    assert_eq!(entries[0].whole["somethingNew"], "kept");
-    assert_eq!(entries[3].whole["rules"], json!([]));
+    let (entries, _) = observed.applied();
+    assert_eq!(json!(entries[0].client_config)["url"], "https://covenant.example.com/validate");
+    assert_eq!(entries[0].other["somethingNew"], "kept");
+    assert_eq!(entries[3].other["rules"], json!([]));
 }
 
 #[test]
 fn a_port_of_the_installation_is_no_change() {
     let observed = settled().with(|observed| {
-        for entry in observed.entries() {
-            entry.whole["clientConfig"]["service"]["port"] = json!(8443);
-        }
+        observed.entries().iter_mut().for_each(set_port);
     });
     assert_eq!(observed.step(), Step::Idle);
 }
@@ -122,22 +132,18 @@ fn a_port_of_the_installation_is_no_change() {
 #[test]
 fn an_entry_that_was_taken_out_comes_back_as_its_sibling_is_reached() {
     let observed = settled().with(|observed| {
-        for entry in observed.entries() {
-            entry.whole["clientConfig"]["service"]["port"] = json!(8443);
-        }
+        observed.entries().iter_mut().for_each(set_port);
         observed.entries().remove(1);
     });
-    let Step::ApplyConfiguration { entries, changes, .. } = observed.step() else {
-        panic!("{:?}", observed.step())
-    };
-    let mut shipped = shipped_entries(names::NAMESPACE)[1].clone();
-    shipped["clientConfig"]["service"]["port"] = json!(8443);
-    assert_eq!(Value::Object(entries[1].whole.clone()), shipped);
+    let (entries, changes) = observed.applied();
+    let mut expected = configuration("a;", "Fail").entries.remove(1);
+    set_port(&mut expected);
+    assert_eq!(entries[1], expected);
     assert_eq!(entries[1].failure_policy, "Fail", "it has been proven");
     assert_eq!(describe(&changes), "\"claim.database.ayatori.ddupan.top\" itself");
 
     let unproven = observed.with(|observed| observed.memory = Memory::default());
-    let Step::ApplyConfiguration { entries, .. } = unproven.step() else { panic!("{:?}", unproven.step()) };
+    let (entries, _) = unproven.applied();
     assert_eq!(entries[1].failure_policy, "Ignore", "nobody knows whether it is answered");
 }
 
@@ -152,13 +158,13 @@ fn a_configuration_without_entries_was_taken_out_of_the_way() {
 fn a_new_bundle_and_the_first_fail_are_no_repairs() {
     let observed = settled().with(|observed| {
         observed.configuration = Some(configuration("", "Ignore"));
-        observed.last_right = None;
+        observed.memory.last_right = None;
     });
-    let Step::ApplyConfiguration { changes, .. } = observed.step() else { panic!("{:?}", observed.step()) };
+    let (_, changes) = observed.applied();
     assert_eq!(changes, []);
-    let edited = observed.with(|observed| observed.last_right = Some(configuration("a;", "Fail")));
+    let edited = observed.with(|observed| observed.memory.last_right = Some(configuration("a;", "Fail")));
     assert_eq!(
-        describe(edited.step().changes()),
+        describe(&edited.applied().1),
         "caBundle, failurePolicy of \"contract.secrets.codepop.tech\"; caBundle, failurePolicy of \
          \"claim.database.ayatori.ddupan.top\"; caBundle of \"protect.database.ayatori.ddupan.top\""
     );

@@ -134,8 +134,8 @@ fn the_authority_is_changed_in_two_phases() {
     let observed = observed.with(|observed| *observed.secrets().1 = Some(leaf(&b, observed.now)));
     assert_eq!(observed.step(), Step::Idle, "an old leaf may still be shown");
     let observed = observed.with(|observed| observed.now = until + SignedDuration::from_secs(1));
-    let Step::ApplyConfiguration { entries, .. } = observed.step() else { panic!("{:?}", observed.step()) };
-    assert_eq!(entries[0].bundle, "b;");
+    let (entries, _) = observed.applied();
+    assert_eq!(entries[0].pem(), "b;");
     let observed = observed.with(|observed| observed.configuration = Some(configuration("b;", "Fail")));
     let recorded = Step::RecordAuthorities(Former { authorities: Vec::new(), until: None });
     assert_eq!(observed.step(), recorded);
@@ -159,8 +159,8 @@ fn a_lost_authority_is_replaced_and_trusted_until_its_leaf_has_expired() {
         (kept.signing, kept.trusted) = (Some(b.clone()), vec![b.clone()]);
         observed.memory = Memory::default();
     });
-    let Step::ApplyConfiguration { entries, .. } = observed.step() else { panic!("{:?}", observed.step()) };
-    assert_eq!(entries[0].bundle, "a;b;");
+    let (entries, _) = observed.applied();
+    assert_eq!(entries[0].pem(), "a;b;");
     let observed = observed.with(|observed| observed.configuration = Some(configuration("a;b;", "Fail")));
     let recorded = Step::RecordAuthorities(Former { authorities: vec![a], until: Some(noon() + days(90)) });
     assert_eq!(observed.step(), recorded);

@@ -65,7 +65,7 @@ proptest! {
         // Longer than any leaf: whatever was former is forgotten.
         live(&mut model, 20);
         let signing = model.authority.signing.clone().unwrap();
-        prop_assert!(model.configuration.entries[0].bundle.contains(&signing.pem));
+        prop_assert!(model.configuration.entries[0].pem().contains(&signing.pem));
         prop_assert!(model.configuration.is_strict());
         prop_assert_eq!(model.leaf.as_ref().unwrap().issuer.as_ref(), Some(&signing));
         if model.authority.announced.is_none() && model.authority.former_until.is_none() {

@@ -1,17 +1,11 @@
 //! Carries out one step: makes keys, signs, and sends one request. It decides nothing.
 
-use std::time::Instant;
+use serde_json::json;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use kube::Client;
-use serde_json::{Value, json};
-
-use super::canary;
-use super::memory::Remembered;
-use super::observe::{CERTIFICATE, FORMER_UNTIL, KEY, NEXT_CERTIFICATE, NEXT_KEY, Stored, TRUSTED, bundle};
+use super::observe::{CERTIFICATE, FORMER_UNTIL, KEY, NEXT_CERTIFICATE, NEXT_KEY, Stored, TRUSTED};
+use super::{Process, canary};
 use crate::api::{Kind, names};
-use crate::authority::{Entry, Former, Step, Validity, Version};
+use crate::authority::{Former, Step, Validity};
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
@@ -43,30 +37,16 @@ impl Outcome {
     }
 }
 
-/// Who carries it out, on what.
-pub(super) struct Executor<'a> {
-    pub(super) client: &'a Client,
-    /// The name that API servers ask for.
-    pub(super) service_name: &'a str,
-    /// What this pass has read and judged. A write replaces exactly these versions.
-    pub(super) stored: Option<Stored>,
-}
-
-impl Executor<'_> {
-    /// Carries it out.
-    pub(super) async fn execute(
-        &self,
-        step: &Step,
-        remembered: &mut Remembered,
-    ) -> Result<Outcome, pki::Error> {
-        Ok(match (step, &self.stored) {
+impl Process {
+    /// Carries out a step. `stored` is what the pass has read: a write replaces exactly these versions.
+    pub(super) async fn execute(&self, step: &Step, stored: Option<&Stored>) -> Result<Outcome, pki::Error> {
+        Ok(match (step, stored) {
             (Step::Idle, _) => Outcome::Done,
-            (Step::SendCanary, _) => self.send_canary(remembered).await,
-            (Step::ApplyConfiguration { configuration, entries, .. }, _) => {
-                let fields = fields(configuration, entries);
-                let name = names::WEBHOOK_CONFIGURATION;
+            (Step::SendCanary, _) => self.send_canary().await,
+            (Step::ApplyConfiguration(wanted, _), _) => {
+                let (name, patch) = (names::WEBHOOK_CONFIGURATION, json!(wanted));
                 // Server-side apply could not take out what somebody else has put in.
-                written(objects::merge(self.client, WEBHOOK_CONFIGURATIONS, name, &fields).await.map(drop))
+                written(objects::merge(&self.client, WEBHOOK_CONFIGURATIONS, name, &patch).await.map(drop))
             }
             // The other steps are planned only where both Secrets were read.
             (_, None) => Outcome::Overtaken,
@@ -80,7 +60,7 @@ impl Executor<'_> {
                 let (pem, key) = (authority.cert_pem(), authority.key_pem());
                 let changes =
                     [(NEXT_CERTIFICATE, Some(pem.as_bytes())), (NEXT_KEY, Some(key.pem().as_bytes()))];
-                written(stored_secret::replace(self.client, &stored.authority, &changes).await)
+                written(stored_secret::replace(&self.client, &stored.authority, &changes).await)
             }
             (Step::PromoteAuthority(former), Some(stored)) => {
                 self.keep_from(&stored.authority, NEXT_CERTIFICATE, NEXT_KEY, former).await
@@ -92,12 +72,10 @@ impl Executor<'_> {
         })
     }
 
-    async fn send_canary(&self, remembered: &mut Remembered) -> Outcome {
-        let sent = Instant::now();
+    async fn send_canary(&self) -> Outcome {
         let path = objects::collection(Kind::PostgreSQLInstance, None);
-        let answer = objects::create(self.client, &path, &canary::object(), true).await;
+        let answer = objects::create(&self.client, &path, &canary::object(), true).await;
         if canary::came_back(&answer) {
-            remembered.canary_came_back(sent);
             return Outcome::Done;
         }
         Outcome::NotBack(match answer {
@@ -129,13 +107,13 @@ impl Executor<'_> {
         if stored.value(KEY) != Some(key_pem) {
             changes.extend([(NEXT_CERTIFICATE, None), (NEXT_KEY, None)]);
         }
-        written(stored_secret::replace(self.client, stored, &changes).await)
+        written(stored_secret::replace(&self.client, stored, &changes).await)
     }
 
     async fn issue(&self, stored: &Stored, validity: Validity) -> Result<Outcome, pki::Error> {
         let value = |key| stored.authority.value(key).unwrap_or_default();
         let authority = Authority::from_pem(value(CERTIFICATE), value(KEY))?;
-        let name = self.service_name;
+        let name = &self.service_name();
         let request = LeafRequest::serving(name, validity.not_before, validity.not_after)
             .dns_name(name)
             .dns_name(&format!("{name}.cluster.local"));
@@ -145,38 +123,12 @@ impl Executor<'_> {
             (KEY, Some(pair.key_pem.pem().as_bytes())),
             (TRUSTED, Some(issuer.as_bytes())),
         ];
-        Ok(written(stored_secret::replace(self.client, &stored.leaf, &changes).await))
+        Ok(written(stored_secret::replace(&self.client, &stored.leaf, &changes).await))
     }
 }
 
 fn make_authority(validity: Validity) -> Result<Authority, pki::Error> {
     Authority::new(names::AUTHORITY_SECRET, validity.not_before, validity.not_after)
-}
-
-/// The entries, for exactly the version that was judged.
-fn fields(version: &Version, entries: &[Entry]) -> Value {
-    json!({
-        "apiVersion": "admissionregistration.k8s.io/v1",
-        "kind": "ValidatingWebhookConfiguration",
-        "metadata": {
-            "name": names::WEBHOOK_CONFIGURATION,
-            "uid": version.uid,
-            "resourceVersion": version.resource_version,
-        },
-        "webhooks": entries.iter().map(whole).collect::<Vec<_>>(),
-    })
-}
-
-/// An entry with its bundle and `failurePolicy`. A bundle that has not changed goes back as it was read.
-fn whole(entry: &Entry) -> Value {
-    let mut fields = entry.whole.clone();
-    fields.insert("failurePolicy".to_owned(), json!(entry.failure_policy));
-    if bundle(fields.get("clientConfig")) != entry.bundle
-        && let Some(Value::Object(config)) = fields.get_mut("clientConfig")
-    {
-        config.insert("caBundle".to_owned(), json!(STANDARD.encode(&entry.bundle)));
-    }
-    Value::Object(fields)
 }
 
 fn written(result: Result<(), RequestError>) -> Outcome {
@@ -190,26 +142,6 @@ fn written(result: Result<(), RequestError>) -> Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn what_is_written_is_what_was_read_with_bundle_and_policy() {
-        let version = Version { uid: "u".into(), resource_version: "7".into() };
-        let found = json!({"name": "one", "failurePolicy": "Ignore", "new": [1],
-            "clientConfig": {"caBundle": "b2xk", "service": {"port": 8443}}});
-        let entry = |bundle: &str| Entry {
-            name: "one".into(),
-            bundle: bundle.into(),
-            failure_policy: "Fail".into(),
-            whole: found.as_object().unwrap().clone(),
-        };
-        let written = fields(&version, &[entry("hello"), entry("old")]);
-        assert_eq!(written["metadata"], json!({"name": "covenant", "uid": "u", "resourceVersion": "7"}));
-        let whole = |bundle: &str| {
-            json!({"name": "one", "failurePolicy": "Fail", "new": [1],
-                "clientConfig": {"caBundle": bundle, "service": {"port": 8443}}})
-        };
-        assert_eq!(written["webhooks"], json!([whole("aGVsbG8="), whole("b2xk")]));
-    }
 
     #[test]
     fn who_was_overtaken_judges_again() {

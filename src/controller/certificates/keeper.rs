@@ -5,13 +5,11 @@ use std::time::{Duration, Instant};
 use futures::{FutureExt as _, StreamExt as _};
 
 use super::Process;
-use super::execute::{Executor, Outcome};
-use super::memory::Remembered;
+use super::execute::Outcome;
 use super::observe::{self, Stored};
 use super::repairs::{self, Repairs};
-use crate::api::names;
-use crate::authority::{Mode, Observed, Step, plan};
-use crate::controller::flags::Certificates;
+use crate::authority::{Memory, Mode, Observed, Step, plan};
+use crate::controller::flags::{Certificates, signed};
 use crate::process::clock;
 
 /// How long nothing may be looked at.
@@ -20,19 +18,15 @@ const POLL: Duration = Duration::from_secs(45);
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// The longest pause after something failed.
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
-/// After so many steps without a rest somebody works against us, and there is time.
-const STEPS_IN_A_ROW: u32 = 10;
 
 /// What goes from one pass to the next. Nothing of it is needed to go on after a restart.
 #[derive(Default)]
 pub(super) struct Keeper {
-    remembered: Remembered,
+    memory: Memory,
     /// What was told to a person and is not put right yet.
     told: Vec<String>,
     /// Failures in a row.
     failures: u32,
-    /// Steps in a row.
-    steps: u32,
     repairs: Repairs,
     /// The last failure that was told, so that one that lasts is one line.
     failure: Option<String>,
@@ -41,9 +35,9 @@ pub(super) struct Keeper {
 impl Keeper {
     /// Goes on for ever.
     pub(super) async fn run(mut self, process: Process) {
-        let mut changes = process.changes();
+        let (mut changes, started) = (process.changes(), Instant::now());
         loop {
-            let pause = self.pass(&process).await;
+            let pause = self.pass(&process, started).await;
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 Some(()) = changes.next() => {
@@ -55,18 +49,19 @@ impl Keeper {
     }
 
     /// One pass; how long to wait until the next.
-    async fn pass(&mut self, process: &Process) -> Duration {
+    async fn pass(&mut self, process: &Process, started: Instant) -> Duration {
         let Process { client, namespace, .. } = process;
-        let service_name = format!("{}.{namespace}.svc", names::WEBHOOK);
         let mut problems = Vec::new();
-        let configuration = observe::configuration(client, &mut self.remembered, &mut problems).await;
-        let memory = self.remembered.look(configuration.as_ref(), Instant::now());
+        let configuration = observe::configuration(client, &mut self.memory, &mut problems).await;
+        if let Some(found) = &configuration {
+            self.memory.observe(found, signed(started.elapsed()));
+        }
         let (mode, stored) = match process.certificates {
             Certificates::External => (Mode::External, None),
             Certificates::SelfManaged => {
                 let stored = Stored::read(client, namespace, &mut problems).await;
-                let parse =
-                    |stored: &Stored| stored.parse(&service_name, configuration.as_ref(), clock::now());
+                let name = process.service_name();
+                let parse = |stored: &Stored| stored.parse(&name, configuration.as_ref(), clock::now());
                 (Mode::SelfManaged(stored.as_ref().map(parse).map(Box::new)), stored)
             }
         };
@@ -74,14 +69,13 @@ impl Keeper {
             now: clock::now(),
             lifetimes: process.lifetimes,
             mode,
-            namespace: namespace.clone(),
+            shipped: observe::shipped(namespace),
             configuration,
-            last_right: self.remembered.last_right.clone(),
-            memory,
+            memory: self.memory.clone(),
         };
         let pass = plan(&observed);
         if pass.is_right {
-            self.remembered.last_right.clone_from(&observed.configuration);
+            self.memory.found_right();
         }
         process.metrics.bundle_in_sync(pass.is_in_sync);
         // What could not be read may be readable in a moment.
@@ -89,44 +83,40 @@ impl Keeper {
         problems.extend(pass.problem.map(|problem| problem.to_string()));
         self.tell(problems);
         let Some(name) = pass.step.name() else {
-            self.steps = 0;
             self.failures = 0;
             self.failure = None;
             let due = pass.due_in.and_then(|due| Duration::try_from(due).ok());
             return due.map_or(longest, |due| due.min(longest));
         };
-        if matches!(pass.step, Step::ApplyConfiguration { .. })
+        if pass.step != Step::SendCanary
             && let Err(pause) = self.repairs.take(Instant::now())
         {
             return pause;
         }
-        let executor = Executor { client, service_name: &service_name, stored };
-        let outcome = executor.execute(&pass.step, &mut self.remembered).await;
+        let outcome = process.execute(&pass.step, stored.as_ref()).await;
         let outcome = outcome.unwrap_or_else(|error| Outcome::Failed(error.to_string()));
         process.metrics.certificate_step(name, outcome.as_str());
-        if let Some(configuration) = &observed.configuration
-            && outcome == Outcome::Done
-            && !pass.step.changes().is_empty()
-        {
-            repairs::tell(process, configuration, pass.step.changes());
-        }
-        self.after(&pass.step, &outcome)
+        self.after(process, &pass.step, &outcome)
     }
 
     /// Tells what came of a step; how long to wait until the next pass.
-    fn after(&mut self, step: &Step, outcome: &Outcome) -> Duration {
+    fn after(&mut self, process: &Process, step: &Step, outcome: &Outcome) -> Duration {
         let name = step.name().unwrap_or_default();
         match outcome {
             Outcome::Done => {
                 self.failures = 0;
                 self.failure = None;
-                self.steps = self.steps.saturating_add(1);
-                if let Step::IssueLeaf(validity) = step {
-                    tracing::info!(not_after = %validity.not_after, "certificates: {name} done");
-                } else {
-                    tracing::info!("certificates: {name} done");
+                let mut not_after = None;
+                match step {
+                    Step::SendCanary => self.memory.canary_came_back(),
+                    Step::IssueLeaf(validity) => not_after = Some(validity.not_after.to_string()),
+                    Step::ApplyConfiguration(configuration, changes) if !changes.is_empty() => {
+                        repairs::tell(process, configuration, changes);
+                    }
+                    _ => {}
                 }
-                if self.steps > STEPS_IN_A_ROW { FIRST_PAUSE } else { Duration::ZERO }
+                tracing::info!(not_after, "certificates: {name} done");
+                Duration::ZERO
             }
             Outcome::Overtaken => {
                 tracing::debug!("certificates: {name} was overtaken");

@@ -7,7 +7,6 @@
 mod canary;
 mod execute;
 mod keeper;
-mod memory;
 mod observe;
 mod repairs;
 
@@ -51,6 +50,11 @@ impl Process {
     /// Starts it; it works until `ending`.
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
         tasks.spawn(ending.clone().run_until_cancelled_owned(Keeper::default().run(self)));
+    }
+
+    /// The name that API servers ask for.
+    fn service_name(&self) -> String {
+        format!("{}.{}.svc", names::WEBHOOK, self.namespace)
     }
 
     /// Something each time that one of the objects may have changed.

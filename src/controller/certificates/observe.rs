@@ -1,18 +1,15 @@
 //! Reads what a pass needs. What is read of a key is looked at here and given to nobody but the executor.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
 use kube::Client;
-use serde_json::Value;
+use serde::Deserialize;
 
-use super::memory::Remembered;
-use crate::api::{names, raw};
-use crate::authority::{AuthoritySecret, Certificate, Configuration, Entry, Leaf, Secrets, Version};
+use crate::api::names;
+use crate::authority::{AuthoritySecret, Certificate, Configuration, Entry, Leaf, Memory, Secrets};
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::pki::{self, Authority, Places, ServingPair};
-use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::facts::Lookup;
 
 /// The authority's certificate; of the other Secret the leaf with its chain.
 pub(super) const CERTIFICATE: &str = "tls.crt";
@@ -33,25 +30,32 @@ pub(super) struct Stored {
     pub(super) leaf: StoredSecret,
 }
 
+/// The entries that `manifests/webhook` ships, for a Service in `namespace`.
+pub(super) fn shipped(namespace: &str) -> Vec<Entry> {
+    #[derive(Default, Deserialize)]
+    struct Manifest {
+        webhooks: Vec<Entry>,
+    }
+    let text = include_str!("../../../manifests/webhook/validating-webhook-configuration.yaml");
+    // A test shows that it parses.
+    let manifest: Manifest = serde_saphyr::from_str(text).unwrap_or_default();
+    manifest.webhooks.into_iter().map(|entry| entry.in_namespace(namespace)).collect()
+}
+
 /// The configuration as it is now. One that is gone is forgotten; one that cannot be read is not.
 pub(super) async fn configuration(
     client: &Client,
-    remembered: &mut Remembered,
+    memory: &mut Memory,
     problems: &mut Vec<String>,
 ) -> Option<Configuration> {
     let read = objects::read(client, WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
     if matches!(read, Lookup::Absent) {
-        *remembered = Remembered::default();
+        *memory = Memory::default();
     }
     let what = format!("ValidatingWebhookConfiguration {:?}", names::WEBHOOK_CONFIGURATION);
     let absent = "so that the webhook is not asked; apply the manifests of this installation again";
-    let configuration = entries_of(&found(read, &what, absent, problems)?);
-    found(
-        configuration.map_or(Lookup::Failed(ReadFailure::Malformed), Lookup::Found),
-        &what,
-        absent,
-        problems,
-    )
+    let configuration = serde_json::from_value(found(read, &what, absent, problems)?);
+    configuration.inspect_err(|error| problems.push(format!("{what} cannot be read: {error}"))).ok()
 }
 
 impl Stored {
@@ -66,8 +70,7 @@ impl Stored {
     pub(super) fn parse(&self, name: &str, configuration: Option<&Configuration>, now: Timestamp) -> Secrets {
         let kept =
             [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE].map(|key| self.authority.value(key).unwrap_or_default());
-        let bundles =
-            configuration.iter().flat_map(|found| &found.entries).map(|entry| entry.bundle.as_bytes());
+        let bundles = configuration.into_iter().flat_map(Configuration::bundles);
         let known: Vec<_> = kept.into_iter().chain(bundles).flat_map(pki::Certificate::all_in).collect();
         Secrets { authority: authority_of(&self.authority), leaf: leaf_of(&self.leaf, name, &known, now) }
     }
@@ -131,30 +134,6 @@ fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: T
     Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })
 }
 
-/// What is said of the entries of a configuration; `None` when it is none.
-fn entries_of(configuration: &Value) -> Option<Configuration> {
-    let metadata = raw::object(Some(configuration), "metadata");
-    let text = |name| raw::text(metadata, name).map(str::to_owned);
-    let version = Version { uid: text("uid")?, resource_version: text("resourceVersion")? };
-    let entries = raw::items(Some(configuration), "webhooks").map(|entry| {
-        let text = |name| raw::text(Some(entry.value), name).unwrap_or_default().to_owned();
-        Entry {
-            name: text("name"),
-            bundle: bundle(entry.value.get("clientConfig")),
-            failure_policy: text("failurePolicy"),
-            whole: entry.value.as_object().cloned().unwrap_or_default(),
-        }
-    });
-    let entries = entries.collect();
-    Some(Configuration { version, entries })
-}
-
-/// The authorities in the `clientConfig` of an entry, as PEM.
-pub(super) fn bundle(config: Option<&Value>) -> String {
-    let encoded = raw::text(config, "caBundle").unwrap_or_default();
-    String::from_utf8_lossy(&STANDARD.decode(encoded).unwrap_or_default()).into_owned()
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -169,14 +148,10 @@ mod tests {
                 http::Response::builder().status(code).body(kube::client::Body::from(status))
             });
             let (client, mut problems) = (Client::new(service, "n"), Vec::new());
-            let known = entries_of(&json!({"metadata": {"uid": "u", "resourceVersion": "7"}}));
-            let (mut remembered, now) = (Remembered::default(), std::time::Instant::now());
-            remembered.look(known.as_ref(), now);
-            remembered.canary_came_back(now);
-            remembered.last_right.clone_from(&known);
-            assert!(configuration(&client, &mut remembered, &mut problems).await.is_none());
-            assert_eq!(remembered.look(known.as_ref(), now).is_proven, code != 404);
-            assert_eq!(remembered.last_right.is_some(), code != 404);
+            let mut memory = Memory::default();
+            memory.canary_came_back();
+            assert!(configuration(&client, &mut memory, &mut problems).await.is_none());
+            assert_eq!(memory == Memory::default(), code == 404);
             assert!(Stored::read(&client, "n", &mut problems).await.is_none());
             assert!(problems[0].starts_with(&format!("ValidatingWebhookConfiguration \"covenant\" {fault}")));
             assert!(problems[1].starts_with(&format!("Secret \"covenant-webhook-ca\" {fault}")));
@@ -193,20 +168,15 @@ mod tests {
     }
 
     #[test]
-    fn entries_are_read_and_their_bundles_decoded() {
-        let configuration = json!({"metadata": {"uid": "u", "resourceVersion": "7"}, "webhooks": [
-            {"name": "one", "failurePolicy": "Fail", "clientConfig": {"caBundle": "aGVsbG8="}},
-            {"name": "two", "failurePolicy": "Ignore", "clientConfig": {"service": {}}},
-        ]});
-        let found = entries_of(&configuration).unwrap();
-        let entry = |at: usize, name: &str, bundle: &str, policy: &str| Entry {
-            name: name.into(),
-            bundle: bundle.into(),
-            failure_policy: policy.into(),
-            whole: configuration["webhooks"][at].as_object().unwrap().clone(),
-        };
-        assert_eq!(found.entries, [entry(0, "one", "hello", "Fail"), entry(1, "two", "", "Ignore")]);
-        assert_eq!(found.version, Version { uid: "u".into(), resource_version: "7".into() });
-        assert!(entries_of(&json!([])).is_none());
+    fn the_shipped_entries_lead_to_the_namespace_of_the_installation() {
+        let entries = json!(shipped("elsewhere"));
+        for (at, name) in names::WEBHOOK_ENTRIES.into_iter().enumerate() {
+            assert_eq!(entries[at]["name"], name);
+            assert_eq!(entries[at]["clientConfig"]["service"]["namespace"], "elsewhere");
+            assert_eq!(
+                (&entries[at]["sideEffects"], &entries[at]["timeoutSeconds"]),
+                (&json!("None"), &json!(5))
+            );
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Putting back what somebody has changed in the configuration: how often, and who is told.
+//! When somebody else writes the same objects: how often the controller answers, and how it reports a repair.
 
 use std::time::{Duration, Instant};
 
@@ -9,9 +9,9 @@ use crate::api::names;
 use crate::authority::{Change, Configuration, describe};
 use crate::cluster::events::Importance;
 
-/// How often the configuration may be put right without a pause: whoever else writes it, writes in turns with us.
+/// How many writes may follow each other without a pause: another controller may undo each of them.
 const REPAIRS: u32 = 100;
-/// How long it takes until it may be put right once more.
+/// How long it takes until one more write is allowed.
 const REPAIR_EVERY: Duration = Duration::from_secs(3);
 
 /// The reason of the Event, as other controllers call it that put back what they keep.
@@ -19,7 +19,7 @@ const REASON: &str = "DriftCorrected";
 /// What was done to the configuration.
 const ACTION: &str = "Restore";
 
-/// How often the configuration may still be put right now.
+/// A token bucket for the writes to the configuration and the Secrets.
 #[derive(Default)]
 pub(super) struct Repairs {
     /// When all repairs will be available again.
