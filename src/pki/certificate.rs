@@ -20,51 +20,39 @@ pub struct Certificate {
     pub not_before: Timestamp,
     /// The last instant at which it is valid.
     pub not_after: Timestamp,
+    /// Whether it says that it may sign other certificates.
+    pub may_sign: bool,
+    /// Whether it may stand for a server: its extended key usage, where it has one, says so (RFC 5280, 4.2.1.12).
+    pub(super) may_serve: bool,
+    /// `SubjectPublicKeyInfo` in DER.
+    pub(super) public_key: Vec<u8>,
 }
 
 impl Certificate {
     /// Every certificate of a PEM text that can be read, in its order. Anything else in the text is passed over.
     pub fn all_in(pem: &[u8]) -> Vec<Self> {
-        CertificateDer::pem_slice_iter(pem).filter_map(|der| Self::of(der.ok()?)).collect()
+        CertificateDer::pem_slice_iter(pem).filter_map(|der| Self::of(&der.ok()?)).collect()
     }
 
     /// The certificate in these bytes, if it is one.
-    pub(super) fn of(der: CertificateDer<'static>) -> Option<Self> {
-        let (not_before, not_after) = {
-            let (_, parsed) = X509Certificate::from_der(&der).ok()?;
-            let validity = parsed.validity();
-            let not_before = Timestamp::from_second(validity.not_before.timestamp()).ok()?;
-            (not_before, Timestamp::from_second(validity.not_after.timestamp()).ok()?)
-        };
-        Some(Self { der, not_before, not_after })
+    pub(super) fn of(der: &CertificateDer<'static>) -> Option<Self> {
+        let (_, parsed) = X509Certificate::from_der(der).ok()?;
+        let (key_usage, extended_usage) = (parsed.key_usage().ok().flatten(), parsed.extended_key_usage());
+        Some(Self {
+            not_before: Timestamp::from_second(parsed.validity().not_before.timestamp()).ok()?,
+            not_after: Timestamp::from_second(parsed.validity().not_after.timestamp()).ok()?,
+            may_sign: parsed.is_ca() && key_usage.is_none_or(|usage| usage.value.key_cert_sign()),
+            may_serve: extended_usage
+                .is_ok_and(|usage| usage.is_none_or(|usage| usage.value.server_auth || usage.value.any)),
+            public_key: parsed.public_key().raw.to_vec(),
+            der: der.clone(),
+        })
     }
 
     /// The one PEM text for it: 64 letters a line, line feeds, one at the end.
     pub fn pem(&self) -> String {
         let block = Pem::new("CERTIFICATE", self.der.to_vec());
         pem::encode_config(&block, EncodeConfig::new().set_line_ending(LineEnding::LF))
-    }
-
-    /// Whether it says that it may sign other certificates.
-    pub fn may_sign(&self) -> bool {
-        self.parsed(|parsed| {
-            let usage = parsed.key_usage().ok().flatten();
-            parsed.is_ca() && usage.is_none_or(|usage| usage.value.key_cert_sign())
-        })
-    }
-
-    /// Whether it may stand for a server: its extended key usage, where it has one, says so (RFC 5280, 4.2.1.12).
-    pub fn may_serve(&self) -> bool {
-        self.parsed(|parsed| match parsed.extended_key_usage() {
-            Ok(Some(usage)) => usage.value.server_auth || usage.value.any,
-            Ok(None) => true,
-            Err(_) => false,
-        })
-    }
-
-    /// Whether its public key is this one (`SubjectPublicKeyInfo` in DER).
-    pub(super) fn has_public_key(&self, public_key: &[u8]) -> bool {
-        self.parsed(|parsed| parsed.public_key().raw == public_key)
     }
 
     /// Whether a client that trusts this certificate and no other accepts `chain`, leaf first, from a server that it
@@ -82,9 +70,5 @@ impl Certificate {
         let Ok(seconds) = u64::try_from(at.as_second()) else { return false };
         let at = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
         verifier.verify_server_cert(leaf, between, &name, &[], at).is_ok()
-    }
-
-    fn parsed(&self, look: impl FnOnce(&X509Certificate<'_>) -> bool) -> bool {
-        X509Certificate::from_der(&self.der).is_ok_and(|(_, parsed)| look(&parsed))
     }
 }

@@ -150,12 +150,12 @@ impl Authority {
         let refused = |reason| Error(format!("no authority: {reason}"));
         let certificate = Certificate::all_in(cert_pem).into_iter().next();
         let certificate = certificate.ok_or(refused("there is no PEM certificate"))?;
-        if !certificate.may_sign() {
+        if !certificate.may_sign {
             return Err(refused("the certificate is not that of an authority"));
         }
         let key_pem = std::str::from_utf8(key_pem).map_err(|_| refused("there is no PEM private key"))?;
         let key = KeyPair::from_pem(key_pem).map_err(|_| refused("there is no PEM private key"))?;
-        if !certificate.has_public_key(&key.subject_public_key_info()) {
+        if certificate.public_key != key.subject_public_key_info() {
             return Err(refused("the private key does not belong to the certificate"));
         }
         let issuer = Issuer::from_ca_cert_der(&certificate.der, key)

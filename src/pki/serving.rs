@@ -61,7 +61,8 @@ impl ServingPair {
             CertificateDer::pem_slice_iter(cert_pem).collect();
         let chain = chain.map_err(|_| no_certificate())?;
         let leaf = chain.first().ok_or_else(no_certificate)?;
-        let leaf = Certificate::of(leaf.clone()).ok_or_else(malformed)?;
+        let Certificate { not_before, not_after, may_serve, .. } =
+            Certificate::of(leaf).ok_or_else(malformed)?;
         let der = PrivateKeyDer::from_pem_slice(key_pem)
             .map_err(|_| Error(format!("{key} holds no PEM private key (PKCS#8, SEC1 or PKCS#1)")))?;
         let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(&der).map_err(|_| {
@@ -76,8 +77,6 @@ impl ServingPair {
             }
             _ => malformed(),
         })?;
-        let (not_before, not_after) = (leaf.not_before, leaf.not_after);
-        let may_serve = leaf.may_serve();
         Ok(Self { key: Arc::new(certified), place: certificate.clone(), not_before, not_after, may_serve })
     }
 

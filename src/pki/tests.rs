@@ -175,7 +175,7 @@ fn a_bundle_is_read_and_each_certificate_of_it_vouches_for_its_own() {
     assert_eq!(vouch("elsewhere", noon()), [false, false]);
     assert_eq!(vouch("localhost", later() + SignedDuration::from_secs(1)), [false, false]);
     assert_eq!((bundle[0].not_before, bundle[0].not_after), (noon(), later()));
-    assert!(bundle[0].may_sign() && !format!("{pair:?}{bundle:?}").contains("PRIVATE"));
+    assert!(bundle[0].may_sign && !format!("{pair:?}{bundle:?}").contains("PRIVATE"));
     assert!(pair.check("localhost", noon()).is_ok());
     let elsewhere = pair.check("elsewhere", noon()).unwrap_err();
     assert_eq!(elsewhere.to_string(), "the certificate in crt does not name elsewhere (subjectAltName)");

@@ -130,7 +130,7 @@ fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: T
     let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places).ok()?;
     // Only the name is asked about: it is for the plan to say what time means.
     pair.check(name, pair.not_after).ok()?;
-    let issuer = known.iter().find(|one| one.may_sign() && one.vouches_for(pair.chain(), name, now));
+    let issuer = known.iter().find(|one| one.may_sign && one.vouches_for(pair.chain(), name, now));
     Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })
 }
 
