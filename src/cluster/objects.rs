@@ -3,7 +3,10 @@
 //! is refused and judges again.
 
 use http::Method;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
 use kube::Client;
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 
 use super::request::{self, MERGE, OBJECT, RequestError, request};
@@ -55,7 +58,7 @@ pub async fn list(client: &Client, path: &str, fields: &[(&str, &str)]) -> Resul
     let escaped = |value: &str| value.replace('\\', r"\\").replace(',', r"\,").replace('=', r"\=");
     let selector: Vec<String> =
         fields.iter().map(|(field, value)| format!("{field}={}", escaped(value))).collect();
-    select(client, path, "fieldSelector", &selector.join(",")).await
+    Ok(page(client, path, &[("fieldSelector", &selector.join(","))]).await?.items)
 }
 
 /// Lists the objects below `path` with these labels, as they are now.
@@ -65,23 +68,27 @@ pub async fn list_labelled(
     labels: &[(&str, &str)],
 ) -> Result<Vec<Value>, ReadFailure> {
     let selector: Vec<String> = labels.iter().map(|(label, value)| format!("{label}={value}")).collect();
-    select(client, path, "labelSelector", &selector.join(",")).await
+    Ok(page(client, path, &[("labelSelector", &selector.join(","))]).await?.items)
 }
 
-async fn select(
+/// The answer to a list request.
+#[derive(Deserialize)]
+pub(super) struct Page<T> {
+    #[serde(default)]
+    pub(super) metadata: ListMeta,
+    pub(super) items: Vec<T>,
+}
+
+/// Lists the objects below `path` with these query parameters.
+pub(super) async fn page<T: DeserializeOwned>(
     client: &Client,
     path: &str,
-    parameter: &str,
-    selector: &str,
-) -> Result<Vec<Value>, ReadFailure> {
-    let target = format!("{path}?{parameter}={}", escape(selector).as_str());
-    match request::get(client, &target).await {
-        Ok(mut list) => match list.get_mut("items").map(Value::take) {
-            Some(Value::Array(items)) => Ok(items),
-            _ => Err(ReadFailure::Malformed),
-        },
-        Err(error) => Err(error.failure),
-    }
+    query: &[(&str, &str)],
+) -> Result<Page<T>, ReadFailure> {
+    let query: Vec<_> =
+        query.iter().map(|(name, value)| format!("{name}={}", escape(value).as_str())).collect();
+    let target = format!("{path}?{}", query.join("&"));
+    request(client, Method::GET, &target, OBJECT, None).await.map_err(|error| error.failure)
 }
 
 /// Creates `object` below `path`; gives what was stored.
@@ -130,7 +137,8 @@ pub async fn delete(
         "kind": "DeleteOptions",
         "preconditions": {"uid": uid, "resourceVersion": resource_version},
     });
-    request(client, Method::DELETE, &below(path, name)?, OBJECT, Some(&options)).await.map(drop)
+    // The answer may be a Secret, which must not be copied.
+    request::<IgnoredAny>(client, Method::DELETE, &below(path, name)?, OBJECT, Some(&options)).await.map(drop)
 }
 
 /// Whether a name can stand between two slashes as it is.
@@ -148,7 +156,8 @@ fn below(path: &str, name: &str) -> Result<String, RequestError> {
     Err(RequestError { object: Some(name.to_owned()), ..error })
 }
 
-fn with_query(target: &str, dry_run: bool) -> String {
+/// The address of a write.
+pub(super) fn with_query(target: &str, dry_run: bool) -> String {
     let dry_run = if dry_run { "&dryRun=All" } else { "" };
     format!("{target}?fieldManager={}{dry_run}", names::CONTROLLER)
 }

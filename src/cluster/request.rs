@@ -8,10 +8,11 @@ use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
 use kube::Client;
 use kube::client::Body;
+use kube::core::Status;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use zeroize::{Zeroize as _, Zeroizing};
 
-use crate::api::raw;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
@@ -53,17 +54,14 @@ impl RequestError {
     }
 
     /// The error in an answer: its HTTP status, and the Status object in it.
-    pub(super) fn of_answer(code: u16, status: &Value) -> Self {
-        let details = raw::object(Some(status), "details");
-        let causes = raw::items(details, "causes").map(|cause| {
-            let text = |name| raw::text(Some(cause.value), name).unwrap_or_default().to_owned();
-            (text("reason"), text("field"))
-        });
+    pub(super) fn of_answer(code: u16, status: &Status) -> Self {
+        let details = status.details.as_ref();
+        let causes = details.iter().flat_map(|details| &details.causes);
         Self {
             failure: ReadFailure::Status(code),
-            message: bounded(raw::text(Some(status), "message").unwrap_or_default(), MESSAGE_BYTES),
-            causes: causes.collect(),
-            object: raw::text(details, "name").map(str::to_owned),
+            message: bounded(&status.message, MESSAGE_BYTES),
+            causes: causes.map(|cause| (cause.reason.clone(), cause.field.clone())).collect(),
+            object: details.map(|details| details.name.clone()).filter(|name| !name.is_empty()),
         }
     }
 
@@ -150,17 +148,19 @@ pub async fn get(client: &Client, target: &str) -> Result<Value, RequestError> {
 }
 
 /// Sends a request with a JSON body, if any, and gives the JSON of the answer.
-pub(super) async fn request(
+pub(super) async fn request<T: DeserializeOwned>(
     client: &Client,
     method: Method,
     target: &str,
     media_type: &'static str,
     body: Option<&Value>,
-) -> Result<Value, RequestError> {
+) -> Result<T, RequestError> {
     let body = body.map(|body| Zeroizing::new(body.to_string().into_bytes()));
     let (code, answer) = send(client, method, target, media_type, body).await?;
-    let answer = serde_json::from_slice(&answer).unwrap_or_default();
-    if (200..300).contains(&code) { Ok(answer) } else { Err(RequestError::of_answer(code, &answer)) }
+    if !(200..300).contains(&code) {
+        return Err(RequestError::of_answer(code, &serde_json::from_slice(&answer).unwrap_or_default()));
+    }
+    serde_json::from_slice(&answer).map_err(|_| RequestError::malformed())
 }
 
 /// Sends a request whose body and answer may hold a Secret: both buffers are overwritten when dropped. Gives the HTTP status
@@ -258,10 +258,10 @@ mod tests {
     fn an_error_says_what_the_api_server_said() {
         let status = json!({"kind": "Status", "code": 422, "message": "no\nnew finalizers", "details": {"causes": [
             {"reason": "FieldValueForbidden", "field": "metadata.finalizers", "message": "no"}, {"message": "x"}]}});
-        let error = RequestError::of_answer(422, &status);
+        let error = RequestError::of_answer(422, &serde_json::from_value(status).unwrap());
         assert_eq!((error.code(), error.to_string().as_str()), (Some(422), "no new finalizers (422)"));
         assert_eq!(error.causes[0], ("FieldValueForbidden".to_owned(), "metadata.finalizers".to_owned()));
         assert_eq!(error.causes[1], (String::new(), String::new()));
-        assert_eq!(RequestError::of_answer(500, &Value::Null).message, "");
+        assert_eq!(RequestError::of_answer(500, &Status::default()).message, "");
     }
 }

@@ -10,16 +10,17 @@ use std::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::Method;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use kube::Client;
-use serde::Deserialize;
+use kube::core::Status;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use zeroize::Zeroizing;
 
-use super::objects::is_segment;
+use super::objects::{is_segment, with_query};
 use super::request::{MERGE, OBJECT, RequestError, send};
-use crate::api::{names, raw};
 use crate::rules::facts::{Lookup, OwnerReference, ReadFailure, SecretBytes, SecretFacts};
 
 /// A Secret as one read gave it, with all that a replacement must keep.
@@ -32,6 +33,7 @@ pub struct StoredSecret {
     pub resource_version: String,
     /// `metadata` as it was read: labels and annotations of others go back as they are.
     metadata: Zeroizing<String>,
+    last_write: Option<Timestamp>,
     /// `type`.
     pub type_: String,
     /// Whether nobody can change its content any more.
@@ -56,7 +58,7 @@ impl StoredSecret {
     pub fn of_json(body: &[u8], namespace: &str, name: &str) -> Option<Self> {
         let raw: Raw<'_> = serde_json::from_slice(body).ok()?;
         let identity: Identity = serde_json::from_str(raw.metadata.get()).ok()?;
-        let data = raw.data.unwrap_or_default().into_iter().map(|(key, text)| {
+        let data = raw.data.into_iter().map(|(key, text)| {
             let value = decode_value(text.unwrap_or_default())?;
             Some((key.to_owned(), value))
         });
@@ -65,10 +67,11 @@ impl StoredSecret {
             name: name.to_owned(),
             uid: identity.uid,
             resource_version: identity.resource_version,
+            last_write: identity.managed_fields.iter().filter_map(|write| write.time).max(),
             data: data.collect::<Option<_>>()?,
-            type_: raw.type_.unwrap_or_default(),
-            immutable: raw.immutable.unwrap_or_default(),
-            metadata: Zeroizing::new(String::from(Box::<str>::from(raw.metadata))),
+            type_: raw.type_,
+            immutable: raw.immutable,
+            metadata: Zeroizing::new(raw.metadata.get().to_owned()),
         })
     }
 
@@ -93,29 +96,30 @@ impl StoredSecret {
     }
 
     /// The latest time in `metadata.managedFields`.
-    pub fn last_write(&self) -> Option<jiff::Timestamp> {
-        self.metadata::<Writes>()?.managed_fields.into_iter().filter_map(|entry| Some(entry.time?.0)).max()
+    pub const fn last_write(&self) -> Option<Timestamp> {
+        self.last_write
     }
 
     /// What rules look at.
     pub fn into_facts(self) -> SecretFacts {
-        let metadata: ObjectMeta = self.metadata().unwrap_or_default();
-        let owners = metadata.owner_references.into_iter().flatten().map(|owner| OwnerReference {
+        let metadata: Metadata<'_> = self.metadata().unwrap_or_default();
+        let owners = metadata.owner_references.into_iter().map(|owner| OwnerReference {
             api_version: owner.api_version,
             kind: owner.kind,
             name: owner.name,
             uid: owner.uid,
             controller: owner.controller.unwrap_or(false),
         });
-        // An annotation may hold a copy of the content, so all are overwritten when dropped.
-        let annotations = metadata.annotations.into_iter().flatten();
-        let mut annotations: BTreeMap<_, _> =
-            annotations.map(|(key, text)| (key, SecretBytes::new(text.into_bytes()))).collect();
-        // A copy of the whole Secret.
-        annotations.remove(SecretFacts::LAST_APPLIED_ANNOTATION);
+        // The annotation of `kubectl apply` is a copy of the whole Secret. Others may hold content too, so they are
+        // overwritten when dropped.
+        let annotations =
+            metadata.annotations.into_iter().filter(|(key, _)| key != SecretFacts::LAST_APPLIED_ANNOTATION);
+        let annotations = annotations.filter_map(|(key, text)| {
+            Some((key, SecretBytes::new(String::deserialize(text).ok()?.into_bytes())))
+        });
         SecretFacts {
             owner_references: owners.collect(),
-            annotations,
+            annotations: annotations.collect(),
             terminating: metadata.deletion_timestamp.is_some(),
             type_: if self.type_.is_empty() { SecretFacts::DEFAULT_TYPE.to_owned() } else { self.type_ },
             name: self.name,
@@ -127,29 +131,45 @@ impl StoredSecret {
     }
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Writes {
-    managed_fields: Vec<ManagedFieldsEntry>,
-}
-
-#[derive(Deserialize)]
+/// A Secret on the wire. All that may hold content is borrowed from a buffer that is overwritten.
+#[derive(Deserialize, Serialize)]
+#[serde(tag = "kind", rename = "Secret", rename_all = "camelCase")]
 struct Raw<'a> {
-    // Owned, so that it can be kept and overwritten.
-    metadata: Box<RawValue>,
-    #[serde(rename = "type")]
-    type_: Option<String>,
-    immutable: Option<bool>,
-    // Base64 is borrowed from the buffer. The API server never escapes a letter of it.
-    #[serde(borrow)]
-    data: Option<BTreeMap<&'a str, Option<&'a str>>>,
+    #[serde(default)]
+    api_version: &'a str,
+    metadata: &'a RawValue,
+    #[serde(rename = "type", default, skip_serializing_if = "String::is_empty")]
+    type_: String,
+    #[serde(default, skip_serializing)]
+    immutable: bool,
+    /// In Base64, of which the API server never escapes a letter. In a merge patch, null takes a key out.
+    #[serde(default)]
+    data: BTreeMap<&'a str, Option<&'a str>>,
 }
 
+/// The metadata that every read needs.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Identity {
     uid: String,
     resource_version: String,
+    #[serde(default)]
+    managed_fields: Vec<Write>,
+}
+
+#[derive(Deserialize)]
+struct Write {
+    time: Option<Timestamp>,
+}
+
+/// The metadata that rules look at.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Metadata<'a> {
+    deletion_timestamp: Option<String>,
+    owner_references: Vec<meta::OwnerReference>,
+    #[serde(borrow)]
+    annotations: BTreeMap<String, &'a RawValue>,
 }
 
 /// Reads the Secret `namespace/name`.
@@ -226,10 +246,9 @@ async fn write(
     data: &Data<'_>,
 ) -> Result<StoredSecret, RequestError> {
     let path = if method == Method::POST { collection(namespace) } else { path(namespace, name) };
-    let target = format!("{path}?fieldManager={}", names::CONTROLLER);
     let media_type = if method == Method::PATCH { MERGE } else { OBJECT };
-    let (code, answer) =
-        send(client, method, &target, media_type, Some(encode(metadata, type_, data))).await?;
+    let body = encode(metadata, type_, data).map_err(|_| RequestError::malformed())?;
+    let (code, answer) = send(client, method, &with_query(&path, false), media_type, Some(body)).await?;
     if !(200..300).contains(&code) {
         return Err(refused(code, &answer, data));
     }
@@ -241,11 +260,10 @@ const CONFIDENTIAL: [&str; 3] = ["password", "next-password", "tls.key"];
 
 /// What the API server said. An admission webhook or policy may quote what it refuses; such an answer is not passed on.
 fn refused(code: u16, body: &[u8], data: &Data<'_>) -> RequestError {
-    let status: Value = serde_json::from_slice(body).unwrap_or_default();
-    let message = raw::text(Some(&status), "message").unwrap_or_default();
+    let status: Status = serde_json::from_slice(body).unwrap_or_default();
     let mut confidential = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key));
     let error = RequestError::of_answer(code, &status);
-    if confidential.any(|(_, value)| value.is_some_and(|value| repeats(message, value))) {
+    if confidential.any(|(_, value)| value.is_some_and(|value| repeats(&status.message, value))) {
         let message =
             format!("refused with HTTP status {code}; the reason is not shown, for it quotes the Secret");
         return RequestError { message, ..error };
@@ -282,35 +300,21 @@ fn decode_value(text: &str) -> Option<SecretBytes> {
     Some(SecretBytes::from(bytes))
 }
 
-/// The whole body, in one buffer that is large enough from the start: a buffer that grows leaves copies behind. A key without
-/// a value becomes null.
-fn encode(metadata: &str, type_: &str, data: &Data<'_>) -> Zeroizing<Vec<u8>> {
+/// The whole body, in one buffer that is large enough from the start: a buffer that grows leaves copies behind.
+fn encode(metadata: &str, type_: &str, data: &Data<'_>) -> serde_json::Result<Zeroizing<Vec<u8>>> {
     let size: usize = data.iter().map(|(key, value)| key.len() + value.map_or(0, <[u8]>::len) * 2 + 16).sum();
-    let mut body = Zeroizing::new(Vec::with_capacity(size + metadata.len() + 256));
-    body.extend_from_slice(br#"{"apiVersion":"v1","kind":"Secret","metadata":"#);
-    body.extend_from_slice(metadata.as_bytes());
-    if !type_.is_empty() {
-        body.extend_from_slice(br#","type":"#);
-        body.extend_from_slice(Value::from(type_).to_string().as_bytes());
-    }
-    body.extend_from_slice(br#","data":{"#);
-    for (at, (key, value)) in data.iter().enumerate() {
-        if at > 0 {
-            body.push(b',');
-        }
-        // A key of a Secret holds letters, digits and `-_.` alone, so nothing is to be escaped.
-        body.extend_from_slice(format!("\"{key}\":").as_bytes());
-        let Some(value) = value else {
-            body.extend_from_slice(b"null");
-            continue;
-        };
-        let text = Zeroizing::new(STANDARD.encode(value));
-        for part in ["\"", text.as_str(), "\""] {
-            body.extend_from_slice(part.as_bytes());
-        }
-    }
-    body.extend_from_slice(b"}}");
-    body
+    let mut body = Zeroizing::new(Vec::with_capacity(size + metadata.len() + type_.len() + 256));
+    let base64 = |value: &[u8]| Zeroizing::new(STANDARD.encode(value));
+    let encoded: Vec<_> = data.iter().map(|(key, value)| (*key, value.map(base64))).collect();
+    let secret = Raw {
+        api_version: "v1",
+        metadata: serde_json::from_str(metadata)?,
+        type_: type_.to_owned(),
+        immutable: false,
+        data: encoded.iter().map(|(key, text)| (*key, text.as_deref().map(String::as_str))).collect(),
+    };
+    serde_json::to_writer(&mut *body, &secret)?;
+    Ok(body)
 }
 
 #[cfg(test)]

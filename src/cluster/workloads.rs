@@ -2,26 +2,20 @@
 
 use http::Method;
 use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ListMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::Client;
 use kube::core::Selector;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 
-use super::request::{MERGE, OBJECT, RequestError, request, send};
+use super::objects::{self, with_query};
+use super::request::{MERGE, RequestError, request};
 use crate::api::names;
-use crate::format::uri::escape;
 use crate::rules::facts::ReadFailure;
 
 /// How many Pods are in memory at a time.
-const PAGE: usize = 100;
-
-#[derive(Deserialize)]
-struct Page<T> {
-    metadata: ListMeta,
-    items: Vec<T>,
-}
+const PAGE: &str = "100";
 
 /// Calls `each` for the Pods that match a workload's `spec.selector`.
 pub async fn for_each_pod<T: DeserializeOwned>(
@@ -32,19 +26,17 @@ pub async fn for_each_pod<T: DeserializeOwned>(
 ) -> Result<(), ReadFailure> {
     let selector =
         LabelSelector::deserialize(selector).ok().and_then(|labels| Selector::try_from(labels).ok());
-    let selector = escape(&selector.ok_or(ReadFailure::Malformed)?.to_string());
-    let first =
-        format!("/api/v1/namespaces/{namespace}/pods?limit={PAGE}&labelSelector={}", selector.as_str());
-    let mut target = first.clone();
+    let selector = selector.ok_or(ReadFailure::Malformed)?.to_string();
+    let path = format!("/api/v1/namespaces/{namespace}/pods");
+    let mut token = String::new();
     loop {
-        let page: Page<T> = match send(client, Method::GET, &target, OBJECT, None).await {
-            Ok((200, body)) => serde_json::from_slice(&body).map_err(|_| ReadFailure::Malformed)?,
-            Ok((code, _)) => return Err(ReadFailure::Status(code)),
-            Err(error) => return Err(error.failure),
-        };
+        let query = [("limit", PAGE), ("labelSelector", &selector), ("continue", &token)];
+        let page = objects::page(client, &path, &query).await?;
         page.items.into_iter().for_each(&mut each);
-        let Some(token) = page.metadata.continue_.filter(|token| !token.is_empty()) else { return Ok(()) };
-        target = format!("{first}&continue={}", escape(&token).as_str());
+        token = page.metadata.continue_.unwrap_or_default();
+        if token.is_empty() {
+            return Ok(());
+        }
     }
 }
 
@@ -58,9 +50,9 @@ pub struct RestartPatch {
 impl RestartPatch {
     /// The patch for a change of the Secret at the time `changed`.
     pub fn new(namespace: &str, kind: &str, name: &str, resource_version: &str, changed: Timestamp) -> Self {
-        let (resource, manager) = (kind.to_ascii_lowercase() + "s", names::CONTROLLER);
+        let resource = kind.to_ascii_lowercase() + "s";
         Self {
-            target: format!("/apis/apps/v1/namespaces/{namespace}/{resource}/{name}?fieldManager={manager}"),
+            target: format!("/apis/apps/v1/namespaces/{namespace}/{resource}/{name}"),
             body: json!({
                 "metadata": {"resourceVersion": resource_version},
                 "spec": {"template": {"metadata": {"annotations": {names::SECRET_CHANGED_ANNOTATION: changed}}}},
@@ -70,7 +62,7 @@ impl RestartPatch {
 
     /// Sends it.
     pub async fn send(&self, client: &Client, dry_run: bool) -> Result<(), RequestError> {
-        let target = format!("{}{}", self.target, if dry_run { "&dryRun=All" } else { "" });
-        request(client, Method::PATCH, &target, MERGE, Some(&self.body)).await.map(drop)
+        let target = with_query(&self.target, dry_run);
+        request::<IgnoredAny>(client, Method::PATCH, &target, MERGE, Some(&self.body)).await.map(drop)
     }
 }

@@ -11,10 +11,13 @@ const BODY: &str = r#"{"kind":"Secret","apiVersion":"v1","metadata":{"name":"s",
 fn rules_see_content_and_identity_and_no_copy_of_the_secret() {
     let body = r#"{"kind":"Secret","apiVersion":"v1","metadata":{"name":"s","namespace":"n","uid":"u",
         "resourceVersion":"7","annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\"x\":\"canary\"}",
-        "secrets.codepop.tech/rotated-at":"2026-01-01T00:00:00Z"},"managedFields":[{"manager":"m"}],
+        "secrets.codepop.tech/rotated-at":"2026-01-01T00:00:00Z"},
+        "managedFields":[{"time":"2026-01-03T00:00:00Z","fieldsV1":{}},{"manager":"m"},{"time":"2026-01-02T00:00:00Z"}],
         "ownerReferences":[{"apiVersion":"v1","kind":"K","name":"o","uid":"p","controller":true}]},
         "data":{"A":"aGVsbG8=","empty":"","none":null},"immutable":true}"#;
-    let secret = StoredSecret::of_json(body.as_bytes(), "n", "s").unwrap().into_facts();
+    let secret = StoredSecret::of_json(body.as_bytes(), "n", "s").unwrap();
+    assert_eq!(secret.last_write(), "2026-01-03T00:00:00Z".parse().ok());
+    let secret = secret.into_facts();
     assert_eq!((secret.uid.as_str(), secret.resource_version.as_str()), ("u", "7"));
     assert_eq!((secret.value("A"), secret.type_.as_str()), (Some(&b"hello"[..]), "Opaque"));
     assert_eq!((secret.value("empty"), secret.value("none")), (Some(&b""[..]), Some(&b""[..])));
@@ -47,8 +50,9 @@ fn a_replacement_keeps_what_it_does_not_name() {
     assert_eq!((secret.uid.as_str(), secret.resource_version.as_str()), ("u", "7"));
     assert_eq!(secret.value("kept"), Some(&b"hello"[..]));
     let data = replaced(&secret, &[("old", None), ("new", Some(b"\x00\xff")), ("gone", None)]);
-    let body = encode(&secret.metadata, &secret.type_, &data);
+    let body = encode(&secret.metadata, &secret.type_, &data).unwrap();
     let body: Value = serde_json::from_slice(&body).unwrap();
+    assert_eq!((&body["apiVersion"], &body["kind"]), (&json!("v1"), &json!("Secret")));
     assert_eq!(body["data"], json!({"kept": "aGVsbG8=", "new": "AP8="}));
     assert_eq!(body["metadata"]["annotations"], json!({"a": "b \" c"}));
     assert_eq!((&body["metadata"]["uid"], &body["type"]), (&json!("u"), &json!("x/y")));
@@ -75,7 +79,7 @@ fn a_secret_without_data_is_a_secret_and_debug_shows_nothing_of_it() {
     let empty = r#"{"metadata":{"uid":"u","resourceVersion":"1","labels":{"a":"canary"}},"type":"Opaque"}"#;
     let secret = StoredSecret::of_json(empty.as_bytes(), "n", "s").unwrap();
     assert_eq!(secret.value("tls.key"), None);
-    let body = encode("{}", "", &replaced(&secret, &[("tls.key", Some(b"canary"))]));
+    let body = encode("{}", "", &replaced(&secret, &[("tls.key", Some(b"canary"))])).unwrap();
     assert_eq!(serde_json::from_slice::<Value>(&body).unwrap()["data"]["tls.key"], json!("Y2FuYXJ5"));
     assert!(!format!("{secret:?}").contains("canary"));
     assert!(StoredSecret::of_json(b"[]", "n", "s").is_none());
