@@ -34,7 +34,9 @@ pub async fn connect(kubeconfig: Option<&Path>, process: &str) -> Result<Client,
 
 /// The same, of which nothing is written while the fence is closed.
 pub async fn fenced(kubeconfig: Option<&Path>, process: &str, fence: &Fence) -> Result<Client, StartError> {
-    client(config(kubeconfig).await?, process, fence)
+    let config =
+        if kubeconfig.is_none() && is_in_pod() { of_pod() } else { of_kubeconfig(kubeconfig, None).await };
+    client(config?, process, fence)
 }
 
 /// A client for the cluster that a person means, by which nothing is ever written. It is found as kubectl finds it: in the file
@@ -44,11 +46,8 @@ pub async fn of_person(
     context: Option<&str>,
     process: &str,
 ) -> Result<Client, StartError> {
-    let config = match kubeconfig {
-        Some(path) => of_file(path, context).await,
-        None if context.is_none() && is_in_pod() && !has_usual_file() => config(None).await,
-        None => of_usual_files(context).await,
-    };
+    let is_pods_own = kubeconfig.is_none() && context.is_none() && is_in_pod() && !has_usual_file();
+    let config = if is_pods_own { of_pod() } else { of_kubeconfig(kubeconfig, context).await };
     client(config?, process, &Fence::closed())
 }
 
@@ -83,17 +82,11 @@ fn client(mut config: Config, process: &str, fence: &Fence) -> Result<Client, St
     })
 }
 
-async fn config(kubeconfig: Option<&Path>) -> Result<Config, StartError> {
-    if let Some(path) = kubeconfig {
-        return of_file(path, None).await;
-    }
-    if is_in_pod() {
-        return Config::incluster().map_err(|error| {
-            let what = format!("the pod's own service account cannot be used: {error}");
-            StartError::configuration(what, "mount a service account token, or say which kubeconfig to use")
-        });
-    }
-    of_usual_files(None).await
+fn of_pod() -> Result<Config, StartError> {
+    Config::incluster().map_err(|error| {
+        let what = format!("the pod's own service account cannot be used: {error}");
+        StartError::configuration(what, "mount a service account token, or say which kubeconfig to use")
+    })
 }
 
 fn is_in_pod() -> bool {
@@ -105,50 +98,35 @@ fn has_usual_file() -> bool {
         || std::env::home_dir().is_some_and(|home| home.join(".kube/config").is_file())
 }
 
-async fn of_file(path: &Path, context: Option<&str>) -> Result<Config, StartError> {
-    let broken = |error: &dyn std::fmt::Display| {
-        let what = format!("--kubeconfig {}: {}", path.display(), first_lines(error));
-        StartError::configuration(what, "give a readable kubeconfig whose current context is complete")
-    };
-    let file = Kubeconfig::read_from(path).map_err(|error| match error {
-        KubeconfigError::ReadConfig(cause, _) => broken(&format!("cannot be read: {cause}")),
-        other => broken(&other),
-    })?;
-    let options = options(&file, context)?;
-    Config::from_custom_kubeconfig(file, &options).await.map_err(|error| broken(&error))
-}
-
-/// Those of `$KUBECONFIG`, else `~/.kube/config`.
-async fn of_usual_files(context: Option<&str>) -> Result<Config, StartError> {
-    let broken = |error: KubeconfigError| {
-        let why = match error {
-            KubeconfigError::ReadConfig(cause, path) => format!("{} cannot be read: {cause}", path.display()),
-            other => first_lines(&other),
-        };
-        StartError::configuration(
-            format!("no usable kubeconfig: {why}"),
-            "give --kubeconfig, set KUBECONFIG or write ~/.kube/config",
-        )
-    };
-    let file = Kubeconfig::read().map_err(broken)?;
-    let options = options(&file, context)?;
+/// From the file at `path`; without one from those of `$KUBECONFIG`, else `~/.kube/config`.
+async fn of_kubeconfig(path: Option<&Path>, context: Option<&str>) -> Result<Config, StartError> {
+    let broken = |error| unusable(path, error);
+    let file = path.map_or_else(Kubeconfig::read, Kubeconfig::read_from).map_err(broken)?;
+    if let Some(name) = context.filter(|name| file.contexts.iter().all(|known| known.name != *name)) {
+        let what = format!("--context {name}: the kubeconfig has no context of this name");
+        return Err(StartError::configuration(what, "kubectl config get-contexts lists them"));
+    }
+    let options = KubeConfigOptions { context: context.map(str::to_owned), ..KubeConfigOptions::default() };
     Config::from_custom_kubeconfig(file, &options).await.map_err(broken)
 }
 
-fn options(file: &Kubeconfig, context: Option<&str>) -> Result<KubeConfigOptions, StartError> {
-    let unknown = context.filter(|name| file.contexts.iter().all(|known| known.name != *name));
-    match unknown {
-        Some(name) => Err(StartError::configuration(
-            format!("--context {name}: the kubeconfig has no context of this name"),
-            "kubectl config get-contexts lists them",
-        )),
-        None => Ok(KubeConfigOptions { context: context.map(str::to_owned), ..KubeConfigOptions::default() }),
+fn unusable(path: Option<&Path>, error: KubeconfigError) -> StartError {
+    let why = match error {
+        KubeconfigError::ReadConfig(cause, _) if path.is_some() => format!("cannot be read: {cause}"),
+        KubeconfigError::ReadConfig(cause, file) => format!("{} cannot be read: {cause}", file.display()),
+        // The parser shows the lines around a fault, which may hold a token; its first line says what is wrong.
+        other => other.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned(),
+    };
+    match path {
+        Some(path) => StartError::configuration(
+            format!("--kubeconfig {}: {why}", path.display()),
+            "give a readable kubeconfig whose current context is complete",
+        ),
+        None => StartError::configuration(
+            format!("no usable kubeconfig: {why}"),
+            "give --kubeconfig, set KUBECONFIG or write ~/.kube/config",
+        ),
     }
-}
-
-/// The parser of the file shows the lines around a fault, which may hold a token; its first line says what is wrong.
-fn first_lines(error: &dyn std::fmt::Display) -> String {
-    error.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned()
 }
 
 #[cfg(test)]
