@@ -2,14 +2,12 @@
 //! what it tells about.
 
 use std::collections::HashMap;
-use std::fmt::Write as _;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::Client;
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
 
 use super::objects;
 use super::request::{RequestError, bounded};
@@ -106,7 +104,7 @@ impl Recorder {
             objects::merge(&self.client, &path, &again.name, &json!({"series": series})).await?;
             again
         } else {
-            let name = event_name(text("/regarding/name"), now.as_nanosecond());
+            let name = event_name(text("/regarding/name"), text("/regarding/uid"), now.as_nanosecond());
             let mut first = event.clone();
             if let Some(fields) = first.as_object_mut() {
                 let metadata = json!({"name": name, "namespace": text("/metadata/namespace")});
@@ -132,23 +130,10 @@ impl Recorder {
     }
 }
 
-/// The name of an Event about the object of this name: that name and the time, as everybody's Events are named. A name too long
-/// for that is cut, with a part of its hash in place of the rest.
-fn event_name(object: &str, nanoseconds: i128) -> String {
-    const HASH_BYTES: usize = 5;
-    let time = format!(".{nanoseconds:x}");
-    let whole = format!("{object}{time}");
-    if whole.len() <= NAME_BYTES {
-        return whole;
-    }
-    let mut hash = "-".to_owned();
-    for byte in Sha256::digest(object).iter().take(HASH_BYTES) {
-        let _ = write!(hash, "{byte:02x}");
-    }
-    let room = NAME_BYTES.saturating_sub(hash.len() + time.len());
-    let kept = object.get(..object.floor_char_boundary(room)).unwrap_or_default();
-    let kept = kept.trim_end_matches(|letter: char| !letter.is_ascii_alphanumeric());
-    format!("{kept}{hash}{time}")
+/// The name of an Event: the name of its object and the time, as client-go has it. The UID replaces a name that is too long.
+fn event_name(name: &str, uid: &str, nanoseconds: i128) -> String {
+    let whole = format!("{name}.{nanoseconds:x}");
+    if whole.len() <= NAME_BYTES { whole } else { format!("{uid}.{nanoseconds:x}") }
 }
 
 #[cfg(test)]
@@ -169,20 +154,11 @@ mod tests {
 
     #[test]
     fn the_longest_names_have_events_too() {
-        let name = |object: &str| event_name(object, 0x17c5_0000_0000_0000);
+        let name = |object: &str| event_name(object, "u", 0x17c5_0000_0000_0000);
         assert_eq!(name("web"), "web.17c5000000000000");
         let fits = "a".repeat(236);
         assert_eq!(name(&fits), format!("{fits}.17c5000000000000"));
-        // Cut at a place where no name may end.
-        let long = format!("{}.-{}", "a".repeat(224), "b".repeat(27));
-        let cut = name(&long);
-        assert_eq!(cut.len(), 252, "{cut}");
-        assert!(
-            cut.starts_with(&format!("{}-", "a".repeat(224))) && cut.ends_with(".17c5000000000000"),
-            "{cut}"
-        );
-        let other = name(&format!("{}.-{}", "a".repeat(224), "c".repeat(27)));
-        assert_ne!(cut, other, "two long names have two names");
+        assert_eq!(name(&"a".repeat(237)), "u.17c5000000000000");
     }
 
     #[tokio::test]
