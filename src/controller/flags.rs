@@ -214,16 +214,15 @@ mod tests {
             ("--evaluation-steps", "100000001", "100000001 is not in 1..=100000000"),
             ("--clock-skew", "2h", "must be a duration from 0s to 1h, such as 90s or 5m"),
             ("--recheck-interval", "1s", "must be a duration from 10s to 24h, such as 90s or 5m"),
-            ("--certificates", "me", "must be one of external, self-managed"),
+            ("--certificates", "me", "[possible values: external, self-managed]"),
         ] {
             let error = read(&[flag, value]).unwrap_err();
-            assert_eq!(error, format!("{flag}: invalid value \"{value}\": {right}; see --help"));
+            assert!(error.starts_with(&format!("invalid value '{value}' for '{flag} <")), "{error}");
+            assert!(error.ends_with(&format!(" {right}; see --help")), "{error}");
         }
-        assert!(
-            read(&["--watch-namespace", "A_b"]).unwrap_err().starts_with("--watch-namespace: invalid value")
-        );
-        assert!(
-            read(&["--leader-elect", "perhaps"]).unwrap_err().starts_with("--leader-elect: invalid value")
-        );
+        for (flag, value) in [("--watch-namespace", "A_b"), ("--leader-elect", "perhaps")] {
+            let error = read(&[flag, value]).unwrap_err();
+            assert!(error.starts_with(&format!("invalid value '{value}' for '{flag}")), "{error}");
+        }
     }
 }

@@ -8,9 +8,9 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::ErrorKind;
 
-use super::exit::{StartError, one_line};
+use super::exit::StartError;
 use super::telemetry::{LogFormat, LogLevel};
 use crate::api::names;
 use crate::format;
@@ -96,42 +96,12 @@ pub fn parse<F: clap::Parser>(arguments: impl IntoIterator<Item = OsString>) -> 
     })
 }
 
-/// What is wrong, on one line, without the usage text.
+/// What is wrong, in clap's words, without the usage text.
 fn wrong(error: &clap::Error) -> String {
-    let text = |kind| match error.get(kind) {
-        Some(ContextValue::String(text)) => Some(text.clone()),
-        Some(ContextValue::Strings(texts)) => Some(texts.join(", ")),
-        _ => None,
-    };
-    let flag = text(ContextKind::InvalidArg).map(|argument| flag_name(&argument).to_owned());
-    let value = text(ContextKind::InvalidValue);
-    let source = std::error::Error::source(error).map(ToString::to_string);
-    match (error.kind(), flag, value) {
-        (ErrorKind::UnknownArgument, Some(flag), _) => match text(ContextKind::SuggestedArg) {
-            Some(known) => format!("{flag}: no such flag, did you mean {known}?"),
-            None => format!("{flag}: no such flag"),
-        },
-        (_, Some(flag), Some(value)) if !value.is_empty() || source.is_some() => {
-            let right = source
-                .or_else(|| text(ContextKind::ValidValue).map(|valid| format!("must be one of {valid}")));
-            match right {
-                Some(right) => format!("{flag}: invalid value {value:?}: {right}"),
-                None => format!("{flag}: invalid value {value:?}"),
-            }
-        }
-        (ErrorKind::InvalidValue, Some(flag), _) => format!("{flag}: a value is required"),
-        (ErrorKind::ArgumentConflict, Some(flag), _) => format!("{flag}: given more than once"),
-        _ => {
-            let rendered = error.render().to_string();
-            let first = rendered.split("\n\n").next().unwrap_or_default();
-            one_line(first.strip_prefix("error: ").unwrap_or(first))
-        }
-    }
-}
-
-/// `--name` of `--name <VALUE>`.
-fn flag_name(argument: &str) -> &str {
-    argument.split([' ', '=', '[']).next().unwrap_or(argument)
+    let rendered = error.render().to_string();
+    let paragraphs = rendered.trim_start_matches("error: ").split("\n\n");
+    let said = paragraphs.take_while(|text| !text.starts_with("Usage:") && !text.starts_with("For more"));
+    said.map(|text| text.trim_start_matches("  tip: ")).collect::<Vec<_>>().join("; ")
 }
 
 /// A Go duration from `least` to `most`, for `value_parser`.
@@ -185,7 +155,7 @@ mod tests {
         #[command(flatten)]
         shared: SharedFlags,
         /// How long.
-        #[arg(long, default_value = "5m", value_parser = duration_between("10s", "24h"))]
+        #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration_between("10s", "24h"))]
         recheck_interval: Duration,
     }
 
@@ -207,30 +177,39 @@ mod tests {
         for (arguments, expected) in [
             (
                 &["--recheck-interval", "30d"][..],
-                "--recheck-interval: invalid value \"30d\": must be a duration from 10s to 24h, such as 90s or 5m; see --help",
+                "invalid value '30d' for '--recheck-interval <DURATION>': must be a duration from 10s to 24h, such as 90s or 5m; see --help",
             ),
             (
                 &["--recheck-interval", "1s"],
-                "--recheck-interval: invalid value \"1s\": must be a duration from 10s to 24h, such as 90s or 5m; see --help",
+                "invalid value '1s' for '--recheck-interval <DURATION>': must be a duration from 10s to 24h, such as 90s or 5m; see --help",
             ),
             (
                 &["--log-level", "loud"],
-                "--log-level: invalid value \"loud\": must be one of error, warn, info, debug, trace; see --help",
+                "invalid value 'loud' for '--log-level <LEVEL>' [possible values: error, warn, info, debug, trace]; see --help",
             ),
             (
                 &["--metrics-listen", "8080"],
-                "--metrics-listen: invalid value \"8080\": must be an IP address and a port, such as 0.0.0.0:8080 or [::]:8080; see --help",
+                "invalid value '8080' for '--metrics-listen <ADDRESS:PORT>': must be an IP address and a port, such as 0.0.0.0:8080 or [::]:8080; see --help",
             ),
             (
                 &["--credential-path", "secret/../x"],
-                "--credential-path: invalid value \"secret/../x\": must be MOUNT/PREFIX, such as secret/teams, without empty, '.', '..' or encoded segments; see --help",
+                "invalid value 'secret/../x' for '--credential-path <MOUNT/PREFIX>': must be MOUNT/PREFIX, such as secret/teams, without empty, '.', '..' or encoded segments; see --help",
             ),
-            (&["--namespac", "x"], "--namespac: no such flag, did you mean --namespace?; see --help"),
-            (&["--namespace"], "--namespace: a value is required; see --help"),
-            (&["--namespace", "a", "--namespace", "b"], "--namespace: given more than once; see --help"),
+            (
+                &["--namespac", "x"],
+                "unexpected argument '--namespac' found; a similar argument exists: '--namespace'; see --help",
+            ),
+            (
+                &["--namespace"],
+                "a value is required for '--namespace <NAME>' but none was supplied; see --help",
+            ),
+            (
+                &["--namespace", "a", "--namespace", "b"],
+                "the argument '--namespace <NAME>' cannot be used multiple times; see --help",
+            ),
             (
                 &["--external-secret-api-version", "v1"],
-                "--external-secret-api-version: invalid value \"v1\": must be such as external-secrets.io/v1; see --help",
+                "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be such as external-secrets.io/v1; see --help",
             ),
         ] {
             let error = read(arguments).unwrap_err();

@@ -118,8 +118,8 @@ fn a_certificate_has_exactly_one_source() {
     }
     for name in ["tls", "/tls", "a/", "a/b/c", "A/tls", "a/TLS"] {
         let flag = format!("--tls-secret={name}");
-        let expected = format!("--tls-secret: invalid value {name:?}: must be NAMESPACE/NAME");
-        refuses(WEBHOOK, &[&flag], &[&expected]);
+        let expected = format!("invalid value '{name}' for '--tls-secret");
+        refuses(WEBHOOK, &[&flag], &[&expected, "must be NAMESPACE/NAME"]);
     }
 }
 
