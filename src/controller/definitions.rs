@@ -101,16 +101,7 @@ fn fault(document: &Value, kind: Kind) -> Option<String> {
             missing.push(format!("the selectable field {path}"));
         }
     }
-    // Of the metadata the API server publishes its own schema.
-    let drops_nothing = keeps_unknown_fields(served);
-    for part in ["spec", "status"] {
-        let of = |schema: &'static JSONSchemaProps| schema.properties.as_ref()?.get(part);
-        match (of(kind.schema()), served.get("properties").and_then(|properties| properties.get(part))) {
-            (Some(wanted), Some(served)) => properties(wanted, served, part, &mut missing),
-            (Some(_), None) if !drops_nothing => missing.push(part.to_owned()),
-            (Some(_) | None, _) => {}
-        }
-    }
+    properties(kind.schema(), served, "", &mut missing);
     (!missing.is_empty()).then(|| {
         let listed = text::listed(missing.iter().map(String::as_str), FAULTS).replace('"', "");
         format!("the definition of {} is of another version: it lacks {listed}", kind.plural())
@@ -135,20 +126,16 @@ fn has_status(document: &Value, kind: Kind) -> bool {
     document.get("paths").and_then(|paths| paths.get(&path)).is_some()
 }
 
-/// Whether nothing is dropped below this schema, whether it knows it or not.
-fn keeps_unknown_fields(served: &Value) -> bool {
-    served.get("x-kubernetes-preserve-unknown-fields") == Some(&Value::Bool(true))
-}
-
 /// The fields of our own schema that the served one has not, by their paths. Below a field that is missing nothing is named.
 fn properties(wanted: &JSONSchemaProps, served: &Value, path: &str, missing: &mut Vec<String>) {
-    if keeps_unknown_fields(served) {
-        return;
-    }
+    let drops_nothing = served.get("x-kubernetes-preserve-unknown-fields") == Some(&Value::Bool(true));
     for (name, field) in wanted.properties.iter().flatten() {
-        let below = format!("{path}.{name}");
+        let below = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
         match served.get("properties").and_then(|properties| properties.get(name)) {
+            // Of the metadata the API server publishes its own schema.
+            _ if below == "metadata" => {}
             Some(found) => properties(field, found, &below, missing),
+            None if drops_nothing => {}
             None => missing.push(below),
         }
     }
