@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
-use super::exit::Failure;
 use super::{check, crds, status};
 use crate::format;
 
@@ -141,21 +140,12 @@ fn without_separator(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsStr
     arguments
 }
 
-/// What is wrong, without the usage text and without the advice to pass an unknown flag as a value.
-pub fn wrong(error: &clap::Error) -> Failure {
-    let rendered = error.render().to_string();
-    let usage =
-        rendered.find("\n\nUsage:").or_else(|| rendered.find("\n\nFor more")).unwrap_or(rendered.len());
-    let text = rendered.get(..usage).unwrap_or_default();
-    let text = text.split("\n\n  tip: to pass ").next().unwrap_or_default().replace("\n\n  tip: ", "; ");
-    Failure::new(text.strip_prefix("error: ").unwrap_or(&text).trim_end(), "see --help")
-}
-
 #[cfg(test)]
 mod tests {
     use clap::error::ErrorKind;
 
     use super::*;
+    use crate::process::flags::wrong;
 
     fn line(arguments: &[&str]) -> Result<Command, clap::Error> {
         read(std::iter::once("covenant").chain(arguments.iter().copied()).map(OsString::from))
@@ -193,7 +183,7 @@ mod tests {
                 "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be such as external-secrets.io/v1; see --help",
             ),
         ] {
-            assert_eq!(wrong(&line(arguments).unwrap_err()).to_string(), expected);
+            assert_eq!(wrong(&line(arguments).unwrap_err()) + "; see --help", expected);
         }
     }
 
@@ -204,7 +194,7 @@ mod tests {
             let Ok(Command::Demo(flags)) = line(arguments) else { panic!("{arguments:?}") };
             assert!(flags.once);
         }
-        let error = wrong(&line(&["demo", "--kubernetes-version", "1.12"]).unwrap_err()).to_string();
+        let error = wrong(&line(&["demo", "--kubernetes-version", "1.12"]).unwrap_err());
         assert!(error.contains("1.12") && error.contains("1.37"), "{error}");
     }
 

@@ -40,7 +40,7 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
             ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
                 print(&error.to_string()).and(Ok(Code::Unusable))
             }
-            _ => Err(args::wrong(&error)),
+            _ => Err(Failure::new(crate::process::flags::wrong(&error), "see --help")),
         },
     };
     match done {

@@ -96,12 +96,13 @@ pub fn parse<F: clap::Parser>(arguments: impl IntoIterator<Item = OsString>) -> 
     })
 }
 
-/// What is wrong, in clap's words, without the usage text.
-fn wrong(error: &clap::Error) -> String {
+/// What is wrong, in clap's words, without the usage text and without the advice to pass an unknown flag as a value.
+pub fn wrong(error: &clap::Error) -> String {
     let rendered = error.render().to_string();
-    let paragraphs = rendered.trim_start_matches("error: ").split("\n\n");
-    let said = paragraphs.take_while(|text| !text.starts_with("Usage:") && !text.starts_with("For more"));
-    said.map(|text| text.trim_start_matches("  tip: ")).collect::<Vec<_>>().join("; ")
+    let is_end =
+        |text: &str| ["Usage:", "For more", "  tip: to pass "].iter().any(|end| text.starts_with(end));
+    let paragraphs = rendered.trim_start_matches("error: ").split("\n\n").take_while(|text| !is_end(text));
+    paragraphs.map(|text| text.trim_start_matches("  tip: ").trim_end()).collect::<Vec<_>>().join("; ")
 }
 
 /// A Go duration from `least` to `most`, for `value_parser`.
