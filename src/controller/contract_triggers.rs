@@ -12,7 +12,7 @@ use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, ResourceExt as _};
 
 use super::contracts::Contracts;
-use super::engine::Key;
+use super::engine::{Key, Trigger};
 use super::references::{EXTERNAL_SECRET, References, Referent, SECRET};
 use crate::api::Kind;
 use crate::cluster::watch;
@@ -63,7 +63,7 @@ pub(super) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,
     check: Check,
-) -> BoxStream<'static, Key> {
+) -> BoxStream<'static, Trigger> {
     let kind = Kind::SecretContract;
     let watched =
         Watched { group: kind.group(), kind: kind.as_str(), plural: kind.plural(), by_generation: true };
@@ -78,7 +78,7 @@ pub(super) fn contracts(
             (Event::InitDone, _) if std::mem::take(&mut is_first_list) => contracts.pods.slots.listed(),
             _ => {}
         }
-        std::future::ready(due)
+        std::future::ready(due.map(if is_first_list { Trigger::Resync } else { Trigger::Changed }))
     });
     due.boxed()
 }
@@ -90,7 +90,7 @@ pub(super) fn built_in(
     namespace: Option<&str>,
     check: Check,
     references: Arc<References>,
-) -> BoxStream<'static, Key> {
+) -> BoxStream<'static, Trigger> {
     let api = watched.api(client, "v1", namespace);
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
     due(watched, events, references).boxed()
@@ -104,7 +104,7 @@ pub(super) fn external_secrets(
     namespace: Option<&str>,
     check: Check,
     references: Arc<References>,
-) -> BoxStream<'static, Key> {
+) -> BoxStream<'static, Trigger> {
     let watched = Watched::EXTERNAL_SECRET;
     let apis = versions.iter().filter_map(|version| {
         // The flag takes no other group.
@@ -119,9 +119,12 @@ fn due(
     watched: Watched,
     events: impl Stream<Item = Event<Metadata>> + Send,
     references: Arc<References>,
-) -> impl Stream<Item = Key> + Send {
+) -> impl Stream<Item = Trigger> + Send {
     let mut follower = Follower { watched, references, versions: HashMap::new() };
-    events.flat_map(move |event| stream::iter(follower.follow(&event)))
+    events.flat_map(move |event| {
+        let trigger = if matches!(event, Event::InitDone) { Trigger::Resync } else { Trigger::Changed };
+        stream::iter(follower.follow(&event)).map(trigger)
+    })
 }
 
 /// What makes a version of a contract or a workload worth a pass: its UID, its generation, and whether it is being deleted.

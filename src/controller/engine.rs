@@ -21,6 +21,15 @@ use crate::rules::facts::ReadFailure;
 /// A namespace, empty for an object without one, with a name in it.
 pub(super) type Key = (String, String);
 
+/// Why a pass over an object is due now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Trigger {
+    /// It has changed, or something that it depends on.
+    Changed(Key),
+    /// A watch has begun anew and may have missed a change. These come by the thousand, so changes go first.
+    Resync(Key),
+}
+
 /// When the next pass over an object is due if nothing changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Next {
@@ -43,7 +52,7 @@ pub(super) trait Reconciler: Send + Sync {
 pub(super) async fn run<R: Reconciler>(
     kind: Kind,
     reconciler: &R,
-    due: impl Stream<Item = Key> + Send,
+    due: impl Stream<Item = Trigger> + Send,
     metrics: &Metrics,
     stop: &CancellationToken,
 ) {
@@ -69,7 +78,10 @@ pub(super) async fn run<R: Reconciler>(
                     queue.add(object, Instant::now() + pause);
                 }
             }
-            Some(object) = due.next() => queue.changed(object, Instant::now()),
+            Some(trigger) = due.next() => match trigger {
+                Trigger::Changed(object) => queue.changed(object, Instant::now()),
+                Trigger::Resync(object) => queue.add(object, Instant::now()),
+            },
             object = queue.next(), if passes.len() < R::CONCURRENCY => {
                 passes.push(pass(kind, reconciler, object, metrics));
             }
@@ -134,13 +146,13 @@ mod tests {
 
     use super::*;
 
-    /// Remembers the passes, and panics or fails for objects of that name.
+    /// Remembers the passes in their order, and panics or fails for objects of that name.
     #[derive(Default)]
-    struct Recording(Mutex<HashMap<String, u32>>);
+    struct Recording(Mutex<Vec<String>>);
 
     impl Recording {
-        fn passes(&self, name: &str) -> u32 {
-            self.0.lock().unwrap().get(name).copied().unwrap_or_default()
+        fn passes(&self, name: &str) -> usize {
+            self.0.lock().unwrap().iter().filter(|pass| *pass == name).count()
         }
     }
 
@@ -148,7 +160,7 @@ mod tests {
         const CONCURRENCY: usize = 2;
 
         async fn reconcile(&self, (_, name): &Key) -> Result<Next, RequestError> {
-            *self.0.lock().unwrap().entry(name.clone()).or_default() += 1;
+            self.0.lock().unwrap().push(name.clone());
             match name.as_str() {
                 "panics" => panic!("on purpose"),
                 "fails" => Err(RequestError::new(ReadFailure::Status(409), "x")),
@@ -156,6 +168,22 @@ mod tests {
                 _ => Ok(Next::Change),
             }
         }
+    }
+
+    #[tokio::test]
+    async fn a_change_does_not_wait_for_a_resync() {
+        let (metrics, stop) = (Metrics::register(&mut Registry::default()), CancellationToken::new());
+        let (recording, key) = (Recording::default(), |name: &str| (String::new(), name.to_owned()));
+        let resync = (0..100).map(|number| Trigger::Resync(key(&number.to_string())));
+        let due = stream::iter(resync.chain([Trigger::Changed(key("changed"))]));
+        let all = async {
+            while recording.0.lock().unwrap().len() < 101 {
+                tokio::task::yield_now().await;
+            }
+            stop.cancel();
+        };
+        tokio::join!(run(Kind::SecretContract, &recording, due, &metrics, &stop), all);
+        assert_eq!(recording.0.lock().unwrap()[0], "changed");
     }
 
     #[tokio::test]
@@ -167,7 +195,7 @@ mod tests {
         let running = tokio::spawn(async move {
             let due =
                 ["panics", "fails", "again", "good", "good"].map(|name| ("n".to_owned(), name.to_owned()));
-            let due = stream::iter(due).chain(stream::pending());
+            let due = stream::iter(due).map(Trigger::Changed).chain(stream::pending());
             run(Kind::SecretContract, &*passes, due, &metrics, &ending).await;
         });
         let enough = async {

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use futures::StreamExt as _;
 use futures::channel::mpsc;
 use futures::future::join_all;
 use kube::Client;
@@ -70,6 +71,7 @@ impl Process {
             let Some(kind) = resource.kind() else { continue };
             let binding = Binding { kind, resource, shared: shared.clone(), waits: Mutex::default() };
             let (metrics, ending) = (process.metrics.clone(), ending.clone());
+            let due = due.map(engine::Trigger::Changed);
             tasks.spawn(async move { engine::run(kind, &binding, due, &metrics, &ending).await });
         }
         let register = |name| process.readiness.register(name, "not listed yet");
