@@ -9,14 +9,15 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::observed::{Database, Metadata, Resource};
+use super::graph::Graph;
+use super::observed::{Database, Metadata, Resource, Target, Tenant};
 use super::read::annotation;
-use super::step::{Operation, Step, StepName};
+use super::step::{Operation, Step, StepName, delete};
 use crate::api::{Kind, names, raw};
 
 /// What is claimed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ClaimKind {
+pub(super) enum ClaimKind {
     /// The database's name on the Instance.
     Database,
     /// The role's name on the Instance.
@@ -25,7 +26,7 @@ pub enum ClaimKind {
 
 impl ClaimKind {
     /// The word in the Lease's label and in the hash of its name.
-    pub const fn as_str(self) -> &'static str {
+    pub(super) const fn as_str(self) -> &'static str {
         match self {
             Self::Database => names::CLAIM_DATABASE,
             Self::Role => names::CLAIM_ROLE,
@@ -33,7 +34,7 @@ impl ClaimKind {
     }
 
     /// The name that a Database claims.
-    pub(super) fn name_of(self, database: &Database) -> &str {
+    fn name_of(self, database: &Database) -> &str {
         match self {
             Self::Database => &database.database,
             Self::Role => &database.login_role,
@@ -76,7 +77,7 @@ impl Lease {
 
 /// How a claim stands to the Database that needs it, or to one that is still to be made.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub(super) enum Standing {
     /// Nobody has it.
     Free,
     /// It is the Database's own.
@@ -89,7 +90,7 @@ pub enum Standing {
 
 /// Who has a claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Holder {
+pub(super) enum Holder {
     /// The Database of this name, which needs it.
     Rival(String),
     /// The Database of this name, which is called otherwise on the server: it never took this claim.
@@ -99,52 +100,90 @@ pub enum Holder {
 }
 
 /// A claim on one name.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Claim {
-    /// What is claimed.
-    pub kind: ClaimKind,
+#[derive(Debug)]
+pub(super) struct Claim<'a> {
+    pub(super) kind: ClaimKind,
+    /// The name on the server.
+    pub(super) name: &'a str,
+    /// The name of the Instance.
+    pub(super) instance: &'a str,
     /// The name of its Lease, in the controller's namespace.
-    pub lease: String,
-    /// Who has it.
-    pub standing: Standing,
+    pub(super) lease: String,
+    pub(super) standing: Standing,
 }
 
-/// The claims that a Database needs: that on its name, and that on its role's. None where its Instance does not exist.
-pub type Claims = Option<[Claim; 2]>;
+/// The claims that a Database needs: that on its name, and that on its role's.
+pub(super) type Claims<'a> = [Claim<'a>; 2];
+
+impl Graph {
+    /// The claims that a Database needs. None where its Instance does not exist.
+    pub(super) fn database_claims<'a>(&self, database: &'a Database) -> Option<Claims<'a>> {
+        self.claims(&database.instance, &database.database, &database.login_role, Some(database))
+    }
+
+    /// The claims that the Database of a Tenant needs, also one that is still to be made.
+    pub(super) fn tenant_claims<'a>(&'a self, tenant: &'a Tenant) -> Option<Claims<'a>> {
+        let own = self.database_of(tenant);
+        match &tenant.target {
+            Target::Provision { instance, database, login_role } => {
+                self.claims(instance, database, login_role, own)
+            }
+            Target::Existing { .. } | Target::Invalid => self.database_claims(own?),
+        }
+    }
+
+    /// `own` is the Database that needs them, if it was made already.
+    fn claims<'a>(
+        &self,
+        instance: &'a str,
+        database: &'a str,
+        login_role: &'a str,
+        own: Option<&Database>,
+    ) -> Option<Claims<'a>> {
+        let instance_uid = &self.instance(instance)?.metadata.uid;
+        let names = [(ClaimKind::Database, database), (ClaimKind::Role, login_role)];
+        Some(names.map(|(kind, name)| {
+            let lease = lease_name(kind, instance_uid, name);
+            let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
+            let rival = |other: &Database| Standing::Taken(Holder::Rival(other.metadata.name.clone()));
+            let standing = match self.lease(&lease) {
+                Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => Standing::Held,
+                Some(lease) => match self.holder(lease) {
+                    None if lease.database.is_none() => Standing::Taken(Holder::Nameless),
+                    None => Standing::Stale(lease.metadata.clone()),
+                    Some(holder) if needs_it(holder) => rival(holder),
+                    Some(holder) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
+                },
+                // Claims that were lost go back to whose they were, not to who comes first.
+                None if own.is_some_and(Database::keeps_its_names) => Standing::Free,
+                None => {
+                    let keeper = self.databases().find(|other| other.keeps_its_names() && needs_it(other));
+                    keeper.map_or(Standing::Free, rival)
+                }
+            };
+            Claim { kind, name, instance, lease, standing }
+        }))
+    }
+}
 
 /// The next step towards holding both claims, as `Err`. Where none is left: the claim that somebody else has, if any.
 pub(super) fn hold<'a>(
-    claims: &'a [Claim; 2],
+    claims: &'a Claims<'a>,
     database: &Database,
-) -> Result<Option<(&'a Claim, &'a Holder)>, Step> {
+) -> Result<Option<(&'a Claim<'a>, &'a Holder)>, Step> {
     for claim in claims {
         match &claim.standing {
             Standing::Held => {}
             Standing::Free => return Err(take(claim, database)),
-            Standing::Stale(lease) => {
-                return Err(Step::write(
-                    StepName::DropStaleClaim,
-                    Operation::Delete { object: lease.clone() },
-                ));
-            }
+            Standing::Stale(lease) => return Err(delete(StepName::DropStaleClaim, lease)),
             Standing::Taken(holder) => return Ok(Some((claim, holder))),
         }
     }
     Ok(None)
 }
 
-/// The claim that somebody else has, if there is one.
-pub(super) fn taken(claims: Option<&[Claim; 2]>) -> Option<&Claim> {
-    claims?.iter().find(|claim| matches!(claim.standing, Standing::Taken(_)))
-}
-
-/// Whether the Database holds both.
-pub(super) fn are_held(claims: Option<&[Claim; 2]>) -> bool {
-    claims.is_some_and(|claims| claims.iter().all(|claim| claim.standing == Standing::Held))
-}
-
 /// Creates the Lease; its namespace is the controller's.
-fn take(claim: &Claim, database: &Database) -> Step {
+fn take(claim: &Claim<'_>, database: &Database) -> Step {
     let owner = Kind::PostgreSQLDatabase;
     let body = json!({
         "apiVersion": "coordination.k8s.io/v1",

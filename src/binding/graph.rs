@@ -8,12 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::Value;
 
-use super::claims::{Claim, ClaimKind, Holder, Lease, Standing, lease_name};
-use super::observed::{
-    Database, Instance, Metadata, NamespacedName, ObjectKey, ObservedDatabase, Resource, Target, Tenant,
-};
-use super::world::{DatabaseWorld, TenantWorld};
-use crate::api::phases::TenantPhase;
+use super::claims::Lease;
+use super::observed::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
 use crate::rules::{Installation, shape, spec_of};
 
 /// An object of the protocol.
@@ -77,28 +73,10 @@ impl Object {
             }
             (Self::Instance(instance), Self::Tenant(tenant))
             | (Self::Tenant(tenant), Self::Instance(instance)) => {
-                tenant.instance() == Some(&instance.metadata.name)
+                tenant.instance() == Some(instance.metadata.name.as_str())
             }
             _ => false,
         }
-    }
-}
-
-impl Tenant {
-    /// The Instance that it asks for a new database on.
-    fn instance(&self) -> Option<&String> {
-        match &self.target {
-            Target::Provision { instance, .. } => Some(instance),
-            Target::Existing { .. } | Target::Invalid => None,
-        }
-    }
-
-    /// Whether it needs an Instance for a Database that it does not have yet. Who has lost one gets no other.
-    pub(super) fn waits_for(&self, instance: &str) -> bool {
-        self.instance().is_some_and(|name| name == instance)
-            && !self.metadata.is_deleting
-            && self.recorded_database().is_none()
-            && self.phase() != Some(TenantPhase::Lost)
     }
 }
 
@@ -106,10 +84,6 @@ impl Database {
     /// Whether it has one of these names on the server.
     fn shares_names(&self, instance: &str, database: &str, login_role: &str) -> bool {
         self.instance == instance && (self.database == database || self.login_role == login_role)
-    }
-
-    fn carries(&self, tenant_uid: &str) -> bool {
-        self.tenant_ref.as_ref().is_some_and(|bound| bound.uid == tenant_uid)
     }
 }
 
@@ -194,15 +168,16 @@ impl Graph {
         })
     }
 
-    pub(super) fn databases(&self) -> impl Iterator<Item = &Database> {
+    /// Every Database, by name.
+    pub fn databases(&self) -> impl Iterator<Item = &Database> {
         self.objects(Resource::Database).filter_map(|object| match object {
             Object::Database(database) => Some(database.as_ref()),
             _ => None,
         })
     }
 
-    pub(super) fn tenant(&self, name: &NamespacedName) -> Option<&Tenant> {
-        match self.objects.get(&(Resource::Tenant, name.clone())) {
+    pub(super) fn tenant(&self, namespace: &str, name: &str) -> Option<&Tenant> {
+        match self.objects.get(&(Resource::Tenant, (namespace.to_owned(), name.to_owned()))) {
             Some(Object::Tenant(tenant)) => Some(tenant),
             _ => None,
         }
@@ -235,106 +210,57 @@ impl Graph {
         self.databases().filter(move |database| database.carries(tenant_uid))
     }
 
-    /// The Tenants whose `status.databaseRef` names this Database.
-    pub(super) fn referring(&self, database: &Database) -> impl Iterator<Item = &Tenant> {
+    /// The names of the other Databases with the same `spec.tenantRef.uid`.
+    pub(super) fn siblings(&self, database: &Database) -> Vec<&str> {
+        let carrying = database.tenant_ref.iter().flat_map(|bound| self.carrying(&bound.uid));
+        let names = carrying.map(|sibling| sibling.metadata.name.as_str());
+        names.filter(|name| *name != database.metadata.name).collect()
+    }
+
+    /// The Tenants whose `status.databaseRef` names this Database, deleting ones too. It may be forged, so it only ever blocks.
+    pub(super) fn referrers(&self, database: &Database) -> impl Iterator<Item = &Tenant> {
         self.tenants().filter(move |tenant| tenant.records(database))
     }
 
-    fn observed(&self, database: &Database) -> ObservedDatabase {
-        let referrers = self.referring(database).map(Tenant::identity).collect();
-        ObservedDatabase { database: database.clone(), referrers }
+    /// Whether the Database's own record, or that of a Tenant, gives it to another Tenant than the one with this UID.
+    pub(super) fn is_recorded_for_another(&self, database: &Database, uid: &str) -> bool {
+        database.recorded_tenant().is_some_and(|tenant| tenant.uid != uid)
+            || self.referrers(database).any(|tenant| tenant.metadata.uid != uid)
+    }
+
+    /// Whether other records contradict a Tenant that the Database carries. A Tenant whose own record names the Database
+    /// outweighs them, for a status is never proof.
+    pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
+        !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
+    }
+
+    /// The Database that a Tenant asks for, or that was made for it.
+    pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
+        self.database(&tenant.named_database()?)
+    }
+
+    /// The Tenant at the namespace and name that a Database has on record. It may have another UID.
+    pub(super) fn tenant_of(&self, database: &Database) -> Option<&Tenant> {
+        let (namespace, name) = database.named_tenant()?;
+        self.tenant(namespace, name)
+    }
+
+    /// The extensions that the Tenant of a bound Database asks for.
+    pub fn extensions(&self, database: &Database) -> &[String] {
+        let bound = self.tenant_of(database).filter(|tenant| database.carries(&tenant.metadata.uid));
+        bound.map_or(&[], |tenant| &tenant.extensions)
     }
 
     /// The Database that holds a Lease, unless it is gone or the Lease names none.
-    fn holder(&self, lease: &Lease) -> Option<&Database> {
+    pub(super) fn holder(&self, lease: &Lease) -> Option<&Database> {
         self.database(lease.database.as_ref()?).filter(|found| found.metadata.uid == lease.holder)
     }
 
-    /// The claims that a Database on this Instance needs. `own` is that Database, if it was made already.
-    fn claims(
-        &self,
-        instance: &Instance,
-        database: &str,
-        login_role: &str,
-        own: Option<&Database>,
-    ) -> [Claim; 2] {
-        let names = [(ClaimKind::Database, database), (ClaimKind::Role, login_role)];
-        names.map(|(kind, name)| {
-            let lease = lease_name(kind, &instance.metadata.uid, name);
-            let needs_it =
-                |other: &Database| other.instance == instance.metadata.name && kind.name_of(other) == name;
-            let standing = match self.lease(&lease) {
-                Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => Standing::Held,
-                Some(lease) => match self.holder(lease) {
-                    None if lease.database.is_none() => Standing::Taken(Holder::Nameless),
-                    None => Standing::Stale(lease.metadata.clone()),
-                    Some(holder) if needs_it(holder) => {
-                        Standing::Taken(Holder::Rival(holder.metadata.name.clone()))
-                    }
-                    Some(holder) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
-                },
-                // Claims that were lost go back to whose they were, not to who comes first.
-                None if own.is_some_and(Database::keeps_its_names) => Standing::Free,
-                None => match self.databases().find(|other| other.keeps_its_names() && needs_it(other)) {
-                    Some(keeper) => Standing::Taken(Holder::Rival(keeper.metadata.name.clone())),
-                    None => Standing::Free,
-                },
-            };
-            Claim { kind, lease, standing }
+    /// The names of all Leases whose holder is this Database: a net for lost status.
+    pub(super) fn leases_of(&self, database: &Database) -> impl Iterator<Item = &str> {
+        self.objects(Resource::Lease).filter_map(|object| match object {
+            Object::Lease(lease) if lease.holder == database.metadata.uid => Some(&*lease.metadata.name),
+            _ => None,
         })
-    }
-
-    /// What the plan for a Tenant looks at, by what is known here.
-    pub fn tenant_world(&self, name: &NamespacedName) -> TenantWorld {
-        let Some(tenant) = self.tenant(name) else { return TenantWorld::default() };
-        let at = |name: Option<&str>| self.database(name?).map(|database| self.observed(database));
-        let named = at(tenant.named_database().as_deref());
-        let own = named.as_ref().map(|seen| &seen.database);
-        let instance = tenant.instance().or_else(|| own.map(|own| &own.instance));
-        let instance = instance.and_then(|name| self.instance(name));
-        let claims = instance.and_then(|instance| match &tenant.target {
-            Target::Provision { database, login_role, .. } => {
-                Some(self.claims(instance, database, login_role, own))
-            }
-            Target::Existing { .. } => Some(self.claims(instance, &own?.database, &own?.login_role, own)),
-            Target::Invalid => None,
-        });
-        TenantWorld {
-            carrying: self.carrying(&tenant.metadata.uid).map(|database| self.observed(database)).collect(),
-            recorded: at(tenant.recorded_database()),
-            instance: instance.cloned(),
-            claims,
-            named,
-            tenant: Some(tenant.clone()),
-            delivered: Some(Vec::new()),
-            ..TenantWorld::default()
-        }
-    }
-
-    /// What the plan for a Database looks at, by what is known here.
-    pub fn database_world(&self, name: &str) -> DatabaseWorld {
-        let Some(database) = self.database(name) else { return DatabaseWorld::default() };
-        let instance = self.instance(&database.instance);
-        let record = database.named_tenant();
-        let record = record.map(|(namespace, name)| (namespace.to_owned(), name.to_owned()));
-        let bound = database.tenant_ref.as_ref().map(|bound| bound.uid.as_str());
-        let siblings = bound.into_iter().flat_map(|uid| self.carrying(uid));
-        let siblings = siblings.map(|sibling| &sibling.metadata.name).filter(|sibling| *sibling != name);
-        let asking = self.tenants().filter(|tenant| database.becomes_free() && tenant.names(name));
-        let owned = self
-            .objects(Resource::Lease)
-            .filter(|object| matches!(object, Object::Lease(lease) if lease.holder == database.metadata.uid));
-        DatabaseWorld {
-            database: Some(self.observed(database)),
-            tenant: record.and_then(|name| self.tenant(&name)).cloned(),
-            siblings: siblings.cloned().collect(),
-            asking: asking.cloned().collect(),
-            claims: instance.map(|instance| {
-                self.claims(instance, &database.database, &database.login_role, Some(database))
-            }),
-            instance: instance.cloned(),
-            owned_claims: owned.map(|lease| lease.metadata().name.clone()).collect(),
-            ..DatabaseWorld::default()
-        }
     }
 }

@@ -1,10 +1,9 @@
 //! What a pass reads live before it writes, and how long that is good for.
 
-use super::claims::{ClaimKind, lease_name};
+use super::claims::{Claims, Standing};
 use super::graph::{Graph, Object};
-use super::observed::{Database, NamespacedName, ObjectKey, Resource, Target, Tenant};
+use super::observed::{Database, NamespacedName, ObjectKey, Resource, Tenant};
 use super::step::{StepName, Write};
-use crate::api::names;
 
 /// One live read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,8 +14,6 @@ pub enum Read {
     List(Resource, &'static str, String),
     /// Whether a namespace is being deleted.
     Namespace(String),
-    /// The ExternalSecrets that were delivered to the Tenant with this UID, in its namespace.
-    Delivered(String, String),
 }
 
 /// The reads of one pass over an object. Their answers go into the [`Graph`].
@@ -115,78 +112,51 @@ impl LiveReads {
                 reads.push(list(Resource::Tenant, "status.databaseRef.uid", &database.metadata.uid));
             }
         }
-        let namespace = metadata.namespace.clone();
         if metadata.is_deleting {
-            reads.push(Read::Delivered(namespace, metadata.uid.clone()));
             return;
         }
-        let own = tenant.named_database().and_then(|name| graph.database(&name));
-        match (&tenant.target, own) {
-            (Target::Provision { instance, database, login_role }, _) => {
-                self.of_claims(graph, instance, [database, login_role], own, reads);
-            }
-            (_, Some(own)) => {
-                self.of_claims(graph, &own.instance, [&own.database, &own.login_role], Some(own), reads);
-            }
-            _ => {}
-        }
+        self.of_claims(graph, graph.tenant_claims(tenant), reads);
         if tenant.recorded_database().is_none() {
-            reads.push(Read::Namespace(namespace));
+            reads.push(Read::Namespace(metadata.namespace.clone()));
         }
     }
 
     fn of_database(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
-        let Database { metadata, instance, database: name, login_role, .. } = database;
+        let Database { metadata, .. } = database;
         let mut tenants: Vec<NamespacedName> = Vec::new();
         if database.may_change_hands() {
             reads.push(list(Resource::Tenant, "status.databaseRef.uid", &metadata.uid));
         }
-        tenants.extend(graph.referring(database).map(|tenant| tenant.metadata.key().1));
+        tenants.extend(graph.referrers(database).map(|tenant| tenant.metadata.key().1));
         let record = database.named_tenant();
         tenants.extend(record.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())));
         if database.becomes_free() {
             reads.push(list(Resource::Tenant, "spec.databaseRef.name", &metadata.name));
-            let made_for = metadata.name.strip_prefix(names::TENANT_DATABASE_PREFIX);
-            tenants.extend(
-                graph
-                    .tenants()
-                    .filter(|tenant| made_for == Some(&tenant.metadata.uid))
-                    .map(|tenant| tenant.metadata.key().1),
-            );
+            let made_for = graph.tenants().filter(|tenant| database.is_made_for(&tenant.metadata.uid));
+            tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
         // While its Tenant lives, whoever carries that one too is woken when it changes. Who lets go of something asks.
         if let Some(bound) = &database.tenant_ref {
-            let tenant = graph.tenant(&(bound.namespace.clone(), bound.name.clone()));
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
-            if !tenant.is_some_and(lives) {
+            if !graph.tenant_of(database).is_some_and(lives) {
                 reads.push(list(Resource::Database, "spec.tenantRef.uid", &bound.uid));
                 let siblings = graph.carrying(&bound.uid).map(|sibling| &sibling.metadata.name);
                 reads.extend(siblings.map(|name| Read::Object(Resource::Database.key(name))));
             }
         }
-        self.of_claims(graph, instance, [name, login_role], Some(database), reads);
+        self.of_claims(graph, graph.database_claims(database), reads);
     }
 
     /// The claims that somebody else has, with whoever that is. What is free is taken by creating it, which fails where somebody was
     /// faster.
-    fn of_claims(
-        &self,
-        graph: &Graph,
-        instance: &str,
-        [database, login_role]: [&str; 2],
-        own: Option<&Database>,
-        reads: &mut Vec<Read>,
-    ) {
-        let Some(instance) = graph.instance(instance) else { return };
-        for (kind, name) in [(ClaimKind::Database, database), (ClaimKind::Role, login_role)] {
-            let lease = lease_name(kind, &instance.metadata.uid, name);
-            let known = graph.lease(&lease);
-            let is_own = known.zip(own).is_some_and(|(known, own)| known.holder == own.metadata.uid);
-            if self.doubts || (known.is_some() && !is_own) {
-                reads.push(Read::Object(Resource::Lease.key(&lease)));
+    fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
+        for claim in claims.into_iter().flatten() {
+            let foreign = graph.lease(&claim.lease).filter(|_| claim.standing != Standing::Held);
+            if self.doubts || foreign.is_some() {
+                reads.push(Read::Object(Resource::Lease.key(&claim.lease)));
             }
-            if let Some(holder) = known.filter(|_| !is_own).and_then(|known| known.database.as_deref()) {
+            if let Some(holder) = foreign.and_then(|lease| lease.database.as_deref()) {
                 reads.push(Read::Object(Resource::Database.key(holder)));
             }
         }

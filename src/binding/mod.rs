@@ -35,6 +35,7 @@
 //! - A Database that is re-opened keeps `status.instanceUID`, so that a new Instance of the same name is still noticed.
 
 mod claims;
+mod context;
 mod database;
 mod graph;
 mod instance;
@@ -49,19 +50,17 @@ mod tenant;
 #[cfg(test)]
 mod tests;
 mod texts;
-mod world;
 
-pub use claims::{Claim, ClaimKind, Claims, Holder, Lease, Standing};
+pub use claims::Lease;
+pub use context::Context;
 pub use database::plan as plan_database;
 pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
 pub use observed::{
-    Database, DeliveredObject, Instance, Metadata, NamespacedName, ObjectKey, ObservedDatabase, Resource,
-    Target, Tenant, tenant_database, tenant_key,
+    Database, Instance, Metadata, NamespacedName, ObjectKey, Resource, Target, Tenant, tenant_key,
 };
 pub use outcome::{Outcome, Tried};
-pub use servers::{Delivery, InstanceObservation, Observation, Proof};
+pub use servers::{Delivery, InstanceObservation, Observation, Proof, Withdrawal};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;
-pub use world::{DatabaseWorld, TenantWorld};

@@ -1,6 +1,7 @@
-//! The objects of the protocol as plain data. Nothing here was judged yet; what belongs together in one pass is in `world`.
+//! The objects of the protocol as plain data. Nothing here was judged yet.
 
 use crate::api::phases::{DatabasePhase, TenantPhase};
+use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -182,37 +183,30 @@ pub struct Instance {
     pub status: PostgreSQLInstanceStatus,
 }
 
-/// A Database together with the Tenants that say they are bound to it, deleting ones too. Their word may be forged, so it only
-/// ever blocks.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ObservedDatabase {
-    /// The Database.
-    pub database: Database,
-    /// The Tenants whose `status.databaseRef` has its UID.
-    pub referrers: Vec<TenantRef>,
-}
-
-/// An ExternalSecret that was delivered to a Tenant.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DeliveredObject {
-    /// Its API version.
-    pub api_version: String,
-    /// Its name, in the Tenant's namespace.
-    pub name: String,
-    /// Its UID.
-    pub uid: String,
-    /// Its version.
-    pub resource_version: String,
-}
-
 impl Tenant {
     /// The Database to look for: the one that the spec names, or the one that is made for this UID.
-    pub fn named_database(&self) -> Option<String> {
+    pub(super) fn named_database(&self) -> Option<String> {
         match &self.target {
             Target::Provision { .. } => Some(tenant_database(&self.metadata.uid)),
             Target::Existing { name } => Some(name.clone()),
             Target::Invalid => None,
         }
+    }
+
+    /// The Instance that it asks for a new database on.
+    pub(super) fn instance(&self) -> Option<&str> {
+        match &self.target {
+            Target::Provision { instance, .. } => Some(instance),
+            Target::Existing { .. } | Target::Invalid => None,
+        }
+    }
+
+    /// Whether it needs an Instance for a Database that it does not have yet. Who has lost one gets no other.
+    pub(super) fn waits_for(&self, instance: &str) -> bool {
+        self.instance() == Some(instance)
+            && !self.metadata.is_deleting
+            && self.recorded_database().is_none()
+            && self.phase() != Some(TenantPhase::Lost)
     }
 
     /// Whether the Database of this name is the one to look for.
@@ -259,20 +253,17 @@ impl Tenant {
     }
 }
 
-impl ObservedDatabase {
-    /// Whether the Database's own record, or that of a Tenant, gives it to another Tenant than the one with this UID.
-    pub(super) fn is_recorded_for_another(&self, uid: &str) -> bool {
-        self.database.recorded_tenant().iter().chain(&self.referrers).any(|tenant| tenant.uid != uid)
-    }
-
-    /// Whether other records contradict a Tenant that the Database carries. A Tenant whose own record names the Database
-    /// outweighs them, for a status is never proof.
-    pub(super) fn contradicts(&self, tenant: &Tenant) -> bool {
-        !tenant.records(&self.database) && self.is_recorded_for_another(&tenant.metadata.uid)
-    }
-}
-
 impl Database {
+    /// Whether its source is Import.
+    pub fn is_import(&self) -> bool {
+        self.source == Source::Import.as_str()
+    }
+
+    /// Whether `spec.tenantRef` has this UID.
+    pub(super) fn carries(&self, tenant_uid: &str) -> bool {
+        self.tenant_ref.as_ref().is_some_and(|bound| bound.uid == tenant_uid)
+    }
+
     /// The Tenant in `status.tenantRef`.
     pub(super) fn recorded_tenant(&self) -> Option<TenantRef> {
         self.status.tenant_ref.as_ref().filter(|record| !record.uid.is_empty()).map(TenantRef::from)
@@ -326,11 +317,11 @@ impl Database {
 
     /// Whether this is the Database that is made for the Tenant with this UID.
     pub fn is_made_for(&self, tenant_uid: &str) -> bool {
-        self.metadata.name == tenant_database(tenant_uid)
+        self.metadata.name.strip_prefix(names::TENANT_DATABASE_PREFIX) == Some(tenant_uid)
     }
 }
 
 /// The name of the Database that is made for a Tenant.
-pub fn tenant_database(tenant_uid: &str) -> String {
+pub(super) fn tenant_database(tenant_uid: &str) -> String {
     format!("{}{tenant_uid}", names::TENANT_DATABASE_PREFIX)
 }

@@ -50,6 +50,17 @@ impl Outcome {
             _ => Self::Unavailable,
         }
     }
+
+    /// Its label in metrics.
+    pub const fn label(&self) -> &'static str {
+        match self {
+            Self::Admitted => "admitted",
+            Self::Changed => "overtaken",
+            Self::Refused { .. } => "refused",
+            Self::NotSeenYet { .. } => "not-seen-yet",
+            Self::Unavailable => "unavailable",
+        }
+    }
 }
 
 #[cfg(test)]

@@ -124,3 +124,15 @@ pub enum Delivery {
         message: String,
     },
 }
+
+/// How far a pass has come with removing the ExternalSecrets of a Tenant that is being deleted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Withdrawal {
+    /// They are to be listed and deleted.
+    #[default]
+    Due,
+    /// The API server did not answer: a later pass tries again.
+    Unknown,
+    /// They are gone, or their deletion was refused. Then they are garbage collected with the Tenant, which owns them.
+    Done,
+}

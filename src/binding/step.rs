@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::observed::{DeliveredObject, Metadata, Resource};
+use super::observed::{Metadata, Resource};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -34,6 +34,8 @@ pub enum Act {
     Drop,
     /// Bring a Tenant's Secret in line.
     Deliver,
+    /// Delete the ExternalSecrets of a Tenant.
+    Withdraw,
 }
 
 /// One write.
@@ -125,13 +127,6 @@ pub enum Operation {
         /// The object.
         object: Metadata,
     },
-    /// DELETE of a delivered object with both preconditions.
-    DeleteDelivered {
-        /// The Tenant's namespace.
-        namespace: String,
-        /// The object.
-        object: DeliveredObject,
-    },
 }
 
 /// A whole status.
@@ -218,9 +213,9 @@ impl Step {
     }
 }
 
-/// The deletion of exactly this version of a Database.
-pub(super) fn delete_database(metadata: &Metadata) -> Step {
-    Step::write(StepName::DeleteDatabase, Operation::Delete { object: metadata.clone() })
+/// The deletion of exactly this version of a Database or a Lease.
+pub(super) fn delete(step: StepName, object: &Metadata) -> Step {
+    Step::write(step, Operation::Delete { object: object.clone() })
 }
 
 /// The write that puts our finalizer at the end of the list.

@@ -54,6 +54,11 @@ fn database(name: &str) -> String {
     format!("PostgreSQLDatabase \"{name}\"")
 }
 
+/// What a claim is on.
+fn claimed(claim: &Claim<'_>) -> String {
+    format!("{} \"{}\" on PostgreSQLInstance \"{}\"", claim.kind.as_str(), claim.name, claim.instance)
+}
+
 fn tenant(tenant: &TenantRef) -> String {
     format!("PostgreSQLTenant \"{}/{}\" (UID {})", tenant.namespace, tenant.name, tenant.uid)
 }
@@ -90,7 +95,7 @@ pub(super) fn instance_deleting(name: &str) -> String {
 
 /// The name of the Lease tells nothing of who has it, and lets an administrator find out. Only who asks for a new database can
 /// choose its names.
-pub(super) fn name_is_taken(target: &Target, claim: &Claim, name: &str, instance: &str) -> String {
+pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let what = claim.kind.as_str();
     let choose = match (target, claim.kind) {
         (Target::Existing { .. } | Target::Invalid, _) => "",
@@ -98,7 +103,7 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim, name: &str, instance
         (_, ClaimKind::Role) => "choose another name in spec.provision (spec.provision.loginRole), or ",
     };
     Conflict {
-        target: &format!("{what} \"{name}\" on PostgreSQLInstance \"{instance}\""),
+        target: &claimed(claim),
         step: &format!("claiming the name of the {what} before anything is made on the server"),
         sure: "this name is claimed already, and this tenant has no right to it",
         unsure: "whether the claim is still needed; a database that was kept when its tenant went holds its name too",
@@ -113,10 +118,10 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim, name: &str, instance
 
 /// A claim of the Database that the Tenant is bound to is somebody else's. Its target is fixed, so that only administrators
 /// can do something.
-pub(super) fn claim_lost_when_bound(kind: ClaimKind, lost: &Database) -> String {
-    let what = kind.as_str();
+pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> String {
+    let what = claim.kind.as_str();
     Conflict {
-        target: &format!("{what} \"{}\" on PostgreSQLInstance \"{}\"", kind.name_of(lost), lost.instance),
+        target: &claimed(claim),
         step: &format!("checking that the claim on the name of the {what} is still held"),
         sure: "somebody else holds the claim now; the tenant stays bound and keeps what was delivered",
         unsure: "which of the two stands for what is on the server",

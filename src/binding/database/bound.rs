@@ -10,7 +10,7 @@ use crate::api::refs::TenantRef;
 use crate::binding::observed::Tenant;
 use crate::binding::report::Ready;
 use crate::binding::servers::Observation;
-use crate::binding::step::{Act, Step, StepName, delete_database};
+use crate::binding::step::{Act, Step, StepName, delete};
 use crate::binding::texts;
 
 pub(super) fn plan(pass: &Pass<'_>, tenant: &TenantRef) -> Result<Step, Step> {
@@ -48,11 +48,11 @@ fn is_contested(pass: &Pass<'_>, tenant: &TenantRef, party: &Party<'_>) -> bool 
     if tenant.uid.is_empty() || tenant.name.is_empty() || tenant.namespace.is_empty() {
         return true;
     }
+    let (graph, database) = (pass.graph, pass.database);
     match party {
-        Party::Live(found) | Party::Going(found) => pass.seen.contradicts(found),
-        // Nobody of that UID is where spec.tenantRef says; that is not to say that nobody has it.
-        Party::Gone if pass.seen.referrers.iter().any(|other| other.uid == tenant.uid) => true,
-        Party::Gone => pass.seen.is_recorded_for_another(&tenant.uid),
+        Party::Live(found) | Party::Going(found) => graph.contradicts(database, found),
+        // A referrer may have the UID, though it is not where spec.tenantRef says.
+        Party::Gone => pass.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }
 
@@ -66,12 +66,12 @@ fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Ste
     }
     let ready = if let Some(fault) = &pass.database.fault {
         Ready::no(DatabaseReason::InvalidSpec, fault.clone())
-    } else if !pass.world.siblings.is_empty() || has_another(pass, live) {
+    } else if !pass.graph.siblings(pass.database).is_empty() || has_another(pass, live) {
         pass.contradiction()
     } else if let Some(obstacle) = claimed {
         obstacle
     } else {
-        match (&pass.world.observation, trusted) {
+        match (&pass.context.observation, trusted) {
             (Observation::Due, Some(_)) => return Ok(Step::Act(Act::Provision)),
             (Observation::Clear, Some(_)) if fields.attempt.is_some() => {
                 return Ok(Step::Act(Act::Provision));
@@ -80,7 +80,7 @@ fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Ste
                 fields.attempt = pass.begun();
                 Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING)
             }
-            (_, Some(instance)) if pass.world.observation.verifies(pass.database, instance) => {
+            (_, Some(instance)) if pass.context.observation.verifies(pass.database, instance) => {
                 fields = pass.proven(fields);
                 Ready::yes(DatabaseReason::Bound, pass.with_rotation(texts::BOUND))
             }
@@ -133,14 +133,15 @@ const fn is_about_the_server(reason: DatabaseReason) -> bool {
 /// the spec, which is fixed from then on: a status alone deletes nothing.
 fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, Step> {
     let database = pass.database;
-    let delete = ReclaimPolicy::Delete.as_str();
-    let captured = release.policy.as_deref();
-    if captured == Some(delete) && database.reclaim_policy == delete {
-        if let Some(message) = pass.refused(StepName::DeleteDatabase) {
+    // Every word but Delete keeps the database.
+    let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
+    let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
+    if deletes && database.reclaim_policy == policy {
+        if let Some(message) = pass.context.refusal(StepName::DeleteDatabase) {
             let ready = Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, message));
             return Ok(pass.stay(DatabasePhase::Releasing, ready).or_wait());
         }
-        return Ok(delete_database(&database.metadata));
+        return Ok(delete(StepName::DeleteDatabase, &database.metadata));
     }
     let claimed = pass.claimed()?;
     let is_served = claimed.is_none();
@@ -152,13 +153,11 @@ fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, 
             Ready::no(DatabaseReason::Released, pass.with_rotation(&message))
         }
     };
-    // Every word but Delete keeps the database.
-    let policy = captured.filter(|policy| *policy == delete).unwrap_or(ReclaimPolicy::Retain.as_str());
     let release = Release { policy: Some(policy.to_owned()), ..release.clone() };
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
     let step = pass.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, pass.now);
     // Its password is the one thing that changes before it is re-opened, and only where that is asked for.
-    let asks = is_served && pass.wants_rotation() && pass.world.observation == Observation::Due;
+    let asks = is_served && pass.wants_rotation() && pass.context.observation == Observation::Due;
     Ok(if asks && database.reason() == Some(DatabaseReason::Released) {
         Step::Act(Act::Provision)
     } else {

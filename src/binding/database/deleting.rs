@@ -5,7 +5,7 @@ use super::{Party, Pass, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
-use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
+use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::refs::TenantRef;
 use crate::binding::observed::Tenant;
 use crate::binding::report::Ready;
@@ -22,7 +22,7 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
         return Step::Idle;
     }
     let Some(tenant) = &database.tenant_ref else {
-        return if pass.seen.referrers.is_empty() { let_go(pass, None) } else { blocked(pass) };
+        return if pass.has_referrers() { blocked(pass) } else { let_go(pass, None) };
     };
     let (party, release) = (pass.party(&tenant.uid), database.release_of(&tenant.uid));
     let was_begun = database.status.attempt.is_some();
@@ -31,7 +31,7 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
             let (phase, ready) = releasing(tenant, database);
             pass.stay(phase, ready)
         }
-        _ if !pass.seen.referrers.is_empty() => blocked(pass),
+        _ if pass.has_referrers() => blocked(pass),
         (Party::Live(_) | Party::Going(_), _) if was_begun => blocked(pass),
         (Party::Live(live), _) if has_it(pass, live) => blocked(pass),
         (Party::Live(live), _) if !has_noticed(live) => Step::Idle,
@@ -45,9 +45,9 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
 
 /// A Tenant has the Database, or may have it.
 fn blocked(pass: &Pass<'_>) -> Step {
-    let mut tenants: Vec<&TenantRef> = pass.seen.referrers.iter().collect();
+    let mut tenants: Vec<TenantRef> = pass.graph.referrers(pass.database).map(Tenant::identity).collect();
     if tenants.is_empty() {
-        tenants.extend(&pass.database.tenant_ref);
+        tenants.extend(pass.database.tenant_ref.clone());
     }
     pass.stay(
         DatabasePhase::Deleting,
@@ -63,7 +63,7 @@ fn has_it(pass: &Pass<'_>, tenant: &Tenant) -> bool {
     }
     let was_managed = tenant.metadata.has_finalizer(names::TENANT_FINALIZER);
     if was_managed && tenant.phase() == Some(TenantPhase::Pending) {
-        return pass.world.owned_claims.len() >= CLAIMS;
+        return pass.graph.leases_of(pass.database).count() >= CLAIMS;
     }
     tenant.may_be_bound()
 }
@@ -87,7 +87,7 @@ fn has_noticed(tenant: &Tenant) -> bool {
 fn let_go(pass: &Pass<'_>, captured: Option<&str>) -> Step {
     let database = pass.database;
     let (was_begun, was_seen) = (database.status.attempt.is_some(), database.status.identity.is_some());
-    let is_import = database.source == Source::Import.as_str();
+    let is_import = database.is_import();
     let policy = captured.unwrap_or(&database.reclaim_policy);
     let drops = policy == ReclaimPolicy::Delete.as_str() && (was_begun || (is_import && was_seen));
     let step =
@@ -107,7 +107,7 @@ fn dropped(pass: &Pass<'_>, end: Step) -> Step {
     let database = pass.database;
     let stay = |reason, message: String| pass.stay(DatabasePhase::Deleting, Ready::no(reason, message));
     let way_out = |message: &str| texts::drop_waits(message, &database.metadata.name, &database.database);
-    match (&pass.world.observation, pass.instance()) {
+    match (&pass.context.observation, pass.instance()) {
         (Observation::Dropped { kept_role: None }, _) => end,
         (Observation::Dropped { kept_role: Some(role) }, _) => {
             let message = texts::role_kept(role, &database.instance);

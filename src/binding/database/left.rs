@@ -10,19 +10,20 @@ use super::{contested_phase, on_record, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::refs::TenantRef;
-use crate::binding::observed::{Database, ObservedDatabase};
+use crate::binding::graph::Graph;
+use crate::binding::observed::Database;
 use crate::binding::report::Ready;
 use crate::binding::step::{Step, StepName};
 use crate::binding::texts;
 
-/// `seen` is the Database that the going Tenant has on record, by its UID. What is written is what the Database's own pass
+/// `database` is the Database that the going Tenant has on record, by its UID. What is written is what the Database's own pass
 /// shows once it has that record, so that nobody writes it twice.
 pub(in crate::binding) fn binding_left(
-    seen: &ObservedDatabase,
+    database: &Database,
     tenant: &TenantRef,
+    graph: &Graph,
     now: Timestamp,
 ) -> Option<Step> {
-    let database = &seen.database;
     // One that is being deleted is bound to nobody any more.
     if database.metadata.is_deleting || says_whose_it_is(database, tenant) {
         return None;
@@ -30,17 +31,12 @@ pub(in crate::binding) fn binding_left(
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
         // It carries this Tenant, or both records of another one agree, so that this one's was false.
-        Some(bound) if seen.referrers.iter().chain([tenant]).any(|other| other.uid == bound.uid) => {
-            return None;
-        }
+        Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };
     let fields = on_record(database, tenant);
-    let told = ObservedDatabase {
-        database: Database { status: fields.clone(), ..database.clone() },
-        referrers: seen.referrers.clone(),
-    };
-    let ready = Ready::no(DatabaseReason::Conflict, texts::records_of_database(&told, None, &[]));
+    let told = Database { status: fields.clone(), ..database.clone() };
+    let ready = Ready::no(DatabaseReason::Conflict, texts::records_of_database(&told, graph));
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))
 }
 

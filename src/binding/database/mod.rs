@@ -11,13 +11,13 @@ mod unbound;
 use jiff::Timestamp;
 
 use super::claims::hold;
-use super::observed::{Database, Instance, ObservedDatabase, Tenant};
-use super::outcome::{Outcome, Tried};
+use super::context::Context;
+use super::graph::Graph;
+use super::observed::{Database, Instance, Tenant};
 use super::report::Ready;
 use super::servers::Observation;
 use super::step::{Step, StepName, add_finalizer};
 use super::texts;
-use super::world::DatabaseWorld;
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
@@ -29,10 +29,9 @@ use crate::rules::conditions::time;
 pub(super) use left::binding_left;
 
 /// The one step for a Database.
-pub fn plan(world: &DatabaseWorld, now: Timestamp) -> Step {
-    let Some(seen) = &world.database else { return Step::Idle };
-    let pass = Pass { world, seen, database: &seen.database, now };
-    let step = match (&seen.database.tenant_ref, seen.database.metadata.is_deleting) {
+pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
+    let pass = Pass { database, graph, context, now };
+    let step = match (&database.tenant_ref, database.metadata.is_deleting) {
         (_, true) => Ok(deleting::plan(&pass)),
         (Some(tenant), false) => bound::plan(&pass, tenant),
         (None, false) => unbound::plan(&pass),
@@ -52,16 +51,16 @@ enum Party<'a> {
 
 /// What the parts share.
 struct Pass<'a> {
-    world: &'a DatabaseWorld,
-    seen: &'a ObservedDatabase,
     database: &'a Database,
+    graph: &'a Graph,
+    context: &'a Context,
     now: Timestamp,
 }
 
 impl<'a> Pass<'a> {
     /// The Tenant with this UID at the place where it was looked for.
     fn party(&self, uid: &str) -> Party<'a> {
-        match &self.world.tenant {
+        match self.graph.tenant_of(self.database) {
             Some(tenant) if tenant.metadata.uid != uid => Party::Gone,
             Some(tenant) if tenant.metadata.is_deleting => Party::Going(tenant),
             Some(tenant) => Party::Live(tenant),
@@ -69,10 +68,15 @@ impl<'a> Pass<'a> {
         }
     }
 
+    /// Whether the status of any Tenant names the Database.
+    fn has_referrers(&self) -> bool {
+        self.graph.referrers(self.database).next().is_some()
+    }
+
     /// The policy that the release captures once the Tenant is gone. Where another Database names the same Tenant, nobody can
     /// say which of them was its own: then nothing is ever dropped.
     fn policy_of_release(&self) -> &'a str {
-        if self.world.siblings.is_empty() {
+        if self.graph.siblings(self.database).is_empty() {
             &self.database.reclaim_policy
         } else {
             ReclaimPolicy::Retain.as_str()
@@ -90,7 +94,7 @@ impl<'a> Pass<'a> {
     /// The Instance, if it is the one that this Database has been on: by its record, and where that was lost by the
     /// claims that it holds, whose names are made of the Instance's UID.
     fn instance(&self) -> Result<&'a Instance, Ready<DatabaseReason>> {
-        let instance = self.world.instance.as_ref().ok_or_else(|| self.no_instance())?;
+        let instance = self.graph.instance(&self.database.instance).ok_or_else(|| self.no_instance())?;
         let (database, uid) = (self.database, &instance.metadata.uid);
         let message = if instance.is_another_server() {
             texts::another_server(&database.instance)
@@ -113,9 +117,9 @@ impl<'a> Pass<'a> {
 
     /// The claims that name this Database as their holder and are not on its names on the Instance as it is now.
     fn strange_claims(&self) -> Vec<&'a str> {
-        let own: Vec<&str> = self.world.claims.iter().flatten().map(|claim| claim.lease.as_str()).collect();
-        let owned = self.world.owned_claims.iter().map(String::as_str);
-        owned.filter(|name| !own.contains(name)).collect()
+        let claims = self.graph.database_claims(self.database);
+        let is_needed = |lease: &str| claims.iter().flatten().any(|claim| claim.lease == lease);
+        self.graph.leases_of(self.database).filter(|lease| !is_needed(lease)).collect()
     }
 
     /// Whether an Instance is on record, which comes with the first verification or with the binding.
@@ -128,22 +132,22 @@ impl<'a> Pass<'a> {
     ///
     /// Gives what is in the way, if anything: a Conflict with who has a claim, or the want of an Instance that can be trusted.
     fn claimed(&self) -> Result<Option<Ready<DatabaseReason>>, Step> {
-        let (Some(instance), Some(claims)) = (&self.world.instance, &self.world.claims) else {
+        let instance = self.graph.instance(&self.database.instance);
+        let Some((instance, claims)) = instance.zip(self.graph.database_claims(self.database)) else {
             return Ok(Some(self.no_instance()));
         };
-        match (hold(claims, self.database), self.instance().err()) {
+        match (hold(&claims, self.database), self.instance().err()) {
             (_, Some(obstacle)) if instance.is_another_server() => Ok(Some(obstacle)),
             // The pass of a Tenant that binds takes the claims, and wakes this one with its next word.
             (Err(_), _) if self.is_being_bound() => Err(Step::Idle),
-            (Err(step), _) => Err(match self.refused(StepName::TakeClaim) {
+            (Err(step), _) => Err(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
                 None => step,
             }),
             (_, Some(obstacle)) => Ok(Some(obstacle)),
             (Ok(None), None) => Ok(None),
             (Ok(Some((claim, holder))), None) => {
-                let message = texts::claim_lost(claim, holder, self.database);
-                Ok(Some(Ready::no(DatabaseReason::Conflict, message)))
+                Ok(Some(Ready::no(DatabaseReason::Conflict, texts::claim_lost(claim, holder))))
             }
         }
     }
@@ -155,14 +159,6 @@ impl<'a> Pass<'a> {
             if tenant.phase() == Some(TenantPhase::Binding) && tenant.reason() == Some(TenantReason::Binding))
     }
 
-    /// The words with which a step of this pass was refused.
-    fn refused(&self, step: StepName) -> Option<&'a str> {
-        match self.world.tried.as_ref()? {
-            Tried { step: tried, outcome: Outcome::Refused { message } } if *tried == step => Some(message),
-            _ => None,
-        }
-    }
-
     /// The API server refuses the Lease of a claim: a quota, or a policy.
     fn unclaimed(&self, message: &str) -> Step {
         let text = texts::claim_refused(&self.database.metadata.name, message);
@@ -172,13 +168,12 @@ impl<'a> Pass<'a> {
 
     /// The one answer to records that do not agree on whose the Database is.
     fn contradiction(&self) -> Ready<DatabaseReason> {
-        let message = texts::records_of_database(self.seen, self.world.tenant.as_ref(), &self.world.siblings);
-        Ready::no(DatabaseReason::Conflict, message)
+        Ready::no(DatabaseReason::Conflict, texts::records_of_database(self.database, self.graph))
     }
 
     /// The status with what was proven of the database on its server.
     fn proven(&self, fields: PostgreSQLDatabaseStatus) -> PostgreSQLDatabaseStatus {
-        match &self.world.observation {
+        match &self.context.observation {
             Observation::Verified { proof, .. } => PostgreSQLDatabaseStatus {
                 identity: proof.identity.clone().or(fields.identity),
                 rotation: proof.rotation.clone().or(fields.rotation),
@@ -201,7 +196,7 @@ impl<'a> Pass<'a> {
 
     /// A message, with a note on why the new password that was asked for is not set.
     fn with_rotation(&self, message: &str) -> String {
-        let note = match &self.world.observation {
+        let note = match &self.context.observation {
             _ if !self.wants_rotation() => return message.to_owned(),
             _ if self.database.credential.is_some() => texts::IMPORT_IS_NOT_ROTATED.to_owned(),
             Observation::Away { message } | Observation::Failed { message, .. } => {

@@ -25,7 +25,7 @@ pub(super) fn plan(pass: &Pass<'_>) -> Result<Step, Step> {
     if was_bound || pass.database.recorded_tenant().is_some() {
         return Ok(pass.stay(taken_phase(pass.database, DatabasePhase::Bound), pass.contradiction()));
     }
-    if !pass.seen.referrers.is_empty() {
+    if pass.has_referrers() {
         return Ok(pass.stay(DatabasePhase::Pending, pass.contradiction()));
     }
     let pending = |ready| Ok(pass.stay(DatabasePhase::Pending, ready));
@@ -53,7 +53,7 @@ fn free(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
     let pending = |reason: DatabaseReason, message: String| {
         pass.stay(DatabasePhase::Pending, Ready::no(reason, message))
     };
-    match &pass.world.observation {
+    match &pass.context.observation {
         Observation::Due => Ok(Step::Act(Act::Provision)),
         Observation::Clear => make(pass, instance),
         seen if seen.verifies(pass.database, instance) => available(pass, instance),
@@ -121,10 +121,8 @@ fn available(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
 /// Whether a Tenant that asks for the Database may still record that it has it. Where `spec.tenantRef` was removed past the rules,
 /// that may be under way, and nobody sees it before it is there. It fails once the Tenant has gone back to Pending.
 fn may_still_be_taken(pass: &Pass<'_>) -> bool {
-    let asking = pass.world.asking.iter();
-    asking
-        .filter(|tenant| !tenant.metadata.is_deleting)
-        .any(|tenant| tenant.phase() == Some(TenantPhase::Binding))
+    let mut asking = pass.graph.tenants().filter(|tenant| tenant.names(&pass.database.metadata.name));
+    asking.any(|tenant| !tenant.metadata.is_deleting && tenant.phase() == Some(TenantPhase::Binding))
 }
 
 /// A record of release and no `spec.tenantRef`: an administrator has re-opened the Database. What admission has asked is
@@ -135,7 +133,7 @@ fn reopened(pass: &Pass<'_>, release: &Release) -> Step {
         ![&tenant.uid, &tenant.namespace, &tenant.name].into_iter().any(String::is_empty)
             && pass.database.recorded_tenant().is_none_or(|record| record == tenant.into())
             && matches!(pass.party(&tenant.uid), Party::Gone)
-            && pass.seen.referrers.is_empty()
+            && !pass.has_referrers()
     });
     if !is_free {
         return pass.stay(taken_phase(pass.database, DatabasePhase::Released), pass.contradiction());

@@ -10,29 +10,24 @@ use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::DatabaseIdentity;
-use crate::binding::claims::{are_held, hold, taken};
-use crate::binding::observed::{Database, ObservedDatabase};
+use crate::binding::claims::hold;
+use crate::binding::observed::Database;
 use crate::binding::outcome::Outcome;
 use crate::binding::report::Ready;
-use crate::binding::step::{EventReason, Step, StepName, add_finalizer, delete_database};
+use crate::binding::step::{EventReason, Step, StepName, add_finalizer, delete};
 use crate::binding::texts;
 
-pub(super) fn plan(pass: &Pass<'_>, seen: &ObservedDatabase) -> Step {
-    go_on(pass, seen).unwrap_or_else(|instead| instead)
-}
-
 /// `Err` holds what to do instead of going on; the end is that the binding is complete.
-fn go_on(pass: &Pass<'_>, seen: &ObservedDatabase) -> Result<Step, Step> {
-    let (tenant, database) = (pass.tenant, &seen.database);
-    let metadata = &database.metadata;
+pub(super) fn plan(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
+    let (tenant, metadata) = (pass.tenant, &database.metadata);
     let fields = differences(tenant, database);
     if metadata.is_deleting {
-        return Err(deleting(pass, seen, fields.is_empty()));
+        return Err(deleting(pass, database, fields.is_empty()));
     }
     if !fields.is_empty() {
         return Err(pass.pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)));
     }
-    if seen.contradicts(tenant) {
+    if pass.graph.contradicts(database, tenant) {
         return Err(pass.contradiction(None));
     }
     if database.status.release.is_some() {
@@ -47,10 +42,8 @@ fn go_on(pass: &Pass<'_>, seen: &ObservedDatabase) -> Result<Step, Step> {
     if !was_bound && !has_fixed(pass, name, login_role) {
         // Whoever would only have to go back does not begin. What is to go does so after Binding was written, which shows that
         // the Tenant is still as it was read.
-        return Err(match taken(pass.world.claims.as_ref()) {
-            Some(claim) if !stands_for_nothing(pass, database) => {
-                pass.name_is_taken(claim, claim.kind.name_of(database), &database.instance)
-            }
+        return Err(match pass.taken_claim() {
+            Some(claim) if !stands_for_nothing(pass, database) => pass.name_is_taken(claim),
             _ => begin(pass, &metadata.name, name, login_role),
         });
     }
@@ -71,13 +64,12 @@ fn was_bound(pass: &Pass<'_>, database: &Database) -> bool {
     tenant.may_be_bound()
         && (tenant.phase().is_some()
             || record.is_some_and(|record| record.uid == tenant.metadata.uid)
-            || (database.metadata.has_finalizer(names::DATABASE_FINALIZER)
-                && are_held(pass.world.claims.as_ref())))
+            || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && pass.holds_claims()))
 }
 
 /// A write of this pass that was refused: the binding stays where it is.
 fn refusals(pass: &Pass<'_>) -> Result<(), Step> {
-    match pass.outcome() {
+    match pass.context.outcome() {
         Some(Outcome::Refused { message }) => {
             let phase = pass.tenant.phase().unwrap_or(TenantPhase::Pending);
             let text = texts::refused("A step of the binding", message);
@@ -90,7 +82,7 @@ fn refusals(pass: &Pass<'_>) -> Result<(), Step> {
 
 /// Whether the Instance is the one that the Database was bound on; `Err` says so where it is not.
 pub(super) fn trusted_instance(pass: &Pass<'_>, database: &Database, phase: TenantPhase) -> Result<(), Step> {
-    let Some(instance) = &pass.world.instance else {
+    let Some(instance) = pass.graph.instance(&database.instance) else {
         let message = texts::instance_gone(&database.instance);
         return Err(pass.stay(phase, TenantReason::InstanceNotFound, message));
     };
@@ -108,15 +100,17 @@ pub(super) fn trusted_instance(pass: &Pass<'_>, database: &Database, phase: Tena
 /// Both claims, before the binding is complete. Who loses one goes back, with a Database that nothing was ever made for; who was
 /// bound before stays as it is.
 fn claims(pass: &Pass<'_>, database: &Database, was_bound: bool) -> Result<(), Step> {
-    let Some(claims) = &pass.world.claims else { return Err(Step::Wait) };
+    let Some(claims) = &pass.claims else { return Err(Step::Wait) };
     match hold(claims, database)? {
         None => Ok(()),
         Some((lost, _)) if was_bound => {
-            let text = texts::claim_lost_when_bound(lost.kind, database);
+            let text = texts::claim_lost_when_bound(lost, database);
             Err(pass.stay(TenantPhase::Bound, TenantReason::Conflict, text))
         }
-        Some(_) if stands_for_nothing(pass, database) => Err(delete_database(&database.metadata)),
-        Some((lost, _)) => Err(pass.name_is_taken(lost, lost.kind.name_of(database), &database.instance)),
+        Some(_) if stands_for_nothing(pass, database) => {
+            Err(delete(StepName::DeleteDatabase, &database.metadata))
+        }
+        Some((lost, _)) => Err(pass.name_is_taken(lost)),
     }
 }
 
@@ -128,11 +122,10 @@ fn stands_for_nothing(pass: &Pass<'_>, database: &Database) -> bool {
 /// The Database is going before the binding was complete. That the Tenant has seen this is what the Database's own pass
 /// waits for: from then on no completion of the binding can be under way. Where the binding may have been complete, the
 /// record is put back instead, and the Database stays until the Tenant goes.
-fn deleting(pass: &Pass<'_>, seen: &ObservedDatabase, asks_for_it: bool) -> Step {
-    let database = &seen.database;
+fn deleting(pass: &Pass<'_>, database: &Database, asks_for_it: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if pass.tenant.may_be_bound() {
-        if seen.contradicts(pass.tenant) {
+        if pass.graph.contradicts(database, pass.tenant) {
             return pass.contradiction(Some(TenantPhase::Bound));
         }
         let ready = Ready::no(TenantReason::DatabaseDeleting, message);
@@ -143,8 +136,8 @@ fn deleting(pass: &Pass<'_>, seen: &ObservedDatabase, asks_for_it: bool) -> Step
             ready,
         );
     }
-    if asks_for_it && let Some(claim) = taken(pass.world.claims.as_ref()) {
-        return pass.name_is_taken(claim, claim.kind.name_of(database), &database.instance);
+    if asks_for_it && let Some(claim) = pass.taken_claim() {
+        return pass.name_is_taken(claim);
     }
     // Who says Pending goes on to say so: Binding with this reason is what a Database that is going takes for a promise.
     let phase = match pass.tenant.phase() {

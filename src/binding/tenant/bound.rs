@@ -6,26 +6,23 @@ use super::{Pass, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
-use crate::binding::claims::taken;
-use crate::binding::observed::{Database, ObservedDatabase};
+use crate::binding::observed::Database;
 use crate::binding::report::Ready;
 use crate::binding::servers::{Delivery, Observation};
 use crate::binding::step::{Act, Step, StepName};
 use crate::binding::texts;
 
-pub(super) fn plan(pass: &Pass<'_>, recorded: &str, carried: &[ObservedDatabase]) -> Step {
-    let is_on_record = |seen: &&ObservedDatabase| pass.tenant.records(&seen.database);
-    let seen = carried.iter().find(is_on_record);
-    match (seen, carried) {
-        (Some(seen), [_]) => agreed(pass, &seen.database).unwrap_or_else(|instead| instead),
+pub(super) fn plan(pass: &Pass<'_>, recorded: &str) -> Result<Step, Step> {
+    let on_record = pass.carrying.iter().find(|database| pass.tenant.records(database));
+    match (on_record, pass.carrying.as_slice()) {
+        (Some(database), [_]) => agreed(pass, database),
         // Its data is there, whatever the record names.
-        (None, [_, ..]) => pass.contradiction(pass.phase_when_bound()),
-        (Some(_), _) => pass.contradiction(Some(TenantPhase::Bound)),
-        (None, []) if pass.world.recorded.as_ref().is_some_and(|seen| is_on_record(&seen)) => {
-            pass.contradiction(Some(TenantPhase::Bound))
+        (None, [_, ..]) => Err(pass.contradiction(pass.phase_when_bound())),
+        // A UID does not come back.
+        (None, []) if pass.recorded().is_none() => {
+            Err(pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, texts::lost(recorded)))
         }
-        // Another UID at the name is another Database, and a UID does not come back.
-        (None, []) => pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, texts::lost(recorded)),
+        _ => Err(pass.contradiction(Some(TenantPhase::Bound))),
     }
 }
 
@@ -44,8 +41,8 @@ fn agreed(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
     pass.protected()?;
     trusted_instance(pass, database, TenantPhase::Bound)?;
     // What is free is the Database's own pass to take again; what somebody else has is a conflict on both sides.
-    if let Some(claim) = taken(pass.world.claims.as_ref()) {
-        let message = texts::claim_lost_when_bound(claim.kind, database);
+    if let Some(claim) = pass.taken_claim() {
+        let message = texts::claim_lost_when_bound(claim, database);
         return Err(pass.stay(TenantPhase::Bound, TenantReason::Conflict, message));
     }
     Ok(served(pass, database))
@@ -56,30 +53,30 @@ fn agreed(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
 /// What was delivered and tried stays Ready while the server is away, or was not asked since this process began; a condition of
 /// its own says so. What was lost stays lost as long.
 fn served(pass: &Pass<'_>, database: &Database) -> Step {
-    let world = pass.world;
+    let context = pass.context;
     let fields = bound_fields(pass, database);
     let bound = |reason, message: String| {
         pass.report(StepName::ReportStatus, TenantPhase::Bound, fields.clone(), Ready::no(reason, message))
     };
     let was_delivered = pass.tenant.status.binding.is_some();
-    if let Observation::Failed { reason, message } = &world.observation
+    if let Observation::Failed { reason, message } = &context.observation
         && (!was_delivered || ends_service(*reason))
     {
         return bound(reason_for_the_team(*reason), texts::from_server(message));
     }
     if let (Observation::NotYet | Observation::Away { .. }, Some(TenantPhase::Bound)) =
-        (&world.observation, pass.tenant.phase())
+        (&context.observation, pass.tenant.phase())
         && let Some(reason @ (TenantReason::DatabaseLost | TenantReason::CredentialRefused)) =
             pass.tenant.reason()
     {
         return bound(reason, pass.tenant.message().unwrap_or_default().to_owned());
     }
-    let (secret, credential_url) = match &world.delivery {
+    let (secret, credential_url) = match &context.delivery {
         Delivery::Due => return Step::Act(Act::Deliver),
         Delivery::Unknown => return Step::Wait,
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
         Delivery::NotYet => {
-            let message = match &world.observation {
+            let message = match &context.observation {
                 Observation::Away { message } => texts::waits_for_server(message),
                 _ => texts::binding_complete(&database.metadata.name),
             };
@@ -87,7 +84,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
         }
         Delivery::Delivered { secret, credential_url } => (secret, credential_url.clone()),
     };
-    let (extensions, missing) = match &world.observation {
+    let (extensions, missing) = match &context.observation {
         Observation::Verified { proof, .. } => (&proof.extensions, proof.missing_extensions.as_ref()),
         _ => (&pass.tenant.status.installed_extensions, None),
     };

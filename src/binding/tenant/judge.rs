@@ -11,8 +11,7 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, names};
-use crate::binding::claims::{ClaimKind, are_held, taken};
-use crate::binding::observed::{Database, Instance, ObservedDatabase, Resource, Target, tenant_database};
+use crate::binding::observed::{Database, Instance, Resource, Target, tenant_database};
 use crate::binding::outcome::Outcome;
 use crate::binding::report::Ready;
 use crate::binding::step::{Operation, Step, StepName};
@@ -32,16 +31,16 @@ struct Bindable<'a> {
     login_role: &'a str,
 }
 
-pub(super) fn plan(pass: &Pass<'_>) -> Step {
+pub(super) fn plan(pass: &Pass<'_>) -> Result<Step, Step> {
     if pass.tenant.has_lost_its_record() {
-        return record_lost(pass);
+        return Err(record_lost(pass));
     }
-    let judged = match &pass.tenant.target {
+    let bindable = match &pass.tenant.target {
         Target::Provision { instance, database, login_role } => new(pass, instance, database, login_role),
         Target::Existing { name } => existing(pass, name),
         Target::Invalid => Err(pass.pending(TenantReason::InvalidSpec, "spec names no target")),
     };
-    judged.and_then(|bindable| go_on(pass, bindable)).unwrap_or_else(|instead| instead)
+    go_on(pass, bindable?)
 }
 
 /// The Tenant was bound, and neither side says to what any more: it gets no other Database. If one comes to carry the Tenant
@@ -68,12 +67,12 @@ fn new<'a>(
     login_role: &'a str,
 ) -> Result<Bindable<'a>, Step> {
     let database = tenant_database(&pass.tenant.metadata.uid);
-    if let Some(squatter) = &pass.world.named {
-        let fields = super::differences(pass.tenant, &squatter.database);
+    if let Some(squatter) = pass.graph.database(&database) {
+        let fields = super::differences(pass.tenant, squatter);
         return Err(pass.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
     let no = |reason, message| Err(pass.pending(reason, message));
-    match &pass.world.instance {
+    match pass.graph.instance(instance_name) {
         None => return no(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
         Some(instance) if instance.metadata.is_deleting => {
             return no(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
@@ -88,12 +87,8 @@ fn new<'a>(
             }
         }
     }
-    if let Some(claim) = taken(pass.world.claims.as_ref()) {
-        let name = match claim.kind {
-            ClaimKind::Database => name,
-            ClaimKind::Role => login_role,
-        };
-        return Err(pass.name_is_taken(claim, name, instance_name));
+    if let Some(claim) = pass.taken_claim() {
+        return Err(pass.name_is_taken(claim));
     }
     let body = json!({
         "apiVersion": Kind::PostgreSQLDatabase.api_version(),
@@ -123,17 +118,17 @@ fn new<'a>(
 /// May the Database that is named be bound? Every no reads the same.
 fn existing<'a>(pass: &Pass<'a>, name: &str) -> Result<Bindable<'a>, Step> {
     let no = |reason| Err(pass.pending(reason, texts::not_bindable(name)));
-    let Some(seen) = &pass.world.named else { return no(TenantReason::NotAvailable) };
-    let database = &seen.database;
+    let Some(database) = pass.graph.database(name) else { return no(TenantReason::NotAvailable) };
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
         return no(if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict });
     }
-    let Some(instance) = &pass.world.instance else { return no(TenantReason::NotAvailable) };
-    if !says_free(seen, instance) {
+    let instance = pass.graph.instance(&database.instance);
+    let Some(instance) = instance.filter(|instance| says_free(pass, database, instance)) else {
         return no(TenantReason::NotAvailable);
-    }
-    if !is_confirmed(pass, database, instance) {
+    };
+    // Its word is not enough: this process must have verified it.
+    if !pass.context.observation.verifies(database, instance) || !pass.holds_claims() {
         // Once that is put right the Database says nothing new, so that nobody would wake the Tenant.
         return no(TenantReason::NotAvailable).map_err(Step::or_wait);
     }
@@ -149,10 +144,9 @@ fn existing<'a>(pass: &Pass<'a>, name: &str) -> Result<Bindable<'a>, Step> {
 }
 
 /// Whether an unbound Database is free by its own word. It proves nothing, but must agree.
-fn says_free(seen: &ObservedDatabase, instance: &Instance) -> bool {
-    let database: &Database = &seen.database;
+fn says_free(pass: &Pass<'_>, database: &Database, instance: &Instance) -> bool {
     let (metadata, status) = (&database.metadata, &database.status);
-    seen.referrers.is_empty()
+    pass.graph.referrers(database).next().is_none()
         && !metadata.is_deleting
         && database.fault.is_none()
         && status.release.is_none()
@@ -163,16 +157,11 @@ fn says_free(seen: &ObservedDatabase, instance: &Instance) -> bool {
         && !instance.is_another_server()
 }
 
-/// Whether it was verified by this process, in its present generation and on this Instance, and holds its claims.
-fn is_confirmed(pass: &Pass<'_>, database: &Database, instance: &Instance) -> bool {
-    pass.world.observation.verifies(database, instance) && are_held(pass.world.claims.as_ref())
-}
-
 /// The steps of the binding, and what becomes of refusals.
 fn go_on(pass: &Pass<'_>, bindable: Bindable<'_>) -> Result<Step, Step> {
     let tenant = pass.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
-    match pass.outcome() {
+    match pass.context.outcome() {
         Some(Outcome::Refused { message }) => {
             let step = pass.pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
             return Err(step.or_wait());
@@ -189,7 +178,7 @@ fn go_on(pass: &Pass<'_>, bindable: Bindable<'_>) -> Result<Step, Step> {
     pass.open_namespace()?;
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
-    if was_refused && !has_begun && pass.outcome() != Some(&Outcome::Admitted) {
+    if was_refused && !has_begun && pass.context.outcome() != Some(&Outcome::Admitted) {
         return Ok(bindable.write.into_dry_run());
     }
     pass.protected()?;

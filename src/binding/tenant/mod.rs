@@ -10,14 +10,15 @@ mod release;
 
 use jiff::Timestamp;
 
-use super::claims::Claim;
+use super::claims::{Claim, Claims, Standing};
+use super::context::Context;
+use super::graph::Graph;
 use super::observed::{Database, Target, Tenant};
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
 use super::servers::Observation;
 use super::step::{Step, StepName, add_finalizer};
 use super::texts;
-use super::world::TenantWorld;
 use crate::api::conditions::TenantReason;
 use crate::api::names;
 use crate::api::phases::TenantPhase;
@@ -25,41 +26,62 @@ use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 
 /// The one step for a Tenant. What this very pass has tried in vain is not asked for again.
-pub fn plan(world: &TenantWorld, now: Timestamp) -> Step {
-    // What a Tenant left on a Database that is gone itself is released by the Database's own pass.
-    let Some(tenant) = &world.tenant else { return Step::Idle };
-    let step = decide(&Pass { world, tenant, now });
+pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
+    let carrying = graph.carrying(&tenant.metadata.uid).collect();
+    let pass = Pass { tenant, graph, context, carrying, claims: graph.tenant_claims(tenant), now };
+    let step = decide(&pass).unwrap_or_else(|instead| instead);
     let in_vain = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
         is_same && !matches!(tried.outcome, Outcome::Admitted | Outcome::Changed)
     };
-    if world.tried.as_ref().is_some_and(in_vain) { Step::Wait } else { step }
+    if context.tried.as_ref().is_some_and(in_vain) { Step::Wait } else { step }
 }
 
-fn decide(pass: &Pass<'_>) -> Step {
+/// `Err` holds what to do instead of going on.
+fn decide(pass: &Pass<'_>) -> Result<Step, Step> {
     let tenant = pass.tenant;
     if tenant.metadata.is_deleting {
-        return release::plan(pass);
+        return Ok(release::plan(pass));
     }
     if let Some(fault) = &tenant.fault {
-        return pass.wrong(pass.phase_when_bound(), TenantReason::InvalidSpec, fault.clone());
+        return Err(pass.wrong(pass.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
     }
-    match (tenant.recorded_database(), pass.world.carrying.as_slice()) {
-        (Some(recorded), carried) => bound::plan(pass, recorded, carried),
+    match (tenant.recorded_database(), pass.carrying.as_slice()) {
+        (Some(recorded), _) => bound::plan(pass, recorded),
         (None, []) => judge::plan(pass),
         (None, [one]) => bind::plan(pass, one),
-        (None, _) => pass.contradiction(None),
+        (None, _) => Err(pass.contradiction(None)),
     }
 }
 
 /// What the parts share.
 struct Pass<'a> {
-    world: &'a TenantWorld,
     tenant: &'a Tenant,
+    graph: &'a Graph,
+    context: &'a Context,
+    /// The Databases whose `spec.tenantRef` has the Tenant's UID, by name.
+    carrying: Vec<&'a Database>,
+    /// The claims that its Database needs; none where the Instance is not known.
+    claims: Option<Claims<'a>>,
     now: Timestamp,
 }
 
 impl<'a> Pass<'a> {
+    /// The Database that the Tenant has on record. Another UID at the name is another Database.
+    fn recorded(&self) -> Option<&'a Database> {
+        self.graph.database(self.tenant.recorded_database()?).filter(|database| self.tenant.records(database))
+    }
+
+    /// The claim that somebody else has, if there is one.
+    fn taken_claim(&self) -> Option<&Claim<'a>> {
+        self.claims.iter().flatten().find(|claim| matches!(claim.standing, Standing::Taken(_)))
+    }
+
+    /// Whether its Database holds both claims.
+    fn holds_claims(&self) -> bool {
+        self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.standing == Standing::Held))
+    }
+
     /// Writes the status if it differs; else there is nothing to do.
     fn report(
         &self,
@@ -70,7 +92,7 @@ impl<'a> Pass<'a> {
     ) -> Step {
         // Of a Tenant that is bound to nothing no server is known.
         let is_bound = fields.database_ref.is_some();
-        let server = if is_bound { &self.world.observation } else { &Observation::NotObserved };
+        let server = if is_bound { &self.context.observation } else { &Observation::NotObserved };
         self.tenant.report(step, phase, fields, ready, server, self.now)
     }
 
@@ -106,15 +128,14 @@ impl<'a> Pass<'a> {
 
     /// The one answer to records that do not agree on the Tenant's Database.
     fn contradiction(&self, phase: Option<TenantPhase>) -> Step {
-        let carrying = self.world.carrying.iter().map(|seen| seen.database.metadata.name.as_str());
+        let carrying = self.carrying.iter().map(|database| database.metadata.name.as_str());
         let message = texts::records_of_tenant(self.tenant.recorded_database(), carrying.collect());
         self.wrong(phase, TenantReason::Conflict, message)
     }
 
     /// The conflict over a name that somebody else has claimed.
-    fn name_is_taken(&self, claim: &Claim, name: &str, instance: &str) -> Step {
-        let message = texts::name_is_taken(&self.tenant.target, claim, name, instance);
-        self.pending(TenantReason::Conflict, message)
+    fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
+        self.pending(TenantReason::Conflict, texts::name_is_taken(&self.tenant.target, claim))
     }
 
     /// Our finalizer, unless nothing may be begun in the namespace. `Err` holds what to do instead of going on.
@@ -128,12 +149,7 @@ impl<'a> Pass<'a> {
 
     /// Whether something may be begun in the namespace. In one that goes, the Tenant is about to be deleted as well: no word of it.
     const fn open_namespace(&self) -> Result<(), Step> {
-        if self.world.is_terminating { Err(Step::Idle) } else { Ok(()) }
-    }
-
-    /// What the request that this pass has tried came to, if that is still of interest.
-    fn outcome(&self) -> Option<&'a Outcome> {
-        self.world.tried.as_ref().map(|tried| &tried.outcome)
+        if self.context.is_terminating { Err(Step::Idle) } else { Ok(()) }
     }
 }
 

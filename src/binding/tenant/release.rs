@@ -15,41 +15,43 @@ use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::binding::database::{binding_left, record_release};
-use crate::binding::observed::{Database, DeliveredObject, ObservedDatabase};
-use crate::binding::outcome::{Outcome, Tried};
-use crate::binding::step::{Operation, Step, StepName, delete_database, remove_finalizer};
+use crate::binding::observed::Database;
+use crate::binding::servers::Withdrawal;
+use crate::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::binding::texts;
 
+/// The writes without which the Tenant cannot go.
+const NEEDED: [StepName; 3] =
+    [StepName::RecordRelease, StepName::RecordBinding, StepName::RemoveTenantFinalizer];
+
 pub(super) fn plan(pass: &Pass<'_>) -> Step {
-    let metadata = &pass.tenant.metadata;
-    if !metadata.has_finalizer(names::TENANT_FINALIZER) {
+    let Pass { tenant, graph, context, .. } = *pass;
+    if !tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
         return Step::Idle;
     }
-    if let Some(message) = refusal(pass) {
-        return going(pass, texts::refused("The tenant is being deleted, and a step of that", message))
-            .or_wait();
+    if let Some(message) = NEEDED.into_iter().find_map(|step| context.refusal(step)) {
+        let message = texts::refused("The tenant is being deleted, and a step of that", message);
+        return going(pass, message).or_wait();
     }
-    let Some(delivered) = &pass.world.delivered else {
-        return going(pass, texts::RELEASING).or_wait();
-    };
-    // Where it may not be removed, the garbage collection does it once the Tenant is gone: it owns it.
-    if let Some(object) = delivered.first()
-        && !had_its_turn(pass)
-    {
-        return remove_delivery(pass, object);
+    match context.withdrawal {
+        Withdrawal::Due => return Step::Act(Act::Withdraw),
+        Withdrawal::Unknown => return going(pass, texts::RELEASING).or_wait(),
+        Withdrawal::Done => {}
     }
-    let carried = &pass.world.carrying;
     // What contradicts this Tenant is not its to release: the Database shows a Conflict, and keeps what it has.
-    for seen in carried.iter().filter(|seen| !seen.contradicts(pass.tenant)) {
-        if seen.database.release_of(&metadata.uid).is_none() {
-            return record(pass, seen, carried.len());
+    for database in pass.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
+        if database.release_of(&tenant.metadata.uid).is_none() {
+            return record(pass, database);
         }
-        if is_half_made(pass, &seen.database) && !was_refused(pass, StepName::DeleteDatabase) {
-            return delete_database(&seen.database.metadata);
+        // Where a policy or a missing right refuses its deletion, it is kept, as Released.
+        if is_half_made(pass, database) && context.refusal(StepName::DeleteDatabase).is_none() {
+            return delete(StepName::DeleteDatabase, &database.metadata);
         }
     }
-    left(pass).unwrap_or_else(|| {
-        remove_finalizer(StepName::RemoveTenantFinalizer, metadata, names::TENANT_FINALIZER)
+    let left =
+        pass.recorded().and_then(|database| binding_left(database, &tenant.identity(), graph, pass.now));
+    left.unwrap_or_else(|| {
+        remove_finalizer(StepName::RemoveTenantFinalizer, &tenant.metadata, names::TENANT_FINALIZER)
     })
 }
 
@@ -60,39 +62,6 @@ fn going(pass: &Pass<'_>, message: impl Into<String>) -> Step {
         _ => TenantPhase::Releasing,
     };
     pass.stay(phase, TenantReason::Releasing, message)
-}
-
-/// What comes after the removal of what was delivered, and without which the Tenant cannot go.
-const NEEDED: [StepName; 3] =
-    [StepName::RecordRelease, StepName::RecordBinding, StepName::RemoveTenantFinalizer];
-
-/// What was said to one of these.
-fn refusal<'a>(pass: &Pass<'a>) -> Option<&'a str> {
-    match pass.world.tried.as_ref()? {
-        Tried { step, outcome: Outcome::Refused { message } } if NEEDED.contains(step) => Some(message),
-        _ => None,
-    }
-}
-
-/// Whether the removal of what was delivered was refused to this pass: now, or before the later step that it has tried since.
-fn had_its_turn(pass: &Pass<'_>) -> bool {
-    let is_later = |step| step == StepName::DeleteDatabase || NEEDED.contains(&step);
-    was_refused(pass, StepName::RemoveDelivery)
-        || pass.world.tried.as_ref().is_some_and(|tried| is_later(tried.step))
-}
-
-fn remove_delivery(pass: &Pass<'_>, object: &DeliveredObject) -> Step {
-    if pass.tenant.reason() != Some(TenantReason::Releasing) {
-        return going(pass, texts::RELEASING);
-    }
-    let namespace = pass.tenant.metadata.namespace.clone();
-    Step::write(StepName::RemoveDelivery, Operation::DeleteDelivered { namespace, object: object.clone() })
-}
-
-/// What the Database on record has to be told. Another UID at the name is another Database.
-fn left(pass: &Pass<'_>) -> Option<Step> {
-    let seen = pass.world.recorded.as_ref().filter(|seen| pass.tenant.records(&seen.database))?;
-    binding_left(seen, &pass.tenant.identity(), pass.now)
 }
 
 /// Whether a Database was made for this Tenant in a binding that was never complete: by the record of its release, which
@@ -108,20 +77,12 @@ fn is_half_made(pass: &Pass<'_>, database: &Database) -> bool {
         && !database.metadata.is_deleting
 }
 
-/// Whether this deletion was refused, by a policy of the platform's or for want of a right. A half-made Database is kept then,
-/// as Released.
-fn was_refused(pass: &Pass<'_>, step: StepName) -> bool {
-    let tried = pass.world.tried.as_ref();
-    tried.is_some_and(|tried| tried.step == step && matches!(tried.outcome, Outcome::Refused { .. }))
-}
-
 /// Records the release. The policy is captured here, under the Database's resourceVersion, so that there is exactly one answer.
 /// Where the records do not say clearly what was this Tenant's, nothing is ever dropped: the policy is Retain, and whether the
 /// binding was complete stays open.
-fn record(pass: &Pass<'_>, seen: &ObservedDatabase, carried: usize) -> Step {
-    let database = &seen.database;
+fn record(pass: &Pass<'_>, database: &Database) -> Step {
     let is_on_record = pass.tenant.records(database);
-    let is_clear = is_on_record || (pass.tenant.recorded_database().is_none() && carried == 1);
+    let is_clear = is_on_record || (pass.tenant.recorded_database().is_none() && pass.carrying.len() == 1);
     let uid = &pass.tenant.metadata.uid;
     let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
     let is_half = is_clear && !is_on_record && !was_recorded && !pass.tenant.may_be_bound();

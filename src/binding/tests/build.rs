@@ -1,18 +1,18 @@
-//! Objects and worlds for tests, each with as little as it needs.
+//! Objects for tests, each with as little as it needs.
 
 use jiff::Timestamp;
 
+use super::world::{Referred, TenantWorld, plan_tenant};
 use crate::api::conditions::{Condition, ConditionStatus};
 use crate::api::names;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
-use crate::binding::claims::lease_name;
+use crate::binding::observed::tenant_database;
 use crate::binding::{
-    Claim, ClaimKind, Claims, Database, Delivery, Holder, Instance, Metadata, Observation, ObservedDatabase,
-    Operation, Outcome, Proof, Resource, Standing, Status, Step, StepName, Target, Tenant, TenantWorld,
-    Tried, Write, plan_tenant, tenant_database,
+    Database, Instance, Metadata, Observation, Operation, Outcome, Proof, Resource, Status, Step, StepName,
+    Target, Tenant, Tried, Write,
 };
 
 pub(super) fn now() -> Timestamp {
@@ -189,8 +189,8 @@ pub(super) trait DatabaseExt {
     fn phase(self, phase: &str, reason: &str) -> Self;
     fn released(self, policy: &str, completed: bool) -> Self;
     fn attempted(self) -> Self;
-    fn seen(self) -> ObservedDatabase;
-    fn seen_with(self, referrers: &[&str]) -> ObservedDatabase;
+    fn seen(self) -> Referred;
+    fn seen_with(self, referrers: &[&'static str]) -> Referred;
 }
 
 impl DatabaseExt for Database {
@@ -235,68 +235,12 @@ impl DatabaseExt for Database {
         self
     }
 
-    fn seen(self) -> ObservedDatabase {
+    fn seen(self) -> Referred {
         self.seen_with(&[])
     }
 
-    fn seen_with(self, referrers: &[&str]) -> ObservedDatabase {
-        let referrers = referrers.iter().map(|uid| TenantRef {
-            namespace: "other".to_owned(),
-            name: format!("tenant{uid}"),
-            uid: (*uid).to_owned(),
-        });
-        ObservedDatabase { database: self, referrers: referrers.collect() }
-    }
-}
-
-/// Both claims on `orders` of the Instance i1, which stand so.
-#[expect(clippy::unnecessary_wraps, reason = "it is what a world holds")]
-pub(super) fn claims(database: Standing, role: Standing) -> Claims {
-    let claim = |kind, standing| Claim { kind, lease: lease_name(kind, "i1", "orders"), standing };
-    Some([claim(ClaimKind::Database, database), claim(ClaimKind::Role, role)])
-}
-
-/// Both claims are held.
-pub(super) fn held() -> Claims {
-    claims(Standing::Held, Standing::Held)
-}
-
-pub(super) fn free() -> Claims {
-    claims(Standing::Free, Standing::Free)
-}
-
-/// Another Database that needs it has a claim.
-pub(super) fn rival() -> Standing {
-    Standing::Taken(Holder::Rival("rival".to_owned()))
-}
-
-/// The holder of a claim is gone.
-pub(super) fn stale() -> Standing {
-    Standing::Stale(metadata(Resource::Lease, "x", "lease-x"))
-}
-
-/// The world of one Tenant; the Databases are found by name and by UID as a pass would.
-pub(super) fn world(tenant: Tenant, mut databases: Vec<ObservedDatabase>) -> TenantWorld {
-    databases.sort_by(|left, right| left.database.metadata.name.cmp(&right.database.metadata.name));
-    let at = |name: Option<&str>| {
-        databases.iter().find(|seen| Some(seen.database.metadata.name.as_str()) == name).cloned()
-    };
-    let uid = &tenant.metadata.uid;
-    let carries = |seen: &&ObservedDatabase| {
-        seen.database.tenant_ref.as_ref().is_some_and(|reference| reference.uid == *uid)
-    };
-    TenantWorld {
-        named: at(tenant.named_database().as_deref()),
-        recorded: at(tenant.recorded_database()),
-        carrying: databases.iter().filter(carries).cloned().collect(),
-        tenant: Some(tenant),
-        instance: Some(instance()),
-        claims: free(),
-        is_terminating: false,
-        observation: Observation::NotObserved,
-        delivery: Delivery::NotYet,
-        delivered: Some(Vec::new()),
-        tried: None,
+    fn seen_with(self, referrers: &[&'static str]) -> Referred {
+        Referred { database: self, referrers: referrers.to_vec() }
     }
 }
 

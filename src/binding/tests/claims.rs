@@ -3,11 +3,9 @@
 use super::build::*;
 use super::databases::{self, complete};
 use super::tenants;
-use crate::binding::claims::{hold, lease_name};
-use crate::binding::{
-    Claim, ClaimKind, Claims, Database, DatabaseWorld, Graph, Holder, Lease, Object, Resource, Standing,
-    plan_database, plan_tenant,
-};
+use super::world::*;
+use crate::binding::claims::{ClaimKind, Holder, Standing, hold, lease_name};
+use crate::binding::{Database, Graph, Lease, Object, Resource};
 
 /// A Database that exists, and has other names on the server.
 fn stranger() -> Database {
@@ -17,8 +15,8 @@ fn stranger() -> Database {
     database
 }
 
-/// The claims of `made()`, by a graph in which the Lease of its name has this holder, and names a Database that is there or not.
-fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Claims {
+/// A graph with `made()`, in which the Lease of its name has this holder, and names a Database that is there or not.
+fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Graph {
     let mut graph = Graph::default();
     graph.put(Object::Instance(instance().into()));
     graph.put(Object::Database(made().into()));
@@ -31,7 +29,7 @@ fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Clai
         database: database.map(str::to_owned),
     };
     graph.put(Object::Lease(lease.into()));
-    graph.database_world("tenant-t1").claims
+    graph
 }
 
 fn renamed(name: &str, database: Database) -> Database {
@@ -42,12 +40,15 @@ fn renamed(name: &str, database: Database) -> Database {
 
 #[test]
 fn a_holder_is_gone_only_where_it_is_named() {
-    let held_up = |claims: Claims| match hold(&claims.unwrap(), &made()) {
+    let held_up = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
         Ok(None) => "both".to_owned(),
         Err(step) => shown(&step),
         Ok(Some((_, holder))) => format!("{holder:?}"),
     };
-    assert_eq!(held_up(held()), "both");
+    let mut both = by_lease("d1", Some("tenant-t1"), vec![]);
+    let metadata = metadata(Resource::Lease, &lease_name(ClaimKind::Role, "i1", "orders"), "l2");
+    both.put(Object::Lease(Lease { metadata, holder: "d1".to_owned(), database: None }.into()));
+    assert_eq!(held_up(both), "both");
     assert_eq!(held_up(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
     assert_eq!(held_up(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
     assert_eq!(held_up(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
@@ -68,19 +69,18 @@ fn claims_that_were_lost_are_not_free_to_newcomers() {
     let mut newcomer = tenant();
     newcomer.metadata.uid = "t2".to_owned();
     newcomer.metadata.name = "other".to_owned();
-    graph.put(Object::Tenant(newcomer.into()));
-    let claims = graph.tenant_world(&("team".to_owned(), "other".to_owned())).claims.unwrap();
+    let claims = graph.tenant_claims(&newcomer).unwrap();
     assert!(
         claims.iter().all(|claim| claim.standing == Standing::Taken(Holder::Rival("tenant-t1".to_owned())))
     );
-    let claims = graph.database_world("tenant-t1").claims.unwrap();
+    let claims = graph.database_claims(graph.database("tenant-t1").unwrap()).unwrap();
     assert!(claims.iter().all(|claim| claim.standing == Standing::Free), "to whose they were, they are");
 }
 
 /// What the Database says that lost its claims so.
 fn told(holder: Holder) -> String {
-    let claims = claims(Standing::Taken(holder), Standing::Free);
-    let world = DatabaseWorld { claims, owned_claims: vec![], ..databases::with(made(), complete()) };
+    let claims = [Standing::Taken(holder), Standing::Free];
+    let world = DatabaseWorld { claims, ..databases::with(made(), complete()) };
     let text = message(&plan_database(&world, now()));
     let lease = lease_name(ClaimKind::Database, "i1", "orders");
     for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: ", &lease] {
@@ -112,23 +112,23 @@ fn c05_the_advice_fits_the_holder() {
 fn c05_a_tenant_can_tell_the_administrators_which_claim_it_is() {
     let world = tenants::role_taken(tenants::alone(tenant()), Standing::Free);
     let text = message(&plan_tenant(&world, now()));
-    let Some([_, Claim { lease, .. }]) = world.claims else { panic!() };
+    let lease = lease_name(ClaimKind::Role, "i1", "orders");
     assert!(text.contains(&format!("Lease \"{lease}\"")) && !text.contains("rival"), "{text}");
 }
 
 #[test]
 fn c05_who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
-    let strange = "covenant-claim-0000".to_owned();
+    let strange = "covenant-claim-0000";
     let world = DatabaseWorld {
-        owned_claims: vec![strange.clone()],
+        strange_claims: vec![strange],
         ..databases::observed(databases::unclaimed(databases::alone(available())))
     };
     let mut unverified = world.clone();
-    unverified.database.as_mut().unwrap().database.status.instance_uid = None;
+    unverified.seen.database.status.instance_uid = None;
     let step = plan_database(&unverified, now());
     assert_eq!(shown(&step), "ReportStatus Pending/InstanceIdentityChanged");
     let text = message(&step);
-    assert!(text.contains(&strange) && text.contains("delete these Leases"), "{text}");
+    assert!(text.contains(strange) && text.contains("delete these Leases"), "{text}");
     assert!(text.len() < 1024, "{text}");
     assert_eq!(
         shown(&plan_database(&world, now())),

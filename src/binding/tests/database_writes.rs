@@ -2,9 +2,11 @@
 
 use super::build::*;
 use super::databases::{alone, another, complete, done, observed, seen, status, unbound, unclaimed, with};
+use super::world::*;
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
-use crate::binding::{DatabaseWorld, Observation, Operation, Resource, Step, plan_database};
+use crate::binding::claims::{ClaimKind, lease_name};
+use crate::binding::{Observation, Operation, Resource, Step};
 
 #[test]
 fn the_record_holds_the_whole_identity() {
@@ -18,16 +20,16 @@ fn the_record_holds_the_whole_identity() {
 #[test]
 fn the_release_by_the_tenant_is_what_the_database_would_show() {
     let world = with(made().on_record("t1"), complete().deleting());
-    let tenants = super::build::world(complete().deleting(), vec![made().on_record("t1").seen()]);
-    let step = crate::binding::plan_tenant(&tenants, now());
+    let tenants = super::world::world(complete().deleting(), vec![made().on_record("t1").seen()]);
+    let step = plan_tenant(&tenants, now());
     assert_eq!(plan_database(&done(world, &step), now()), Step::Idle);
 }
 
 #[test]
 fn e06_e07_what_a_tenant_leaves_is_what_the_database_would_show() {
     for database in [unbound(made()), made().carrying("t2")] {
-        let tenants = super::build::world(complete().deleting(), vec![database.clone().seen()]);
-        let step = crate::binding::plan_tenant(&tenants, now());
+        let tenants = super::world::world(complete().deleting(), vec![database.clone().seen()]);
+        let step = plan_tenant(&tenants, now());
         let status = status(&step);
         assert_eq!(status.tenant_ref.as_ref().unwrap().uid, "t1");
         assert_eq!(status.tenant.as_deref(), Some("team/orders"));
@@ -73,7 +75,7 @@ fn d22_nothing_is_dropped_where_two_name_one_tenant() {
         step.as_write().map(|_| status(&step).release.unwrap().policy.unwrap())
     };
     assert_eq!(captured(vec![]).as_deref(), Some("Delete"));
-    assert_eq!(captured(vec!["legacy".to_owned()]).as_deref(), Some("Retain"));
+    assert_eq!(captured(vec!["legacy"]).as_deref(), Some("Retain"));
 }
 
 #[test]
@@ -125,7 +127,7 @@ fn a_claim_belongs_to_the_database_and_goes_with_it() {
     let step = plan_database(&unclaimed(with(made(), complete())), now());
     let Operation::Create { resource: Resource::Lease, body } = &write(&step).operation else { panic!() };
     let metadata = &body["metadata"];
-    assert_eq!(metadata["name"], free().unwrap()[0].lease);
+    assert_eq!(metadata["name"], lease_name(ClaimKind::Database, "i1", "orders"));
     assert_eq!(metadata["labels"][names::CLAIM_LABEL], "database");
     assert_eq!(metadata["annotations"][names::DATABASE_NAME_ANNOTATION], "tenant-t1");
     assert_eq!(metadata["ownerReferences"][0]["uid"], "d1");

@@ -1,11 +1,10 @@
 //! The scenarios that a Database's plan alone decides.
 
 use super::build::*;
+use super::world::*;
 use crate::api::conditions::DatabaseReason;
-use crate::binding::{
-    Database, DatabaseWorld, Observation, ObservedDatabase, Operation, Standing, Status, Step, Tenant,
-    plan_database,
-};
+use crate::binding::claims::Standing;
+use crate::binding::{Database, Observation, Operation, Status, Step, Tenant};
 
 macro_rules! scenarios {
     ($($name:ident: $world:expr => $step:expr;)+) => {
@@ -17,18 +16,15 @@ macro_rules! scenarios {
 }
 
 /// The world of one Database that holds its claims, and of its Tenant.
-pub(super) fn seen(seen: ObservedDatabase, tenant: Option<Tenant>) -> DatabaseWorld {
-    let owned_claims = held().into_iter().flatten().map(|claim| claim.lease).collect();
+pub(super) fn seen(seen: Referred, tenant: Option<Tenant>) -> DatabaseWorld {
     DatabaseWorld {
-        database: Some(seen),
+        seen,
         tenant,
         siblings: vec![],
-        asking: vec![],
         instance: Some(instance()),
         claims: held(),
-        owned_claims,
+        strange_claims: vec![],
         observation: Observation::NotObserved,
-        tried: None,
     }
 }
 
@@ -41,11 +37,11 @@ pub(super) fn alone(database: Database) -> DatabaseWorld {
 }
 
 pub(super) fn unclaimed(world: DatabaseWorld) -> DatabaseWorld {
-    DatabaseWorld { claims: free(), owned_claims: vec![], ..world }
+    DatabaseWorld { claims: free(), ..world }
 }
 
 fn taken(world: DatabaseWorld) -> DatabaseWorld {
-    DatabaseWorld { owned_claims: vec![], claims: claims(rival(), rival()), ..world }
+    DatabaseWorld { claims: [rival(), rival()], ..world }
 }
 
 pub(super) fn observed(world: DatabaseWorld) -> DatabaseWorld {
@@ -54,7 +50,7 @@ pub(super) fn observed(world: DatabaseWorld) -> DatabaseWorld {
 
 /// The Database is verified, and `spec.tenantRef` was removed. This Tenant asks for it.
 fn asked_for_by(tenant: Tenant) -> DatabaseWorld {
-    DatabaseWorld { asking: vec![tenant], ..observed(alone(unbound(made()))) }
+    observed(with(unbound(made()), tenant))
 }
 
 pub(super) fn complete() -> Tenant {
@@ -84,7 +80,7 @@ scenarios! {
     p22_first_the_finalizer: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
     p22_then_the_claims: unclaimed(with(made(), tenant())) => "TakeClaim";
     c02_between_the_claims: DatabaseWorld {
-        claims: claims(Standing::Held, Standing::Free), ..with(made(), complete())
+        claims: [Standing::Held, Standing::Free], ..with(made(), complete())
     } => "TakeClaim";
     c04_loser: taken(with(made(), tenant().binding())) => "RecordBinding Bound/Conflict";
     c01_its_tenant_takes_the_claims: unclaimed(with(made(), tenant().binding())) => "Idle";
@@ -93,7 +89,7 @@ scenarios! {
     c05_lease_removed_by_hand: unclaimed(with(made().on_record("t1"), complete())) => "TakeClaim";
     c05_taken_meanwhile: taken(with(made().on_record("t1"), complete())) => "RecordBinding Bound/Conflict";
     c06_holder_gone: DatabaseWorld {
-        claims: claims(stale(), Standing::Free),
+        claims: [stale(), Standing::Free],
         ..unclaimed(with(made(), complete()))
     } => "DropStaleClaim";
 
@@ -189,7 +185,7 @@ scenarios! {
     r16_let_go_for_the_loser: with(made().deleting(), tenant().phase("Pending", "Conflict"))
         => "RemoveDatabaseFinalizer";
     r17_two_for_one_tenant: DatabaseWorld {
-        siblings: vec!["legacy".to_owned()], ..with(made(), complete())
+        siblings: vec!["legacy"], ..with(made(), complete())
     } => "RecordBinding Bound/Conflict";
 
     f02_reopened: alone(unbound(made().released("Retain", true))) => "ArchiveRelease Pending/ServerNotObserved";
@@ -212,7 +208,7 @@ scenarios! {
         with(database, complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
     f11_and_the_record_lost: DatabaseWorld {
-        owned_claims: vec!["covenant-claim-elsewhere".to_owned()], ..with(made(), complete())
+        strange_claims: vec!["covenant-claim-elsewhere"], ..with(made(), complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
     f11_the_names_are_kept_on_the_new_one: {
         let mut database = made().on_record("t1");
@@ -235,7 +231,7 @@ scenarios! {
         with(database, complete())
     } => "RecordBinding Bound/ServerNotObserved";
     f11_confirmed_and_the_record_lost: DatabaseWorld {
-        owned_claims: vec!["covenant-claim-elsewhere".to_owned()],
+        strange_claims: vec!["covenant-claim-elsewhere"],
         ..with(confirmed(made(), "i1"), complete())
     } => "RecordBinding Bound/ServerNotObserved";
     f11_another_one_was_confirmed: {
@@ -272,9 +268,8 @@ scenarios! {
     n2_who_went_back_completes_nothing: asked_for_by(tenant().protected().phase("Pending", "NotAvailable"))
         => "ReportStatus Available/Available";
     n2_nor_does_who_goes: asked_for_by(tenant().binding().deleting()) => "ReportStatus Available/Available";
-    n2_what_is_free_stays_so: DatabaseWorld {
-        asking: vec![tenant().binding()], ..observed(alone(available()))
-    } => "ReportStatus Available/Available";
+    n2_what_is_free_stays_so: observed(with(available(), tenant_for_legacy().binding()))
+        => "ReportStatus Available/Available";
     p21_restart_before_anything_was_observed: DatabaseWorld {
         observation: Observation::NotYet, ..alone(available())
     } => "Idle";
@@ -301,8 +296,6 @@ pub(super) fn status(step: &Step) -> crate::api::postgresql_database::PostgreSQL
 }
 
 pub(super) fn done(mut world: DatabaseWorld, step: &Step) -> DatabaseWorld {
-    if let Some(seen) = &mut world.database {
-        seen.database.status = status(step);
-    }
+    world.seen.database.status = status(step);
     world
 }

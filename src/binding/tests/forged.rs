@@ -4,11 +4,11 @@
 use super::build::*;
 use super::databases::{self, complete};
 use super::tenants::{alone, claimed, role_taken, wanting_legacy, with};
+use super::world::*;
 use crate::api::names;
-use crate::binding::{
-    Database, DatabaseWorld, Observation, Standing, Tenant, TenantWorld, plan_database, plan_tenant,
-    tenant_database,
-};
+use crate::binding::claims::Standing;
+use crate::binding::observed::tenant_database;
+use crate::binding::{Database, Observation, Tenant};
 
 /// Both are as a complete binding leaves them, but for their statuses.
 fn both_emptied() -> TenantWorld {
@@ -19,7 +19,7 @@ fn both_emptied() -> TenantWorld {
 fn n9_a_binding_whose_both_statuses_were_emptied_is_put_back_at_once() {
     assert_eq!(tenant_step(&both_emptied()), "CompleteBinding Bound/BindingComplete");
     // Through Binding it would look as if it had never been complete, and a Database that is deleted just then would go.
-    let gone = TenantWorld { instance: None, claims: None, ..both_emptied() };
+    let gone = TenantWorld { instance: None, ..both_emptied() };
     assert_eq!(
         tenant_step(&gone),
         "BeginBinding Binding/Binding",

@@ -15,3 +15,4 @@ mod tenant_writes;
 mod tenants;
 mod undisturbed;
 mod users;
+mod world;

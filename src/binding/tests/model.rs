@@ -146,7 +146,7 @@ impl Server {
                     graph.put(object);
                 }
             }
-            Read::Namespace(_) | Read::Delivered(..) => {}
+            Read::Namespace(_) => {}
         }
     }
 
@@ -163,7 +163,6 @@ impl Server {
             }
             Operation::Create { resource: Resource::Database, body } => exists_not(&self.databases, body),
             Operation::Create { body, .. } => exists_not(&self.leases, body),
-            Operation::DeleteDelivered { .. } => unreachable!("nothing is delivered"),
         }
     }
 
@@ -215,7 +214,6 @@ impl Server {
                 let lease = Lease::of_object(&whole).unwrap();
                 self.leases.insert(lease.metadata.name.clone(), lease);
             }
-            Operation::DeleteDelivered { .. } => unreachable!("nothing is delivered"),
         }
     }
 

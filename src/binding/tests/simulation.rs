@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use super::build::now;
 use super::model::Server;
 use crate::binding::{
-    Graph, InstanceObservation, LiveReads, ObjectKey, Observation, Operation, Outcome, Proof, Read, Resource,
-    Step, StepName, Tried, Write, plan_database, plan_instance, plan_tenant,
+    Context, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation, Operation,
+    Outcome, Proof, Read, Resource, Step, StepName, Tried, Withdrawal, Write, plan_database, plan_instance,
+    plan_tenant,
 };
 
 /// A small generator, so that a failure is repeated by its seed.
@@ -161,24 +162,23 @@ impl Simulation {
     }
 
     fn plan(&self, graph: &Graph, key: &ObjectKey, tried: Option<Tried>) -> Step {
-        match key.0 {
-            Resource::Tenant => {
-                let mut world = graph.tenant_world(&key.1);
-                let generation = world.named.as_ref().map(|seen| seen.database.metadata.generation);
-                world.observation = self.observation(generation.unwrap_or_default());
-                world.tried = tried;
-                plan_tenant(&world, now())
+        let context = |database: Option<&Database>| Context {
+            observation: self.observation(database.map_or(0, |database| database.metadata.generation)),
+            withdrawal: Withdrawal::Done,
+            tried,
+            ..Context::default()
+        };
+        match graph.get(key) {
+            Some(Object::Tenant(tenant)) => {
+                plan_tenant(tenant, graph, &context(graph.database_of(tenant)), now())
             }
-            Resource::Database => {
-                let mut world = graph.database_world(&key.1.1);
-                let generation = world.database.as_ref().map(|seen| seen.database.metadata.generation);
-                world.observation = self.observation(generation.unwrap_or_default());
-                world.tried = tried;
-                plan_database(&world, now())
+            Some(Object::Database(database)) => {
+                plan_database(database, graph, &context(Some(database)), now())
             }
-            _ => graph.instance(&key.1.1).map_or(Step::Idle, |instance| {
+            Some(Object::Instance(instance)) => {
                 plan_instance(instance, graph, &InstanceObservation::NotObserved, now())
-            }),
+            }
+            Some(Object::Lease(_)) | None => Step::Idle,
         }
     }
 
@@ -247,7 +247,7 @@ impl Simulation {
         let key = match &write.operation {
             Operation::Update { object, .. } | Operation::ReplaceStatus { object, .. } => object.key(),
             Operation::Create { resource, body } => resource.key(body["metadata"]["name"].as_str().unwrap()),
-            _ => return,
+            Operation::Delete { .. } => return,
         };
         self.server.answer(&Read::Object(key), &mut self.graphs[controller]);
     }
@@ -290,6 +290,5 @@ fn target(operation: &Operation) -> String {
         | Operation::ReplaceStatus { object, .. }
         | Operation::Delete { object } => format!("{}/{}", object.name, object.uid),
         Operation::Create { body, .. } => body["metadata"]["name"].to_string(),
-        Operation::DeleteDelivered { object, .. } => object.name.clone(),
     }
 }

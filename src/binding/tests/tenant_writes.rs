@@ -2,11 +2,12 @@
 
 use super::build::*;
 use super::tenants::{after, alone, bound, claimed, other, refused, role_taken, wanting_legacy, with};
+use super::world::*;
 use crate::api::refs::DatabaseIdentity;
 use crate::api::{Kind, names};
+use crate::binding::claims::Standing;
 use crate::binding::{
-    Database, DeliveredObject, Delivery, Observation, Operation, Outcome, Resource, Standing, Status, Step,
-    StepName, TenantWorld, Tried, plan_tenant,
+    Database, Delivery, Observation, Operation, Outcome, Resource, Status, Step, StepName, Withdrawal,
 };
 use crate::rules::Installation;
 
@@ -14,9 +15,7 @@ use crate::rules::Installation;
 fn done(mut world: TenantWorld, step: &Step) -> TenantWorld {
     let Operation::ReplaceStatus { status, .. } = &write(step).operation else { panic!("{step:?}") };
     let Status::Tenant(status) = status else { panic!("{step:?}") };
-    if let Some(tenant) = &mut world.tenant {
-        tenant.status = status.as_ref().clone();
-    }
+    world.tenant.status = status.as_ref().clone();
     world
 }
 
@@ -39,7 +38,7 @@ fn p04_the_names_that_are_fixed_are_those_of_the_spec_that_was_read() {
     let world = alone(tenant);
     let step = plan_tenant(&world, now());
     assert_eq!(shown(&step), "BeginBinding Binding/Binding");
-    let Some(tenant) = done(world, &step).tenant else { panic!() };
+    let tenant = done(world, &step).tenant;
     assert_eq!(tenant.status.database.as_deref(), Some("orders"));
 }
 
@@ -53,7 +52,7 @@ fn p09_p21_after_the_completion_nothing_more_is_written() {
     assert_eq!(tenant_step(&world), "Idle");
     let later = "2027-01-01T00:00:00Z".parse().unwrap();
     assert_eq!(plan_tenant(&world, later), Step::Idle, "time alone writes nothing");
-    let Some(tenant) = world.tenant else { panic!() };
+    let tenant = world.tenant;
     let record = DatabaseIdentity { name: "tenant-t1".to_owned(), uid: "d1".to_owned() };
     assert_eq!(tenant.status.database_ref, Some(record));
 }
@@ -80,7 +79,7 @@ fn p16_a_refusal_that_was_said_is_not_written_again() {
     let step = plan_tenant(&world, now());
     assert!(message(&step).contains("exceeded quota"));
     let world = done(world, &step);
-    let Some(pending) = &world.tenant else { panic!() };
+    let pending = &world.tenant;
     assert_eq!(pending.status.database, None, "the names are free again");
     assert_eq!(tenant_step(&world), "Wait");
 }
@@ -126,7 +125,7 @@ fn r16_the_conflict_is_said_once_and_names_nobody() {
     let existing = with(tenant().binding().asking_for_legacy(), legacy().carrying("t1").deleting());
     let text = message(&plan_tenant(&role_taken(existing, Standing::Free), now()));
     assert!(!text.contains("spec.provision") && text.contains("ask the platform's administrators"), "{text}");
-    let Some(pending) = done(world, &step).tenant else { panic!() };
+    let pending = done(world, &step).tenant;
     assert_eq!(tenant_step(&role_taken(alone(pending), Standing::Free)), "Idle", "once the Database is gone");
 }
 
@@ -187,38 +186,21 @@ fn d20_d23_other_finalizers_stay_in_the_list() {
     assert_eq!(*finalizers, ["foregroundDeletion"]);
 }
 
-/// The same with something that was delivered.
-fn delivered(world: TenantWorld) -> TenantWorld {
-    let object = DeliveredObject {
-        api_version: "external-secrets.io/v1".to_owned(),
-        name: "main-orders-postgresql".to_owned(),
-        uid: "e1".to_owned(),
-        resource_version: "9".to_owned(),
-    };
-    TenantWorld { delivered: Some(vec![object]), ..world }
-}
-
 #[test]
 fn removing_a_delivery_leaves_a_half_made_binding_half_made() {
-    let world = delivered(with(tenant().binding().deleting(), made()));
-    let unread = TenantWorld { delivered: None, ..world.clone() };
-    let step = plan_tenant(&unread, now());
-    assert_eq!(tenant_step(&done(unread, &step)), "Wait", "that it cannot be read is said once");
+    let world =
+        TenantWorld { withdrawal: Withdrawal::Unknown, ..with(tenant().binding().deleting(), made()) };
     let mut world = done(world.clone(), &plan_tenant(&world, now()));
-    assert_eq!(tenant_step(&world), "RemoveDelivery");
-    world.delivered = Some(Vec::new());
+    assert_eq!(tenant_step(&world), "Wait", "that it cannot be removed is said once");
+    world.withdrawal = Withdrawal::Done;
     assert_eq!(release(&plan_tenant(&world, now())), ("Retain".to_owned(), Some(false)));
 }
 
 #[test]
-fn a_refused_removal_is_not_forgotten_over_a_later_refusal() {
+fn a_refused_step_of_the_release_is_said_once() {
     let going = || tenant().bound_to("tenant-t1", "d1").phase("Releasing", "Releasing").deleting();
-    let world = || delivered(with(going(), made().released("Retain", true)));
-    assert_eq!(
-        tenant_step(&after(StepName::RemoveTenantFinalizer, Outcome::Unavailable, world())),
-        "Wait",
-        "or the two would be tried in turn for ever"
-    );
+    let world = || with(going(), made().released("Retain", true));
+    assert_eq!(tenant_step(&after(StepName::RemoveTenantFinalizer, Outcome::Unavailable, world())), "Wait");
     let refused = after(StepName::RemoveTenantFinalizer, refused(), world());
     let step = plan_tenant(&refused, now());
     assert!(message(&step).contains("a step of that was refused: exceeded quota"), "{}", message(&step));
@@ -227,15 +209,11 @@ fn a_refused_removal_is_not_forgotten_over_a_later_refusal() {
 
 #[test]
 fn what_was_delivered_goes_before_the_release() {
-    let world = delivered(with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1")));
-    let step = plan_tenant(&world, now());
-    assert_eq!(shown(&step), "ReportStatus Releasing/Releasing");
-    let mut world = done(world, &step);
-    assert_eq!(tenant_step(&world), "RemoveDelivery");
-    // Whoever may not remove it leaves it to the garbage collection.
-    let outcome = Outcome::Refused { message: "forbidden".to_owned() };
-    world.tried = Some(Tried { step: StepName::RemoveDelivery, outcome });
-    assert_eq!(tenant_step(&world), "RecordRelease Releasing/Releasing");
+    let world = with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"));
+    let step = |withdrawal| tenant_step(&TenantWorld { withdrawal, ..world.clone() });
+    assert_eq!(step(Withdrawal::Due), "Act(Withdraw)");
+    assert_eq!(step(Withdrawal::Unknown), "ReportStatus Releasing/Releasing");
+    assert_eq!(step(Withdrawal::Done), "RecordRelease Releasing/Releasing");
 }
 
 #[test]

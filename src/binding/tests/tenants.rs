@@ -1,7 +1,9 @@
 //! The scenarios that a Tenant's plan alone decides: a world as a crash, a race or an edit leaves it, and the one step.
 
 use super::build::*;
-use crate::binding::{Database, Outcome, Standing, StepName, Tenant, TenantWorld};
+use super::world::*;
+use crate::binding::claims::Standing;
+use crate::binding::{Database, Outcome, StepName, Tenant, Withdrawal};
 
 macro_rules! scenarios {
     ($($name:ident: $world:expr => $step:expr;)+) => {
@@ -31,7 +33,7 @@ pub(super) fn claimed(world: TenantWorld) -> TenantWorld {
 
 /// The role is somebody else's, who lives; the database is ours or free.
 pub(super) fn role_taken(world: TenantWorld, database: Standing) -> TenantWorld {
-    TenantWorld { claims: claims(database, rival()), ..world }
+    TenantWorld { claims: [database, rival()], ..world }
 }
 
 pub(super) fn after(step: StepName, outcome: Outcome, world: TenantWorld) -> TenantWorld {
@@ -157,14 +159,14 @@ scenarios! {
 
     c01_before_the_claims: with(tenant().binding(), made()) => "TakeClaim";
     c02_between_the_claims: TenantWorld {
-        claims: claims(Standing::Held, Standing::Free), ..with(tenant().binding(), made())
+        claims: [Standing::Held, Standing::Free], ..with(tenant().binding(), made())
     } => "TakeClaim";
     c03_after_the_claims: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
     c06_stale_claim: TenantWorld {
-        claims: claims(stale(), Standing::Free), ..with(tenant().binding(), made())
+        claims: [stale(), Standing::Free], ..with(tenant().binding(), made())
     } => "DropStaleClaim";
     c06_stale_claim_does_not_block: TenantWorld {
-        claims: claims(stale(), Standing::Free), ..alone(tenant())
+        claims: [stale(), Standing::Free], ..alone(tenant())
     } => "AddTenantFinalizer";
 
     d01_before_the_finalizer: alone(tenant().deleting()) => "Idle";
@@ -224,11 +226,11 @@ scenarios! {
         => "RemoveTenantFinalizer";
     d13_namespace_terminating: TenantWorld { is_terminating: true, ..alone(tenant()) } => "Idle";
     d17_no_server_is_asked: TenantWorld {
-        instance: None, claims: None,
+        instance: None,
         ..with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
     } => "RecordRelease Releasing/Releasing";
     d18_delivery_that_cannot_be_read_waits: TenantWorld {
-        delivered: None, ..alone(tenant().binding().deleting())
+        withdrawal: Withdrawal::Unknown, ..alone(tenant().binding().deleting())
     } => "ReportStatus Binding/Releasing";
     d19_never_owned: wanting_legacy(
         tenant_for_legacy().protected().phase("Pending", "Conflict").deleting(), other()

@@ -1,12 +1,12 @@
 //! What an administrator reads at a Database. These texts may name Tenants.
 
-use super::{Conflict, NAMES, database, foreign, foreign_within, tenant};
+use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, tenant};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::names;
-use crate::api::postgresql_database::effective::Source;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::binding::claims::{Claim, Holder};
-use crate::binding::observed::{Database, ObservedDatabase, Tenant};
+use crate::binding::graph::Graph;
+use crate::binding::observed::{Database, Tenant};
 use crate::rules::text;
 
 pub(in crate::binding) fn instance_missing(name: &str) -> String {
@@ -83,7 +83,7 @@ pub(in crate::binding) fn role_kept(role: &str, instance: &str) -> String {
     )
 }
 
-pub(in crate::binding) fn claim_lost(claim: &Claim, holder: &Holder, lost: &Database) -> String {
+pub(in crate::binding) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
     let (what, lease) = (claim.kind.as_str(), &claim.lease);
     let (holder, check) = match holder {
         Holder::Rival(holder) => {
@@ -98,7 +98,7 @@ pub(in crate::binding) fn claim_lost(claim: &Claim, holder: &Holder, lost: &Data
         Holder::Nameless => ("not named there".to_owned(), "who has written it; delete that Lease"),
     };
     Conflict {
-        target: &format!("{what} \"{}\" on PostgreSQLInstance \"{}\"", claim.kind.name_of(lost), lost.instance),
+        target: &claimed(claim),
         step: &format!("claiming the name of the {what}"),
         sure: &format!(
             "the claim is Lease \"{lease}\" in the controller's namespace, and its holder is {holder}; this one may neither make \
@@ -110,14 +110,10 @@ pub(in crate::binding) fn claim_lost(claim: &Claim, holder: &Holder, lost: &Data
     .text()
 }
 
-/// The records of whose a Database is, side by side, where they do not agree. `found` is the Tenant at the place that the Database
-/// has on record, and `siblings` are the Databases that name the same Tenant.
-pub(in crate::binding) fn records_of_database(
-    seen: &ObservedDatabase,
-    found: Option<&Tenant>,
-    siblings: &[String],
-) -> String {
-    let (spec, status) = (&seen.database.tenant_ref, &seen.database.status);
+/// The records of whose a Database is, side by side, where they do not agree.
+pub(in crate::binding) fn records_of_database(contested: &Database, graph: &Graph) -> String {
+    let (spec, status) = (&contested.tenant_ref, &contested.status);
+    let (found, siblings) = (graph.tenant_of(contested), graph.siblings(contested));
     let identity = |record: &TenantIdentity| tenant(&record.into());
     let or_none = |record: Option<String>| record.unwrap_or_else(|| "no tenant".to_owned());
     let mut records = vec![
@@ -134,24 +130,21 @@ pub(in crate::binding) fn records_of_database(
         };
         records.push(format!("status.release names {released}{still}"));
     }
-    if let Some(other) =
-        found.filter(|found| !found.records(&seen.database)).and_then(Tenant::recorded_database)
-    {
+    if let Some(other) = found.filter(|found| !found.records(contested)).and_then(Tenant::recorded_database) {
         records.push(format!("status.databaseRef of that tenant names {} instead", database(other)));
     }
-    let is_said = |tenant: &&TenantRef| {
-        spec.as_ref() == Some(*tenant) || status.tenant_ref == Some(TenantIdentity::from(*tenant))
-    };
-    let others: Vec<String> = seen.referrers.iter().filter(|tenant| !is_said(tenant)).map(tenant).collect();
+    let is_said = |other: &TenantRef| spec.as_ref() == Some(other) || status.tenant_ref == Some(other.into());
+    let others = graph.referrers(contested).map(Tenant::identity).filter(|other| !is_said(other));
+    let others: Vec<String> = others.map(|other| tenant(&other)).collect();
     if !others.is_empty() {
         records.push(format!("status.databaseRef of {} names this database", others.join(" and of ")));
     }
     if !siblings.is_empty() {
-        let names = text::listed(siblings.iter().map(String::as_str), NAMES);
+        let names = text::listed(siblings.into_iter(), NAMES);
         records.push(format!("spec.tenantRef of PostgreSQLDatabase {names} names the same tenant"));
     }
     Conflict {
-        target: &database(&seen.database.metadata.name),
+        target: &database(&contested.metadata.name),
         step: "comparing the records of whose it is",
         sure: &format!("{}; it is given to nobody, and nothing is dropped", records.join("; ")),
         unsure: "which record is right",
@@ -188,7 +181,7 @@ pub(in crate::binding) fn releasing(bound: &TenantRef) -> String {
 
 /// `rotation` is the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
 pub(in crate::binding) fn released(database: &Database, bound: &TenantRef, rotation: Option<&str>) -> String {
-    let kept = if database.source == Source::Import.as_str() {
+    let kept = if database.is_import() {
         "the database was kept. Its password still works until it is changed on the server".to_owned()
     } else if let Some(request) = rotation {
         format!(
@@ -215,8 +208,8 @@ pub(in crate::binding) fn released(database: &Database, bound: &TenantRef, rotat
     )
 }
 
-pub(in crate::binding) fn deletion_blocked(tenants: &[&TenantRef]) -> String {
-    let tenants: Vec<String> = tenants.iter().take(NAMES).copied().map(tenant).collect();
+pub(in crate::binding) fn deletion_blocked(tenants: &[TenantRef]) -> String {
+    let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
     format!(
         "The database is to be deleted, but {} has it or may have it. Delete the tenant first; nothing is cut off before.",
         tenants.join(" and ")

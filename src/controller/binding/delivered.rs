@@ -8,15 +8,15 @@ use futures::StreamExt as _;
 use kube::api::DynamicObject;
 use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::{self, Event};
-use kube::{Api, Client, ResourceExt as _};
+use kube::{Api, ResourceExt as _};
 use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
+use super::Process;
 use super::shared::Shared;
 use crate::api::{Kind, names, raw};
-use crate::binding::DeliveredObject;
+use crate::binding::{Metadata, Outcome, StepName, Withdrawal};
 use crate::cluster::objects;
-use crate::cluster::request::RequestError;
 use crate::cluster::watch;
 use crate::process::health::Readiness;
 use crate::rules::facts::ReadFailure;
@@ -59,49 +59,42 @@ pub(super) async fn follow(shared: Arc<Shared>, scope: Option<String>, ending: C
     changed.await;
 }
 
-/// What is still there of it, and is not being deleted already: whether the operator that makes Secrets of it is alive is nothing to
-/// wait for. They are found by their labels, for an orphaned one has no owner any more.
+/// Deletes the ExternalSecrets of a Tenant. They are found by their labels, for an orphaned one has no owner any more.
 ///
 /// Where the kind does not exist, nothing was delivered; nor where this controller may not even look.
-pub(super) async fn to_tenant(
-    client: &Client,
-    api_versions: &[String],
-    namespace: &str,
-    tenant_uid: &str,
-) -> Option<Vec<DeliveredObject>> {
-    let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, tenant_uid)];
-    let mut is_known = true;
-    for version in api_versions {
-        match objects::list_labelled(client, &objects::external_secrets(version, namespace), &labels).await {
-            Ok(list) => {
-                return Some(list.iter().filter_map(|object| delivered(version, object)).collect());
-            }
+pub(super) async fn withdraw(process: &Process, tenant: &Metadata) -> Withdrawal {
+    let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, &tenant.uid)];
+    let mut withdrawal = Withdrawal::Done;
+    for version in &process.installation.external_secret_api_versions {
+        let path = objects::external_secrets(version, &tenant.namespace);
+        match objects::list_labelled(&process.client, &path, &labels).await {
+            Ok(list) => return delete_all(process, &path, &list).await,
             Err(ReadFailure::Status(403 | 404)) => {}
             // Another version may still be read: a conversion that is away concerns only some.
-            Err(_) => is_known = false,
+            Err(_) => withdrawal = Withdrawal::Unknown,
         }
     }
-    is_known.then(Vec::new)
+    withdrawal
 }
 
-/// Deletes one of them. Its operator's admission is asked about that, and may be away for good: no answer from there is a no.
-pub(super) async fn remove(
-    client: &Client,
-    namespace: &str,
-    object: &DeliveredObject,
-) -> Result<(), RequestError> {
-    let path = objects::external_secrets(&object.api_version, namespace);
-    let removed = objects::delete(client, &path, &object.name, &object.uid, &object.resource_version).await;
-    removed.map_err(|refusal| {
-        let is_unanswered = refusal.message.contains("failed calling webhook");
-        let failure = if is_unanswered { ReadFailure::Status(403) } else { refusal.failure };
-        RequestError { failure, ..refusal }
-    })
-}
-
-fn delivered(api_version: &str, object: &Value) -> Option<DeliveredObject> {
-    let text = |field| raw::text(object.get("metadata"), field).map(str::to_owned);
-    let (name, uid, resource_version) = (text("name")?, text("uid")?, text("resourceVersion")?);
-    let object = DeliveredObject { api_version: api_version.to_owned(), name, uid, resource_version };
-    text("deletionTimestamp").is_none().then_some(object)
+/// Nothing here waits for the External Secrets Operator, which may be away for good: neither for its finalizer nor for its webhook.
+async fn delete_all(process: &Process, path: &str, list: &[Value]) -> Withdrawal {
+    for object in list.iter().filter(|object| object.pointer("/metadata/deletionTimestamp").is_none()) {
+        let text = |field| raw::text(object.get("metadata"), field).unwrap_or_default();
+        let deleted =
+            objects::delete(&process.client, path, text("name"), text("uid"), text("resourceVersion")).await;
+        let outcome = deleted.err().map(|error| match error.code() {
+            _ if error.message.contains("failed calling webhook") => {
+                Outcome::Refused { message: error.message }
+            }
+            code => Outcome::of(code, &error.message, &error.causes, 0),
+        });
+        process.metrics.step(StepName::RemoveDelivery, outcome.as_ref().map_or("done", Outcome::label));
+        match outcome {
+            None | Some(Outcome::Refused { .. }) => {}
+            Some(Outcome::Changed) => return Withdrawal::Due,
+            Some(_) => return Withdrawal::Unknown,
+        }
+    }
+    Withdrawal::Done
 }

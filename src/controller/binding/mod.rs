@@ -83,7 +83,7 @@ impl Binding {
                     continue;
                 }
                 Step::Write(write) if failed == Some(write.name) => {
-                    return match waiting.filter(|_| rounds == 0) {
+                    return match waiting.filter(|waiting| waiting.failed == failed) {
                         Some(waiting) => Next::After(waiting.until.saturating_duration_since(Instant::now())),
                         None => self.wait(name, FailureClass::Server, failed),
                     };
@@ -104,12 +104,12 @@ impl Binding {
             rounds += 1;
             match pass.write(&write).await {
                 Ok(_) if write.is_dry_run => {
-                    pass.tried = Some(Tried { step: write.name, outcome: Outcome::Admitted });
+                    pass.context.tried = Some(Tried { step: write.name, outcome: Outcome::Admitted });
                 }
                 Ok(stored) => {
                     reads.written(&write, &shared.graph());
                     // That admission lets the binding through goes on to count.
-                    pass.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
+                    pass.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
                     // To say what failed does not mend it.
                     let says_so = matches!(write.name, StepName::ReportStatus | StepName::BackToPending);
                     failed = failed.filter(|_| says_so);
@@ -124,7 +124,7 @@ impl Binding {
                         Outcome::Changed => overtaken += 1,
                         outcome => {
                             failed = Some(write.name);
-                            pass.tried = Some(Tried { step: write.name, outcome });
+                            pass.context.tried = Some(Tried { step: write.name, outcome });
                         }
                     }
                 }
@@ -166,14 +166,7 @@ impl Binding {
     fn not_done(&self, name: &NamespacedName, write: &Write, refusal: &RequestError) -> Outcome {
         let waits = self.waits(|waits| waits.get(name).map_or(0, |waiting| waiting.passes));
         let outcome = Outcome::of(refusal.code(), &refusal.message, &refusal.causes, waits);
-        let result = match outcome {
-            Outcome::Admitted => "admitted",
-            Outcome::Changed => "overtaken",
-            Outcome::Refused { .. } => "refused",
-            Outcome::NotSeenYet { .. } => "not-seen-yet",
-            Outcome::Unavailable => "unavailable",
-        };
-        self.shared.process.metrics.step(write.name, result);
+        self.shared.process.metrics.step(write.name, outcome.label());
         tracing::debug!(
             kind = self.kind.as_str(),
             namespace = name.0,

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use super::delivered;
 use super::shared::Shared;
-use super::{Process, delivered};
 use crate::api::Kind;
 use crate::api::refs::TenantRef;
 use crate::binding::{
-    Act, DeliveredObject, Delivery, Metadata, ObjectKey, Operation, Read, Resource, Step, Tried, Write,
+    Act, Context, Database, Delivery, Metadata, Object, ObjectKey, Operation, Read, Resource, Step, Write,
     plan_database, plan_instance, plan_tenant,
 };
 use crate::cluster::objects;
@@ -28,83 +28,66 @@ pub(super) struct Pass<'a> {
     key: ObjectKey,
     /// The objects as they were read: what is written back is what was read.
     raw: HashMap<ObjectKey, Value>,
-    /// Whether the Tenant's namespace is being deleted.
-    is_terminating: bool,
-    /// What was delivered to a Tenant that goes; none where that cannot be listed.
-    delivered: Option<Vec<DeliveredObject>>,
+    /// What came of a delivery in this pass.
     delivery: Option<Delivery>,
-    pub(super) tried: Option<Tried>,
+    pub(super) context: Context,
 }
 
 impl<'a> Pass<'a> {
     pub(super) fn new(shared: &'a Shared, key: ObjectKey) -> Self {
-        let (raw, delivered) = (HashMap::new(), Some(Vec::new()));
-        Self { shared, key, raw, is_terminating: false, delivered, delivery: None, tried: None }
+        Self { shared, key, raw: HashMap::new(), delivery: None, context: Context::default() }
     }
 
     /// The next step, by all that is known now.
-    pub(super) fn plan(&self) -> Step {
-        let (observer, (resource, name)) = (&self.shared.process.observer, &self.key);
-        match resource {
-            Resource::Tenant => {
-                let mut world = self.shared.graph().tenant_world(name);
-                match (&world.tenant, &world.named, observer.servers()) {
-                    (Some(tenant), Some(named), Some(servers)) => {
-                        world.observation = servers.last_seen(&named.database);
-                        let remembered = || servers.delivery(tenant, &named.database);
-                        world.delivery = self.delivery.clone().unwrap_or_else(remembered);
-                    }
-                    (_, Some(named), None) => world.observation = observer.database(&named.database, &[]),
-                    _ => {}
-                }
-                world.is_terminating = self.is_terminating;
-                world.delivered.clone_from(&self.delivered);
-                world.tried.clone_from(&self.tried);
-                plan_tenant(&world, clock::now())
+    pub(super) fn plan(&mut self) -> Step {
+        let (graph, observer, context) =
+            (self.shared.graph(), &self.shared.process.observer, &mut self.context);
+        match graph.get(&self.key) {
+            Some(Object::Tenant(tenant)) => {
+                (context.observation, context.delivery) =
+                    match (graph.database_of(tenant), observer.servers()) {
+                        (Some(database), Some(servers)) => {
+                            let remembered = || servers.delivery(tenant, database);
+                            (servers.last_seen(database), self.delivery.clone().unwrap_or_else(remembered))
+                        }
+                        (Some(database), None) => (observer.database(database, &[]), Delivery::NotYet),
+                        (None, _) => Default::default(),
+                    };
+                plan_tenant(tenant, &graph, context, clock::now())
             }
-            Resource::Database => {
-                let mut world = self.shared.graph().database_world(&name.1);
-                if let Some(seen) = &world.database {
-                    world.observation = observer.database(&seen.database, world.extensions());
-                }
-                world.tried.clone_from(&self.tried);
-                plan_database(&world, clock::now())
+            Some(Object::Database(database)) => {
+                context.observation = observer.database(database, graph.extensions(database));
+                plan_database(database, &graph, context, clock::now())
             }
-            Resource::Instance => {
-                let graph = self.shared.graph();
-                let Some(instance) = graph.instance(&name.1) else { return Step::Idle };
+            Some(Object::Instance(instance)) => {
                 plan_instance(instance, &graph, &observer.instance(instance), clock::now())
             }
-            Resource::Lease => Step::Idle,
+            Some(Object::Lease(_)) | None => Step::Idle,
         }
     }
 
-    /// Does what a plan asks for outside of the objects.
-    pub(super) async fn act(&mut self, act: Act) {
-        let Some(servers) = self.shared.process.observer.servers() else { return };
-        let (_, name) = &self.key;
-        match act {
-            Act::Deliver => {
-                let world = self.shared.graph().tenant_world(name);
-                if let (Some(tenant), Some(named), Some(instance)) =
-                    (world.tenant, world.named, world.instance)
-                {
-                    self.delivery = Some(servers.deliver(&tenant, &named.database, &instance).await);
-                }
+    /// Does what a plan asks for outside of the objects. Nothing is done if one that it needs is gone meanwhile.
+    pub(super) async fn act(&mut self, act: Act) -> Option<()> {
+        let shared = self.shared;
+        let instance_of = |database: &Database| shared.graph().instance(&database.instance).cloned();
+        let object = shared.graph().get(&self.key)?.clone();
+        match (act, object, shared.process.observer.servers()) {
+            (Act::Withdraw, Object::Tenant(tenant), _) if tenant.metadata.is_deleting => {
+                let _turn = shared.turns.acquire().await;
+                self.context.withdrawal = delivered::withdraw(&shared.process, &tenant.metadata).await;
             }
-            Act::LookAtServer => {
-                let instance = self.shared.graph().instance(&name.1).cloned();
-                if let Some(instance) = instance {
-                    servers.look(&instance).await;
-                }
+            (Act::Deliver, Object::Tenant(tenant), Some(servers)) => {
+                let database = shared.graph().database_of(&tenant)?.clone();
+                self.delivery = Some(servers.deliver(&tenant, &database, &instance_of(&database)?).await);
             }
-            Act::Provision | Act::Drop => {
-                let world = self.shared.graph().database_world(&name.1);
-                if let (Some(seen), Some(instance)) = (&world.database, &world.instance) {
-                    servers.work(act, &seen.database, instance, world.extensions()).await;
-                }
+            (Act::Provision | Act::Drop, Object::Database(database), Some(servers)) => {
+                let extensions = shared.graph().extensions(&database).to_vec();
+                servers.work(act, &database, &instance_of(&database)?, &extensions).await;
             }
+            (Act::LookAtServer, Object::Instance(instance), Some(servers)) => servers.look(&instance).await,
+            _ => {}
         }
+        Some(())
     }
 
     /// When to look again though nothing has changed. A look that was due before the plan was made, at `planned`, is one that
@@ -120,7 +103,7 @@ impl<'a> Pass<'a> {
     /// Makes one live read and takes in the answer; none where there was none. A read that fails never says "gone".
     pub(super) async fn read(&mut self, read: &Read) -> Option<()> {
         let shared = self.shared;
-        let Process { client, installation, .. } = &shared.process;
+        let client = &shared.process.client;
         match read {
             Read::Object(key @ (resource, (namespace, name))) => {
                 // What was made while the question was under way is not gone.
@@ -145,15 +128,11 @@ impl<'a> Pass<'a> {
                 }
             }
             Read::Namespace(name) => {
-                self.is_terminating = match objects::read(client, "/api/v1/namespaces", name).await {
+                self.context.is_terminating = match objects::read(client, "/api/v1/namespaces", name).await {
                     Lookup::Found(namespace) => namespace.pointer("/metadata/deletionTimestamp").is_some(),
                     Lookup::Absent => true,
                     _ => return None,
                 };
-            }
-            Read::Delivered(namespace, uid) => {
-                let versions = &installation.external_secret_api_versions;
-                self.delivered = delivered::to_tenant(client, versions, namespace, uid).await;
             }
         }
         Some(())
@@ -192,10 +171,6 @@ impl<'a> Pass<'a> {
             Operation::Delete { object } => {
                 let path = shared.path(object.resource, &object.namespace);
                 objects::delete(client, &path, &object.name, &object.uid, &object.resource_version).await?;
-                return Ok(Value::Null);
-            }
-            Operation::DeleteDelivered { namespace, object } => {
-                delivered::remove(client, namespace, object).await?;
                 return Ok(Value::Null);
             }
         };
