@@ -157,21 +157,21 @@ impl Store {
     }
 
     /// Moves a credential to the place for new passwords, and leaves nothing in the other. Called again, it completes a move that
-    /// was interrupted.
-    pub async fn relocate(&self, owner: &Owner<'_>, stored: Stored) -> Result<Stored, StoreFault> {
-        let Some(openbao) = &self.openbao else { return Ok(stored) };
+    /// was interrupted. Gives the credential in its new place, if it has one.
+    pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreFault> {
+        let Some(openbao) = &self.openbao else { return Ok(None) };
         match (self.place, &stored.origin) {
-            (Place::OpenBao, Origin::Entry(_)) => Ok(stored),
+            (Place::OpenBao, Origin::Entry(_)) => Ok(None),
             (Place::OpenBao, Origin::Secret(secret)) => {
                 let (entry, _) = openbao.read(owner.uid).await?;
                 let moved = self.write(&entry, owner, &stored.credential).await?;
-                secrets::remove(&self.client, secret).await.map(|()| moved)
+                secrets::remove(&self.client, secret).await.map(|()| Some(moved))
             }
             (Place::Cluster, Origin::Entry(_)) => {
                 let moved = secrets::create(&self.client, owner, &stored.credential).await?;
-                openbao.remove(owner.uid).await.map(|()| moved)
+                openbao.remove(owner.uid).await.map(|()| Some(moved))
             }
-            (Place::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| stored),
+            (Place::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
         }
     }
 

@@ -47,11 +47,11 @@ pub(super) async fn follow(shared: Arc<Shared>, scope: Option<String>, ending: C
                 // A Secret that the External Secrets Operator has made names its Tenant only in the label.
                 let label = secret.labels().get(names::TENANT_UID_LABEL);
                 for uid in owners.map(|owner| &owner.uid).chain(label).collect::<BTreeSet<_>>() {
-                    servers.doubt_delivery(Some(uid));
+                    servers.doubt_delivery(&shared, Some(uid));
                 }
             }
             // What has happened before the list, no event tells.
-            Event::InitDone => servers.doubt_delivery(None),
+            Event::InitDone => servers.doubt_delivery(&shared, None),
             Event::Init | Event::InitApply(_) => {}
         }
         std::future::ready(())

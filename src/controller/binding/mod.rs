@@ -19,7 +19,7 @@ use serde_json::Value;
 
 pub use observe::Observe;
 pub use process::Process;
-pub(super) use shared::Wakes;
+pub(super) use shared::Shared;
 
 use super::engine::{Next, Reconciler};
 use super::retry;
@@ -28,7 +28,6 @@ use crate::binding::{LiveReads, NamespacedName, Outcome, Resource, Step, StepNam
 use crate::cluster::events::Importance;
 use crate::cluster::request::{FailureClass, RequestError};
 use pass::Pass;
-use shared::Shared;
 
 /// The most writes of one pass: a binding takes seven, a release four. One that needs more goes round in circles.
 const LONGEST_PASS: usize = 16;

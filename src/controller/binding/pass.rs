@@ -82,9 +82,11 @@ impl<'a> Pass<'a> {
             }
             (Act::Provision | Act::Drop, Object::Database(database), Some(servers)) => {
                 let extensions = shared.graph().extensions(&database).to_vec();
-                servers.work(act, &database, &instance_of(&database)?, &extensions).await;
+                servers.work(shared, act, &database, &instance_of(&database)?, &extensions).await;
             }
-            (Act::LookAtServer, Object::Instance(instance), Some(servers)) => servers.look(&instance).await,
+            (Act::LookAtServer, Object::Instance(instance), Some(servers)) => {
+                servers.look(shared, &instance).await;
+            }
             _ => {}
         }
         Some(())
@@ -96,7 +98,7 @@ impl<'a> Pass<'a> {
         if let Some(Delivery::Failed { .. }) = self.delivery {
             return Some(REFUSED_DELIVERY);
         }
-        let next = self.shared.process.observer.servers()?.next_look(&self.key)?;
+        let next = self.shared.process.observer.servers()?.next_look(self.shared.graph().get(&self.key)?)?;
         (next > planned).then(|| next.saturating_duration_since(Instant::now()))
     }
 

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::observe::Observe;
-use super::shared::{Shared, Wakes};
+use super::shared::Shared;
 use super::{Binding, delivered, watches};
 use crate::api::{Kind, names};
 use crate::binding::Resource;
@@ -59,11 +59,8 @@ impl Process {
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
         let resources = [Resource::Instance, Resource::Database, Resource::Tenant];
         let (senders, queues): (Vec<_>, Vec<_>) = resources.iter().map(|_| mpsc::unbounded()).unzip();
-        let shared = Arc::new(Shared::new(self, Wakes(resources.into_iter().zip(senders).collect())));
+        let shared = Arc::new(Shared::new(self, resources.into_iter().zip(senders).collect()));
         let process = &shared.process;
-        if let Some(servers) = process.observer.servers() {
-            servers.begin(shared.wakes.clone());
-        }
         for scope in &process.scopes {
             tasks.spawn(delivered::follow(shared.clone(), scope.clone(), ending.clone()));
         }

@@ -17,32 +17,21 @@ use crate::cluster::objects;
 const TURNS: usize = 32;
 
 /// The queues of the three kinds.
-#[derive(Clone)]
-pub(in crate::controller) struct Wakes(pub(super) HashMap<Resource, UnboundedSender<NamespacedName>>);
+type Queues = HashMap<Resource, UnboundedSender<NamespacedName>>;
 
-impl Wakes {
-    /// A pass over an object is due.
-    pub(in crate::controller) fn wake(&self, (resource, name): ObjectKey) {
-        if let Some(sender) = self.0.get(&resource) {
-            // Nobody listens any more when the process ends.
-            let _ = sender.unbounded_send(name);
-        }
-    }
-}
-
-pub(super) struct Shared {
+pub(in crate::controller) struct Shared {
     pub(super) process: Process,
     pub(super) turns: Semaphore,
-    pub(super) wakes: Wakes,
+    queues: Queues,
     graph: Mutex<Graph>,
     /// How many lists are still to come: one of each kind, and that of the claims.
     awaited: AtomicUsize,
 }
 
 impl Shared {
-    pub(super) fn new(process: Process, wakes: Wakes) -> Self {
+    pub(super) fn new(process: Process, queues: Queues) -> Self {
         let awaited = AtomicUsize::new(Kind::POSTGRESQL.len() + 1);
-        Self { process, turns: Semaphore::new(TURNS), wakes, graph: Mutex::default(), awaited }
+        Self { process, turns: Semaphore::new(TURNS), queues, graph: Mutex::default(), awaited }
     }
 
     /// The address of a collection. An empty `namespace` stands for all of them.
@@ -53,7 +42,15 @@ impl Shared {
         }
     }
 
-    pub(super) fn graph(&self) -> MutexGuard<'_, Graph> {
+    /// A pass over an object is due.
+    pub(in crate::controller) fn wake(&self, (resource, name): ObjectKey) {
+        if let Some(queue) = self.queues.get(&resource) {
+            // Nobody listens any more when the process ends.
+            let _ = queue.unbounded_send(name);
+        }
+    }
+
+    pub(in crate::controller) fn graph(&self) -> MutexGuard<'_, Graph> {
         self.graph.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -61,7 +58,7 @@ impl Shared {
     pub(super) fn change(&self, change: impl FnOnce(&mut Graph) -> BTreeSet<ObjectKey>) {
         let concerned = change(&mut self.graph());
         for key in concerned {
-            self.wakes.wake(key);
+            self.wake(key);
         }
     }
 
@@ -76,14 +73,14 @@ impl Shared {
     /// The object with this UID is gone.
     pub(super) fn gone(&self, key: ObjectKey, uid: &str) {
         self.change(|graph| graph.remove(&key, uid));
+        if let Some(servers) = self.process.observer.servers() {
+            servers.forget(&self.graph(), uid);
+        }
         // Another object may have its name already.
         if self.graph().get(&key).is_none() {
-            if let Some(servers) = self.process.observer.servers() {
-                servers.forget(&key);
-            }
             self.count(&key, None);
         }
-        self.wakes.wake(key);
+        self.wake(key);
     }
 
     /// Counts a Tenant or a Database under this phase, or under none.

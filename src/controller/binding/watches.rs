@@ -38,7 +38,7 @@ pub(super) async fn follow(shared: &Shared, resource: Resource, check: Check) {
                     shared.count(&key, Some(raw::text(object.get("status"), "phase").unwrap_or_default()));
                     // Also a status or a finalizer that somebody else has changed is a reason. A needless pass writes nothing and
                     // reads nothing.
-                    shared.wakes.wake(key);
+                    shared.wake(key);
                 }
             }
             Event::InitDone => {

@@ -32,11 +32,13 @@ pub(super) struct Turn<'a> {
     _permit: SemaphorePermit<'a>,
 }
 
-impl Connections {
-    pub(super) fn new() -> Self {
+impl Default for Connections {
+    fn default() -> Self {
         Self { turns: Semaphore::new(MOST), idle: Mutex::default() }
     }
+}
 
+impl Connections {
     /// Waits for a turn. Only then is `access` asked how the server is reached, for the wait may be long.
     pub(super) async fn turn<E: From<Fault>>(
         &self,

@@ -4,7 +4,6 @@ use super::Servers;
 use super::access::Access;
 use super::memory::DeliveredSecret;
 use crate::api::conditions::TenantReason;
-use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::binding::{Database, Delivery, Instance, Observation, Tenant};
@@ -24,7 +23,7 @@ impl Servers {
         if !is_proven && tenant.status.binding.is_none() {
             return Delivery::NotYet;
         }
-        let doubts = self.memory().databases.get(&database.metadata.name).map(|seen| seen.doubts);
+        let doubts = self.memory().database(database).doubts;
         let stored = match self.proven(database).await {
             Ok(Some(stored)) => stored,
             Err(fault) if self.lacks_secret(tenant).await => {
@@ -35,7 +34,7 @@ impl Servers {
             // The application's copy still works when ours is gone, or cannot be read now.
             Ok(None) | Err(_) => return stands(tenant),
         };
-        let known = self.server(&instance.metadata.name).lock().access.clone();
+        let known = self.memory().server(&instance.metadata.name).access.clone();
         let access = match known {
             Some(access) => access,
             None => match Access::read(&self.client, &self.namespace, instance).await {
@@ -66,10 +65,9 @@ impl Servers {
                 let tenant_uid = place.uid.clone();
                 let secret_name = tenant.secret_name.clone();
                 let delivered = DeliveredSecret { tenant_uid, secret_name, access, outcome: outcome.clone() };
-                let mut memory = self.memory();
                 // Else it may have been changed meanwhile, and is compared once more.
-                if let Some(seen) = memory.databases.get_mut(&database.metadata.name)
-                    && Some(seen.doubts) == doubts
+                if let Some(seen) = self.memory().databases.get_mut(&database.metadata.uid)
+                    && seen.doubts == doubts
                 {
                     seen.delivered = Some(delivered);
                 }
@@ -115,7 +113,7 @@ impl Servers {
 
     /// The credential of a database that was seen whole.
     async fn proven(&self, database: &Database) -> Result<Option<Stored>, StoreFault> {
-        if database.source == Source::Import.as_str() {
+        if database.is_import() {
             return match (&database.credential, &database.status.identity) {
                 (Some(place), Some(_)) => self.store.imported(&place.mount, &place.path).await.map(Some),
                 _ => Ok(None),

@@ -1,50 +1,45 @@
 //! One piece of work on one database: what making, proving and dropping it share.
 
-use std::sync::Arc;
-
 use super::Servers;
-use super::access::Access;
-use super::connections::Turn;
-use super::memory::{Asked, DatabaseSeen, Server};
+use super::connections::{Connections, Turn};
 use super::stop::Stop;
-use crate::api::postgresql_database::effective::Source;
 use crate::binding::{Act, Database, Instance, Observation, Resource, tenant_key};
+use crate::controller::binding::Shared;
 use crate::provision::{Evidence, Found};
 
 impl Servers {
     /// Makes and proves a database, or drops it. What came of it is known from then on, and its Tenant is told the news.
     pub(in crate::controller) async fn work(
         &self,
+        shared: &Shared,
         act: Act,
         database: &Database,
         instance: &Instance,
         extensions: &[String],
     ) {
-        let server = self.server(&database.instance);
-        let job = Job { servers: self, server: &server, database, instance, extensions };
-        let is_import = database.source == Source::Import.as_str();
+        let connections = self.memory().server(&database.instance).connections.clone();
+        let job = Job { servers: self, connections: &connections, database, instance, extensions };
         let outcome = match act {
-            Act::Drop if is_import => job.leave_import().await,
+            Act::Drop if database.is_import() => job.leave_import().await,
             Act::Drop => job.leave().await,
-            _ if is_import => job.import().await,
+            _ if database.is_import() => job.import().await,
             _ => job.ensure().await,
         };
         let observation = outcome.unwrap_or_else(|stop| match stop {
             Stop::Failed(reason, message) => Observation::Failed { reason, message },
             // Its server is at fault, and is looked at next.
             Stop::Away(message) => {
-                server.lock().next = None;
-                self.wake(Resource::Instance.key(&database.instance));
+                self.memory().server(&database.instance).next = None;
+                shared.wake(Resource::Instance.key(&database.instance));
                 Observation::Away { message }
             }
         });
-        let mut memory = self.memory();
-        let seen = memory.databases.entry(database.metadata.name.clone());
-        let seen = seen.or_insert_with(|| DatabaseSeen::new(database));
-        if seen.learn(Asked::of(database, extensions), observation)
+        // A Database that is gone meanwhile was forgotten.
+        if let Some(seen) = self.memory().databases.get_mut(&database.metadata.uid)
+            && seen.learn(database, extensions, observation)
             && let Some(tenant) = &database.tenant_ref
         {
-            self.wake(tenant_key(tenant));
+            shared.wake(tenant_key(tenant));
         }
     }
 }
@@ -52,7 +47,7 @@ impl Servers {
 /// One database on one server.
 pub(super) struct Job<'a> {
     pub(super) servers: &'a Servers,
-    server: &'a Server,
+    connections: &'a Connections,
     pub(super) database: &'a Database,
     pub(super) instance: &'a Instance,
     pub(super) extensions: &'a [String],
@@ -75,7 +70,8 @@ impl Job<'_> {
     /// Waits for a turn on the server, and looks for the database. The server must still be usable by then, and be the one that
     /// the Instance has on record or that an administrator has confirmed.
     pub(super) async fn look(&self) -> Result<(Turn<'_>, Found), Stop> {
-        let mut turn = self.server.connections.turn(|| self.access()).await?;
+        let access = || self.servers.memory().server(&self.database.instance).access_to(self.instance);
+        let mut turn = self.connections.turn(|| access().map_err(Stop::Away)).await?;
         let Database { database, login_role, .. } = self.database;
         let found = turn.administrator().await?.look(database, login_role, self.uid()).await?;
         let recorded = self.instance.status.system_identifier.as_deref().unwrap_or_default();
@@ -84,14 +80,6 @@ impl Job<'_> {
             return Ok((turn, found));
         }
         Err(Stop::Away("another server answers at the endpoint".to_owned()))
-    }
-
-    fn access(&self) -> Result<Arc<Access>, Stop> {
-        let seen = self.server.lock();
-        match (seen.fault(), &seen.access) {
-            (None, Some(access)) => Ok(access.clone()),
-            (fault, _) => Err(Stop::Away(fault.unwrap_or("it was not looked at yet").to_owned())),
-        }
     }
 
     /// Refuses to go on where another process may lead by now.

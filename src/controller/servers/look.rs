@@ -5,44 +5,39 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use super::access::{Access, Refused};
-use super::memory::{DatabaseSeen, Server, about};
+use super::memory::about;
 use super::{LOOK, RETRY, Servers};
 use crate::api::conditions::InstanceReason;
-use crate::binding::{Instance, InstanceObservation, Observation, Proof, Resource, tenant_key};
+use crate::binding::{Instance, InstanceObservation, Observation, Proof, tenant_key};
+use crate::controller::binding::Shared;
 use crate::postgres::{Fault, FaultKind};
 use crate::provision::{Survey, server_faults, server_notes};
 
 impl Servers {
     /// Looks at the server of an Instance, and wakes the databases that this is news for.
-    pub(in crate::controller) async fn look(&self, instance: &Instance) {
+    pub(in crate::controller) async fn look(&self, shared: &Shared, instance: &Instance) {
         let name = &instance.metadata.name;
-        let server = self.server(name);
-        let (access, survey) = match Access::read(&self.client, &self.namespace, instance).await {
-            Ok(access) => {
-                let access = Arc::new(access);
-                let survey = survey(&server, &access).await;
-                (Some(access), survey)
-            }
-            Err(refused) => (None, Err(refused)),
+        let access = Access::read(&self.client, &self.namespace, instance).await.map(Arc::new);
+        let survey = match &access {
+            Ok(access) => self.survey(name, access).await,
+            Err(refused) => Err(refused.clone()),
         };
-        let known: BTreeSet<String> =
-            self.memory().databases.values().map(|database| database.uid.clone()).collect();
-        let mut seen = server.lock();
+        let (graph, mut memory) = (shared.graph(), self.memory());
+        let seen = memory.server(name);
         let could_be_used = seen.fault().is_none();
-        let before = seen.access.take();
         seen.about = about(instance);
-        seen.access = access.or_else(|| before.clone());
         // What was delivered names the endpoint.
-        let has_moved = match (&before, &seen.access) {
-            (Some(before), Some(access)) => before.endpoint != access.endpoint,
-            _ => false,
-        };
+        let has_moved =
+            matches!((&seen.access, &access), (Some(before), Ok(now)) if before.endpoint != now.endpoint);
+        seen.access = access.ok().or(seen.access.take());
         match &survey {
             Err((reason, message)) => {
                 seen.observation = InstanceObservation::Failed { reason: *reason, message: message.clone() };
                 seen.next = Some(Instant::now() + RETRY);
             }
             Ok(survey) => {
+                let known: BTreeSet<String> =
+                    graph.databases().map(|database| database.metadata.uid.clone()).collect();
                 let notes = server_notes(survey, &known, &seen.markers);
                 seen.markers = survey.roles.iter().map(|role| role.comment.clone()).collect();
                 seen.observation = InstanceObservation::Ready {
@@ -56,52 +51,48 @@ impl Servers {
             }
         }
         let has_turned = has_moved || seen.fault().is_none() != could_be_used;
-        drop(seen);
-        self.tell(name, has_turned, survey.as_ref().ok());
-    }
-
-    /// Wakes the databases on a server: all of them when it has moved or can be used again or no more, else those that are not as they
-    /// were seen.
-    /// The Tenants say whether their server answers, so they are woken with it too.
-    fn tell(&self, instance: &str, has_turned: bool, survey: Option<&Survey>) {
-        let mut memory = self.memory();
-        for (name, seen) in memory.databases.iter_mut().filter(|(_, seen)| seen.instance == instance) {
-            let is_due = survey.is_some_and(|survey| has_turned || !agrees(survey, seen));
+        // When the server has moved, or can be used again or no more, that is news for all databases on it, and for their
+        // Tenants, which say whether it answers. Else it is for those that are not as they were seen.
+        for database in graph.databases().filter(|database| database.instance == *name) {
+            let seen = memory.database(database);
+            let differs = |survey| !agrees(survey, &database.database, seen.observation());
+            let is_due = survey.as_ref().is_ok_and(|survey| has_turned || differs(survey));
             if is_due {
                 seen.next = None;
             }
             if has_turned || is_due {
-                self.wake(Resource::Database.key(name));
+                shared.wake(database.metadata.key());
             }
-            if has_turned && let Some(tenant) = &seen.tenant {
-                self.wake(tenant_key(tenant));
+            if has_turned && let Some(tenant) = &database.tenant_ref {
+                shared.wake(tenant_key(tenant));
             }
         }
+    }
+
+    async fn survey(&self, instance: &str, access: &Arc<Access>) -> Result<Survey, Refused> {
+        let connections = self.memory().server(instance).connections.clone();
+        let mut turn = connections.turn(|| Ok(access.clone())).await.map_err(refused)?;
+        let session = turn.administrator().await.map_err(refused)?;
+        let survey = session.survey().await.map_err(refused)?;
+        let faults = server_faults(&survey);
+        let Some(&(reason, _)) = faults.first() else { return Ok(survey) };
+        // A session keeps the settings that it began with.
+        turn.close().await;
+        let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
+        Err((reason, format!("The server cannot be used: {}.", texts.join("; "))))
     }
 }
 
 /// Whether a database still is what it was when it was proved. One that was not proved yet waits for its own next try.
-fn agrees(survey: &Survey, seen: &DatabaseSeen) -> bool {
-    match &seen.observation {
+fn agrees(survey: &Survey, database: &str, observation: &Observation) -> bool {
+    match observation {
         Observation::NotYet => false,
         Observation::Verified { proof: Proof { identity: Some(identity), .. }, .. } => {
             identity.system_identifier == survey.server
-                && survey.databases.get(&seen.database).copied().map(i64::from) == Some(identity.database_oid)
+                && survey.databases.get(database).copied().map(i64::from) == Some(identity.database_oid)
         }
         _ => true,
     }
-}
-
-async fn survey(server: &Server, access: &Arc<Access>) -> Result<Survey, Refused> {
-    let mut turn = server.connections.turn(|| Ok(access.clone())).await.map_err(refused)?;
-    let session = turn.administrator().await.map_err(refused)?;
-    let survey = session.survey().await.map_err(refused)?;
-    let faults = server_faults(&survey);
-    let Some(&(reason, _)) = faults.first() else { return Ok(survey) };
-    // A session keeps the settings that it began with.
-    turn.close().await;
-    let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
-    Err((reason, format!("The server cannot be used: {}.", texts.join("; "))))
 }
 
 /// Why the administrator's session could not be had, with what to do.

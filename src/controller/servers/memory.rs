@@ -1,32 +1,38 @@
 //! What this process has seen of each server and database. Losing it costs a look, never a wrong step.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use super::access::Access;
 use super::connections::Connections;
 use super::{FIRST_RETRY, LOOK, PROOF, RETRY};
-use crate::api::postgresql_database::effective::Source;
-use crate::api::refs::TenantRef;
 use crate::binding::{Database, Delivery, Instance, InstanceObservation, Observation, Tenant};
 use crate::controller::retry;
 
-/// What is known of one server.
-pub(super) struct Server {
-    pub(super) connections: Connections,
-    pub(super) seen: Mutex<ServerSeen>,
+/// Everything that is known.
+#[derive(Default)]
+pub(super) struct Memory {
+    /// By the name of the Instance.
+    pub(super) servers: HashMap<String, ServerSeen>,
+    /// By the UID of the Database.
+    pub(super) databases: HashMap<String, DatabaseSeen>,
 }
 
-impl Server {
-    pub(super) fn lock(&self) -> MutexGuard<'_, ServerSeen> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+impl Memory {
+    pub(super) fn server(&mut self, instance: &str) -> &mut ServerSeen {
+        self.servers.entry(instance.to_owned()).or_default()
+    }
+
+    pub(super) fn database(&mut self, database: &Database) -> &mut DatabaseSeen {
+        self.databases.entry(database.metadata.uid.clone()).or_default()
     }
 }
 
-/// The outcome of the last look at a server.
+/// The connections to a server, and the outcome of the last look at it.
 #[derive(Default)]
 pub(super) struct ServerSeen {
+    pub(super) connections: Arc<Connections>,
     /// The Instance that it is about, and its generation.
     pub(super) about: (String, i64),
     pub(super) observation: InstanceObservation,
@@ -55,6 +61,19 @@ impl ServerSeen {
             _ => None,
         }
     }
+
+    /// Whether the last look has found that the server can be used.
+    pub(super) fn is_usable(&self) -> bool {
+        self.fault().is_none() && self.access.is_some()
+    }
+
+    /// How the server of this very Instance is reached, or why nothing can be done on it now.
+    pub(super) fn access_to(&self, instance: &Instance) -> Result<Arc<Access>, String> {
+        match (self.fault(), &self.access) {
+            (None, Some(access)) if self.about.0 == instance.metadata.uid => Ok(access.clone()),
+            (fault, _) => Err(fault.unwrap_or("it was not looked at yet").to_owned()),
+        }
+    }
 }
 
 pub(super) fn about(instance: &Instance) -> (String, i64) {
@@ -79,23 +98,14 @@ impl DeliveredSecret {
 }
 
 /// What is known of one database.
+#[derive(Default)]
 pub(super) struct DatabaseSeen {
-    pub(super) instance: String,
-    /// Its name on the server.
-    pub(super) database: String,
-    /// The UID of the PostgreSQLDatabase.
-    pub(super) uid: String,
-    /// Whether others set its password, and say so nowhere but in a Secret that is not watched.
-    is_import: bool,
-    /// Whom it is bound to.
-    pub(super) tenant: Option<TenantRef>,
     /// What its Tenant has, since the last look.
     pub(super) delivered: Option<DeliveredSecret>,
     /// How often the password or the delivered Secret may have changed.
     pub(super) doubts: u64,
-    /// What was asked for when it was looked at.
-    asked: Option<Asked>,
-    pub(super) observation: Observation,
+    /// What was asked for at the last look, and what came of it.
+    last: Option<(Asked, Observation)>,
     /// When it is looked at again.
     pub(super) next: Option<Instant>,
     /// How often in a row it was not as it should be.
@@ -104,8 +114,7 @@ pub(super) struct DatabaseSeen {
 
 /// Everything whose change takes another look.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Asked {
-    uid: String,
+struct Asked {
     generation: i64,
     is_deleting: bool,
     rotation: Option<String>,
@@ -115,9 +124,8 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    pub(super) fn of(database: &Database, extensions: &[String]) -> Self {
+    fn of(database: &Database, extensions: &[String]) -> Self {
         Self {
-            uid: database.metadata.uid.clone(),
             generation: database.metadata.generation,
             is_deleting: database.metadata.is_deleting,
             rotation: database.rotation.clone(),
@@ -129,26 +137,15 @@ impl Asked {
 }
 
 impl DatabaseSeen {
-    pub(super) fn new(database: &Database) -> Self {
-        Self {
-            instance: database.instance.clone(),
-            database: database.database.clone(),
-            uid: database.metadata.uid.clone(),
-            is_import: database.source == Source::Import.as_str(),
-            tenant: None,
-            delivered: None,
-            doubts: 0,
-            asked: None,
-            observation: Observation::NotYet,
-            next: None,
-            failures: 0,
-        }
+    /// The outcome of the last look.
+    pub(super) fn observation(&self) -> &Observation {
+        self.last.as_ref().map_or(&Observation::NotYet, |(_, observation)| observation)
     }
 
-    /// What is known where exactly this is asked for.
-    pub(super) fn answer(&self, asked: &Asked) -> Observation {
-        let is_due = self.next.is_none_or(|next| next <= Instant::now());
-        if is_due || self.asked.as_ref() != Some(asked) { Observation::Due } else { self.observation.clone() }
+    /// Whether it is to be looked at now: it is time, or something else is asked for than at the last look.
+    pub(super) fn is_due(&self, database: &Database, extensions: &[String]) -> bool {
+        self.next.is_none_or(|next| next <= Instant::now())
+            || self.last.as_ref().is_none_or(|(asked, _)| *asked != Asked::of(database, extensions))
     }
 
     /// Neither what was delivered nor a delivery that is under way counts any more.
@@ -158,28 +155,26 @@ impl DatabaseSeen {
     }
 
     /// Takes in the outcome of a look; whether its Tenant has to know. What was delivered is compared again after each.
-    pub(super) fn learn(&mut self, asked: Asked, observation: Observation) -> bool {
+    pub(super) fn learn(
+        &mut self,
+        database: &Database,
+        extensions: &[String],
+        observation: Observation,
+    ) -> bool {
         let is_verified = matches!(observation, Observation::Verified { .. });
         let rest = if is_verified {
             self.failures = 0;
-            retry::spread(if self.is_import { LOOK } else { PROOF }, 0.33, &self.uid)
+            // Others set the password of an import, and say so nowhere but in a Secret that is not watched.
+            retry::spread(if database.is_import() { LOOK } else { PROOF }, 0.33, &database.metadata.uid)
         } else {
             let doubled = FIRST_RETRY.saturating_mul(2_u32.saturating_pow(self.failures));
             self.failures = self.failures.saturating_add(1);
             doubled.min(RETRY)
         };
-        let is_news = is_verified || self.delivered.is_some() || self.observation != observation;
+        let is_news = is_verified || self.delivered.is_some() || *self.observation() != observation;
         self.doubt_delivery();
-        self.asked = Some(asked);
-        self.observation = observation;
+        self.last = Some((Asked::of(database, extensions), observation));
         self.next = Some(Instant::now() + rest);
         is_news
     }
-}
-
-/// Everything that is known, by the names of the objects.
-#[derive(Default)]
-pub(super) struct Memory {
-    pub(super) servers: HashMap<String, Arc<Server>>,
-    pub(super) databases: HashMap<String, DatabaseSeen>,
 }

@@ -14,19 +14,18 @@ mod memory;
 mod provision;
 mod stop;
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use kube::Client;
 
-use super::binding::{Observe, Wakes};
+use super::binding::{Observe, Shared};
 use crate::binding::{
-    Database, Delivery, Instance, InstanceObservation, ObjectKey, Observation, Resource, Tenant, tenant_key,
+    Database, Delivery, Graph, Instance, InstanceObservation, Object, Observation, Tenant, tenant_key,
 };
 use crate::cluster::fence::Fence;
 use crate::credentials::Store;
-use connections::Connections;
-use memory::{Asked, DatabaseSeen, Memory, Server};
+use memory::Memory;
 
 /// When a server that can be used is looked at again.
 const LOOK: Duration = Duration::from_mins(1);
@@ -44,7 +43,7 @@ pub struct Servers {
     /// Closed for a leader that has lost its Lease.
     fence: Fence,
     store: Store,
-    wakes: OnceLock<Wakes>,
+    /// Whoever needs the graph too locks that first.
     memory: Mutex<Memory>,
     /// Set once the API server was seen to hold this controller to the Secrets that are its own.
     is_guarded: OnceLock<()>,
@@ -58,7 +57,6 @@ impl Servers {
             client,
             namespace: namespace.to_owned(),
             fence,
-            wakes: OnceLock::new(),
             memory: Mutex::default(),
             is_guarded: OnceLock::new(),
         }
@@ -68,102 +66,72 @@ impl Servers {
         self.memory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn server(&self, instance: &str) -> Arc<Server> {
-        let make = || Arc::new(Server { connections: Connections::new(), seen: Mutex::default() });
-        self.memory().servers.entry(instance.to_owned()).or_insert_with(make).clone()
-    }
-
-    /// Takes what it wakes passes with when a server has news. Called once, before anything else.
-    pub(super) fn begin(&self, wakes: Wakes) {
-        let _ = self.wakes.set(wakes);
-    }
-
-    fn wake(&self, key: ObjectKey) {
-        if let Some(wakes) = self.wakes.get() {
-            wakes.wake(key);
-        }
-    }
-
     /// What was last seen of a database, for the pass over its Tenant.
     pub(super) fn last_seen(&self, database: &Database) -> Observation {
-        let server = self.server(&database.instance);
         let mut memory = self.memory();
-        let seen = memory.databases.entry(database.metadata.name.clone());
-        let seen = seen.or_insert_with(|| DatabaseSeen::new(database));
-        if seen.uid != database.metadata.uid {
-            *seen = DatabaseSeen::new(database);
+        let last = memory.database(database).observation().clone();
+        match memory.server(&database.instance).fault() {
+            // What was dropped needs no server any more.
+            Some(fault) if !matches!(last, Observation::Dropped { .. }) => {
+                Observation::Away { message: fault.to_owned() }
+            }
+            _ => last,
         }
-        seen.tenant.clone_from(&database.tenant_ref);
-        // What was dropped needs no server any more.
-        if let (Some(message), false) =
-            (server.lock().fault(), matches!(seen.observation, Observation::Dropped { .. }))
-        {
-            return Observation::Away { message: message.to_owned() };
-        }
-        seen.observation.clone()
     }
 
     /// What is known of a Tenant's Secret.
     pub(super) fn delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
-        let access = self.server(&database.instance).lock().access.clone();
-        let memory = self.memory();
-        let seen = memory.databases.get(&database.metadata.name);
-        let seen = seen.filter(|seen| seen.uid == database.metadata.uid);
-        match seen.and_then(|seen| seen.delivered.as_ref()) {
+        let mut memory = self.memory();
+        let access = memory.server(&database.instance).access.clone();
+        match &memory.database(database).delivered {
             Some(delivered) if delivered.is_for(tenant, access.as_ref()) => delivered.outcome.clone(),
             _ => Delivery::Due,
         }
     }
 
     /// Somebody may have changed the Secret of the Tenant with this UID, which is woken. Without a UID: that of any Tenant.
-    pub(super) fn doubt_delivery(&self, tenant_uid: Option<&str>) {
-        for seen in self.memory().databases.values_mut() {
-            if let Some(tenant) = &seen.tenant
+    pub(super) fn doubt_delivery(&self, shared: &Shared, tenant_uid: Option<&str>) {
+        for database in shared.graph().databases() {
+            if let Some(tenant) = &database.tenant_ref
                 && tenant_uid.is_none_or(|uid| uid == tenant.uid)
             {
-                self.wake(tenant_key(tenant));
-                seen.doubt_delivery();
+                self.memory().database(database).doubt_delivery();
+                shared.wake(tenant_key(tenant));
             }
         }
     }
 
     /// When an object is to be looked at again though nothing has changed.
-    pub(super) fn next_look(&self, (resource, (_, name)): &ObjectKey) -> Option<Instant> {
-        match resource {
-            Resource::Instance => self.memory().servers.get(name)?.lock().next,
-            Resource::Database => self.memory().databases.get(name)?.next,
-            Resource::Tenant | Resource::Lease => None,
+    pub(super) fn next_look(&self, object: &Object) -> Option<Instant> {
+        match object {
+            Object::Instance(instance) => self.memory().server(&instance.metadata.name).next,
+            Object::Database(database) => self.memory().database(database).next,
+            Object::Tenant(_) | Object::Lease(_) => None,
         }
     }
 
-    /// An object is gone.
-    pub(super) fn forget(&self, (resource, (_, name)): &ObjectKey) {
-        match resource {
-            Resource::Instance => drop(self.memory().servers.remove(name)),
-            Resource::Database => drop(self.memory().databases.remove(name)),
-            Resource::Tenant | Resource::Lease => {}
-        }
+    /// The object with this UID is not in the graph any more.
+    pub(super) fn forget(&self, graph: &Graph, uid: &str) {
+        let mut memory = self.memory();
+        memory.databases.remove(uid);
+        memory.servers.retain(|name, _| graph.instance(name).is_some());
     }
 }
 
 impl Observe for Servers {
     fn database(&self, database: &Database, extensions: &[String]) -> Observation {
-        let last = self.last_seen(database);
-        let server = self.server(&database.instance);
-        let server = server.lock();
-        if server.fault().is_some() || server.access.is_none() {
-            return last;
+        let mut memory = self.memory();
+        if memory.server(&database.instance).is_usable()
+            && memory.database(database).is_due(database, extensions)
+        {
+            return Observation::Due;
         }
-        drop(server);
-        let asked = Asked::of(database, extensions);
-        self.memory()
-            .databases
-            .get(&database.metadata.name)
-            .map_or(Observation::Due, |seen| seen.answer(&asked))
+        drop(memory);
+        self.last_seen(database)
     }
 
     fn instance(&self, instance: &Instance) -> InstanceObservation {
-        self.server(&instance.metadata.name).lock().observation(instance)
+        self.memory().server(&instance.metadata.name).observation(instance)
     }
 
     fn servers(&self) -> Option<&Servers> {

@@ -22,11 +22,11 @@ impl Job<'_> {
     /// Makes and proves a database.
     pub(super) async fn ensure(&self) -> Result<Observation, Stop> {
         let (store, database) = (&self.servers.store, self.database);
-        let role = &database.login_role;
+        let Database { database: name, login_role: role, .. } = database;
         let wanted = Wanted {
             uid: self.uid(),
             former_uid: database.former_uid.as_deref(),
-            database: &database.database,
+            database: name,
             role,
             rotation: database.rotation.as_deref(),
         };
@@ -52,11 +52,10 @@ impl Job<'_> {
                 return Ok(Observation::Clear);
             }
             self.may_write()?;
-            match (action, stored.take()) {
+            match (action, &stored) {
                 (Action::StoreCredential, _) => {
                     drop(turn);
-                    let credential = new_credential(database, None)?;
-                    stored = Some(self.keep(&credential).await?);
+                    stored = Some(self.keep(&new_credential(database, None)?).await?);
                 }
                 (Action::StoreNext, None) => {
                     drop(turn);
@@ -70,24 +69,24 @@ impl Job<'_> {
                     let next = Some(Password::random()?);
                     let credential =
                         Credential { next, rotation: database.rotation.clone(), ..before.credential.clone() };
-                    stored = Some(store.replace(&self.owner(), &before, &credential).await?);
+                    stored = Some(store.replace(&self.owner(), before, &credential).await?);
                 }
-                (Action::TakeOver, own) => {
-                    stored = self.take_over(own).await?;
+                (Action::TakeOver, _) => {
+                    stored = self.take_over(stored).await?;
                     turn.administrator().await?.set_marker(role, &marker(self.uid())).await?;
                 }
-                (Action::CreateRole, Some(before)) => {
-                    let password = before.credential.password.expose();
-                    let session = turn.administrator().await?;
-                    session.create_role(role, password, &marker(self.uid())).await?;
-                    stored = Some(before);
+                (Action::CreateRole, Some(stored)) => {
+                    let password = stored.credential.password.expose();
+                    turn.administrator().await?.create_role(role, password, &marker(self.uid())).await?;
                 }
-                (Action::Rotate, Some(before)) => {
-                    stored = Some(self.rotate(&mut turn, before).await?);
+                (Action::CreateDatabase, _) => {
+                    turn.administrator().await?.create_database(name, role).await?;
                 }
-                (Action::LogIn, Some(before)) => {
-                    let is_new = before.credential.evidence.is_none();
-                    let proved = self.prove(&mut turn, before, &found).await;
+                (Action::Open, _) => turn.administrator().await?.open_database(name, role).await?,
+                (Action::Rotate, Some(before)) => stored = Some(self.rotate(&mut turn, before).await?),
+                (Action::LogIn, Some(stored)) => {
+                    let is_new = stored.credential.evidence.is_none();
+                    let proved = self.prove(&mut turn, stored, &found).await;
                     drop(turn);
                     // Another leader has deleted it while it was being made here: nobody else would ever drop it.
                     if is_new && proved.is_err() && store.read(self.uid()).await?.is_none() {
@@ -95,15 +94,7 @@ impl Job<'_> {
                     }
                     return proved;
                 }
-                (action, before) => {
-                    let session = turn.administrator().await?;
-                    if action == Action::Open {
-                        session.open_database(&database.database, role).await?;
-                    } else {
-                        session.create_database(&database.database, role).await?;
-                    }
-                    stored = before;
-                }
+                (Action::CreateRole | Action::Rotate | Action::LogIn, None) => break,
             }
         }
         Err(Stop::Failed(
@@ -150,26 +141,27 @@ impl Job<'_> {
     }
 
     /// Gives the role the next password, and keeps it as the present one once a login has proved it.
-    async fn rotate(&self, turn: &mut Turn<'_>, stored: Stored) -> Result<Stored, Stop> {
+    async fn rotate(&self, turn: &mut Turn<'_>, stored: &Stored) -> Result<Stored, Stop> {
         // A move that is interrupted here is taken up again, because the next password is still waiting.
-        let stored = self.servers.store.relocate(&self.owner(), stored).await?;
+        let moved = self.servers.store.relocate(&self.owner(), stored).await?;
+        let stored = moved.as_ref().unwrap_or(stored);
         let (role, before) = (&self.database.login_role, stored.credential.clone());
         let password = before.next.clone().unwrap_or_else(|| before.password.clone());
         turn.administrator().await?.set_password(role, password.expose()).await?;
         let login = Login { user: role, password: password.expose(), database: &self.database.database };
         turn.log_in(&login).await.map_err(|fault| Stop::login(fault, self.database))?;
         let credential = Credential { password, next: None, changed_at: clock::now(), ..before };
-        Ok(self.servers.store.replace(&self.owner(), &stored, &credential).await?)
+        Ok(self.servers.store.replace(&self.owner(), stored, &credential).await?)
     }
 
     /// Logs in, adds what extensions are missing, and records what identifies the database.
-    async fn prove(&self, turn: &mut Turn<'_>, stored: Stored, found: &Found) -> Result<Observation, Stop> {
+    async fn prove(&self, turn: &mut Turn<'_>, stored: &Stored, found: &Found) -> Result<Observation, Stop> {
         let credential = &stored.credential;
         let (extensions, missing_extensions) = self.log_in(turn, credential, true).await?;
         let evidence = seen(found);
         if credential.evidence.as_ref() != Some(&evidence) {
             let credential = Credential { evidence: Some(evidence.clone()), ..credential.clone() };
-            self.servers.store.replace(&self.owner(), &stored, &credential).await?;
+            self.servers.store.replace(&self.owner(), stored, &credential).await?;
         }
         if let Some(former) = self.database.former_uid.as_deref().filter(|former| *former != self.uid()) {
             // What cannot be removed now is removed with the next proof.
