@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use zeroize::Zeroizing;
 
 use super::StoreFault;
-use crate::provision::Evidence;
+use crate::api::postgresql_database::ServerIdentity;
 
 /// What a random password is made of: nothing that a shell, a URI or a configuration file would have to escape.
 const LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
@@ -65,7 +65,7 @@ pub struct Credential {
     /// The request for a rotation that `next` answers, or `password` where there is no `next`.
     pub rotation: Option<String>,
     /// What identifies the database on its server, from the moment it was first seen whole.
-    pub evidence: Option<Evidence>,
+    pub evidence: Option<ServerIdentity>,
     /// When `password` came into use.
     pub changed_at: Timestamp,
 }

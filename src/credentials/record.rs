@@ -6,9 +6,9 @@ use super::metadata::Metadata;
 use super::store::Owner;
 use super::{Credential, Password};
 use crate::api::names;
+use crate::api::postgresql_database::ServerIdentity;
 use crate::cluster::stored_secret::StoredSecret;
 use crate::format::rfc3339;
-use crate::provision::Evidence;
 
 /// The type of a Secret with a user name and a password.
 pub(super) const TYPE: &str = "kubernetes.io/basic-auth";
@@ -31,9 +31,9 @@ pub(super) fn annotations(credential: &Credential) -> Value {
     json!({
         names::ROTATED_AT_ANNOTATION: credential.changed_at.to_string(),
         names::ROTATION_REQUEST_ANNOTATION: credential.rotation,
-        names::SYSTEM_IDENTIFIER_ANNOTATION: evidence.map(|evidence| &evidence.server),
-        names::DATABASE_OID_ANNOTATION: evidence.map(|evidence| evidence.database.to_string()),
-        names::ROLE_OID_ANNOTATION: evidence.map(|evidence| evidence.role.to_string()),
+        names::SYSTEM_IDENTIFIER_ANNOTATION: evidence.map(|evidence| &evidence.system_identifier),
+        names::DATABASE_OID_ANNOTATION: evidence.map(|evidence| evidence.database_oid.to_string()),
+        names::ROLE_OID_ANNOTATION: evidence.map(|evidence| evidence.role_oid.to_string()),
     })
 }
 
@@ -68,9 +68,9 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
         [server, database, role] => {
             let oid = |text: Option<String>| text.and_then(|text| text.parse().ok());
             let evidence = oid(database).zip(oid(role)).zip(server);
-            let ((database, role), server) = evidence
+            let ((database_oid, role_oid), system_identifier) = evidence
                 .ok_or_else(|| format!("must have all or none of the annotations {}", parts.join(", ")))?;
-            Some(Evidence { server, database, role })
+            Some(ServerIdentity { system_identifier, database_oid, role_oid })
         }
     };
     let text = |key: &str| match secret.value(key).map(std::str::from_utf8) {
@@ -103,7 +103,11 @@ mod tests {
             password: Password::new("one".into()),
             next: Some(Password::new("two".into())),
             rotation: Some("2026-12".into()),
-            evidence: Some(Evidence { server: "7".into(), database: 16_385, role: 16_384 }),
+            evidence: Some(ServerIdentity {
+                system_identifier: "7".into(),
+                database_oid: 16_385,
+                role_oid: 16_384,
+            }),
             changed_at: "2026-12-24T18:00:00.5Z".parse().unwrap(),
         }
     }

@@ -104,17 +104,12 @@ fn available_extension(row: &Row) -> Result<AvailableExtension, tokio_postgres::
     Ok(AvailableExtension { name: row.try_get(0)?, version: row.try_get(1)?, trusted: row.try_get(2)? })
 }
 
-fn listed_database(row: &Row) -> Result<(String, u32), tokio_postgres::Error> {
+fn listed_database(row: &Row) -> Result<(String, i64), tokio_postgres::Error> {
     Ok((row.try_get(0)?, row.try_get(1)?))
 }
 
 fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {
-    Ok(MarkedRole {
-        oid: row.try_get(0)?,
-        name: row.try_get(1)?,
-        comment: row.try_get(2)?,
-        is_manageable: row.try_get(3)?,
-    })
+    Ok(MarkedRole { name: row.try_get(0)?, comment: row.try_get(1)?, is_manageable: row.try_get(2)? })
 }
 
 fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {

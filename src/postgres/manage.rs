@@ -8,7 +8,8 @@ use tokio_postgres::types::Type;
 use super::look::find;
 use super::session::{LONG, SHORT, Session};
 use super::{Fault, FaultKind, statements};
-use crate::provision::{Evidence, FoundDatabase, FoundRole, marker, parked_name};
+use crate::api::postgresql_database::ServerIdentity;
+use crate::provision::{FoundDatabase, FoundRole, marker, parked_name};
 
 impl Session {
     /// Makes a role that may log in, and writes the marker as its comment. The server gets a verifier in place of the password.
@@ -59,14 +60,14 @@ impl Session {
         database: Option<&str>,
         role: &str,
         uid: &str,
-        evidence: &Evidence,
+        evidence: &ServerIdentity,
     ) -> Result<(), Fault> {
         let mut client = self.client.lock().await;
         let action = format!("cannot take role \"{role}\" and its database out of use");
         let expected = Expected {
             marker: marker(uid),
-            role: evidence.role,
-            database: database.map(|_| evidence.database),
+            role: evidence.role_oid,
+            database: database.map(|_| evidence.database_oid),
         };
         let work = async {
             self.check_server(&client, evidence).await?;
@@ -81,7 +82,7 @@ impl Session {
                     expected.check(found.role, found.database)?;
                     transaction.commit().await?;
                 }
-                client.query_typed(statements::END_SESSIONS, &[(&evidence.database, Type::OID)]).await?;
+                client.query_typed(statements::END_SESSIONS, &[(&evidence.database_oid, Type::INT8)]).await?;
             }
             let transaction = client.transaction().await?;
             if let Some(database) = database {
@@ -110,12 +111,12 @@ impl Session {
 
     /// Drops a database under its own name, by the login of the role that owns it, if it still is what the evidence says.
     /// The session must be in another database.
-    pub async fn drop_own_database(&self, database: &str, evidence: &Evidence) -> Result<(), Fault> {
+    pub async fn drop_own_database(&self, database: &str, evidence: &ServerIdentity) -> Result<(), Fault> {
         let client = self.client.lock().await;
         let look = async {
             self.check_server(&client, evidence).await?;
             match find(&*client, database, "", "").await?.database {
-                Some(found) if found.oid != evidence.database => Err(taken()),
+                Some(found) if found.oid != evidence.database_oid => Err(taken()),
                 _ => Ok(()),
             }
         };
@@ -124,9 +125,9 @@ impl Session {
     }
 
     /// Fails on another server than the recorded one.
-    async fn check_server(&self, client: &Client, evidence: &Evidence) -> Result<(), Fault> {
-        let is_recorded =
-            evidence.server.is_empty() || self.system_identifier(client).await? == evidence.server;
+    async fn check_server(&self, client: &Client, evidence: &ServerIdentity) -> Result<(), Fault> {
+        let is_recorded = evidence.system_identifier.is_empty()
+            || self.system_identifier(client).await? == evidence.system_identifier;
         if is_recorded { Ok(()) } else { Err(taken()) }
     }
 
@@ -165,9 +166,9 @@ impl Session {
 /// What [`Session::park`] must find.
 struct Expected {
     marker: String,
-    role: u32,
+    role: i64,
     /// None if only the role is left.
-    database: Option<u32>,
+    database: Option<i64>,
 }
 
 impl Expected {

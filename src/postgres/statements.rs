@@ -31,12 +31,12 @@ SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
 pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 
 /// Every database.
-pub const DATABASES: &str = "SELECT datname::text, oid FROM pg_database";
+pub const DATABASES: &str = "SELECT datname::text, oid::int8 FROM pg_database";
 
 /// The roles whose comment starts with `$1`, and whether the connected role may manage them. From PostgreSQL 16 on, that
 /// takes the ADMIN OPTION.
 pub const MARKED_ROLES: &str = "
-SELECT oid, rolname::text, comment,
+SELECT rolname::text, comment,
        pg_has_role(oid, 'USAGE') AND (current_setting('server_version_num')::int4 < 160000
                                       OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION'))
   FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
@@ -45,9 +45,9 @@ SELECT oid, rolname::text, comment,
 /// The database `$1` and the role `$2`, then both under the parked name `$3`. A database whose drop broke off has the
 /// connection limit -2.
 pub const LOOK: &str = "
-SELECT r.oid, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
+SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
-       d.oid, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
+       d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
        coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2
   FROM (VALUES (1, $1, $2), (2, $3, $3)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
@@ -58,7 +58,7 @@ SELECT r.oid, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.r
 pub const END_SESSIONS: &str = "
 SELECT count(pg_terminate_backend(pid))
   FROM pg_stat_activity JOIN pg_roles AS others ON others.oid = usesysid
- WHERE datid = $1 AND pid <> pg_backend_pid()
+ WHERE datid = $1::oid AND pid <> pg_backend_pid()
    AND (NOT others.rolsuper OR (SELECT rolsuper FROM pg_roles WHERE rolname = current_user))
    AND (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))";
 

@@ -1,6 +1,7 @@
 //! The next thing to do for a database that Covenant makes.
 
-use super::{Evidence, Found, FoundDatabase, FoundRole, marked_uid, marker};
+use super::{Found, FoundDatabase, FoundRole, marked_uid, marker};
+use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_database::effective::is_rotation_pending;
 
 /// What a PostgreSQLDatabase asks for.
@@ -28,14 +29,14 @@ pub struct Kept<'a> {
     /// The request for a new password that was answered last, or is being answered.
     pub rotation: Option<&'a str>,
     /// What identifies the database, once it was seen whole.
-    pub evidence: Option<&'a Evidence>,
+    pub evidence: Option<&'a ServerIdentity>,
 }
 
 impl Kept<'_> {
     /// Whether a database was not seen whole yet: it was just made, or restored by an administrator. Later its owner decides who
     /// may connect.
     fn is_new(&self, database: &FoundDatabase) -> bool {
-        self.evidence.is_none_or(|evidence| evidence.database != database.oid)
+        self.evidence.is_none_or(|evidence| evidence.database_oid != database.oid)
     }
 }
 
@@ -111,9 +112,9 @@ impl Wanted<'_> {
         }
     }
 
-    fn foreign_role(&self, role: &FoundRole, evidence: Option<&Evidence>) -> Obstacle {
+    fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Obstacle {
         let name = self.role;
-        if evidence.is_some_and(|evidence| evidence.role == role.oid) {
+        if evidence.is_some_and(|evidence| evidence.role_oid == role.oid) {
             let marker = marker(self.uid);
             return Obstacle::Foreign(format!(
                 "the role {name:?} has lost the comment that says whose it is. If it is the one that this PostgreSQLDatabase was \

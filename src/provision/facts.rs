@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 
 /// What every [`marker`] begins with.
@@ -25,22 +26,11 @@ pub fn parked_name(uid: &str) -> String {
     format!("covenant-drop-{uid}")
 }
 
-/// What identifies a database from the moment it was first seen whole: a name can be given again, these numbers cannot.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Evidence {
-    /// The system identifier of the server; empty where the server does not tell it.
-    pub server: String,
-    /// The OID of the database.
-    pub database: u32,
-    /// The OID of the role.
-    pub role: u32,
-}
-
 /// A role as the server's catalogue has it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FoundRole {
     /// Its OID.
-    pub oid: u32,
+    pub oid: i64,
     /// Its comment.
     pub comment: Option<String>,
     /// Whether it may log in.
@@ -55,7 +45,7 @@ pub struct FoundRole {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FoundDatabase {
     /// Its OID.
-    pub oid: u32,
+    pub oid: i64,
     /// The name of its owner.
     pub owner: String,
     /// The comment on its owner.
@@ -85,6 +75,17 @@ pub struct Found {
     pub parked_database: Option<FoundDatabase>,
 }
 
+impl Found {
+    /// What identifies the database and its role; the OID of one that is missing is 0.
+    pub fn identity(&self) -> ServerIdentity {
+        ServerIdentity {
+            system_identifier: self.server.clone(),
+            database_oid: self.database.as_ref().map_or(0, |database| database.oid),
+            role_oid: self.role.as_ref().map_or(0, |role| role.oid),
+        }
+    }
+}
+
 /// A whole server, as its administrator sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Survey {
@@ -111,7 +112,7 @@ pub struct Survey {
     /// The extensions on offer, by name.
     pub extensions: Vec<AvailableExtension>,
     /// The OID of every database, by its name.
-    pub databases: BTreeMap<String, u32>,
+    pub databases: BTreeMap<String, i64>,
     /// Every role with a [`marker`].
     pub roles: Vec<MarkedRole>,
 }
@@ -119,8 +120,6 @@ pub struct Survey {
 /// A role in a [`Survey`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MarkedRole {
-    /// Its OID.
-    pub oid: u32,
     /// Its name.
     pub name: String,
     /// Its comment: a [`marker`].

@@ -1,6 +1,7 @@
 //! What an imported database must be. Nothing is ever changed on the server for it.
 
-use super::{Evidence, Found};
+use super::Found;
+use crate::api::postgresql_database::ServerIdentity;
 
 /// Everything that keeps a database from being imported, for a person; nothing if it can be.
 pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Found) -> Vec<String> {
@@ -48,8 +49,9 @@ pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Fo
 
 /// Whether an import is still what was seen first. On another server, which an administrator has confirmed by then, the numbers
 /// may differ.
-pub fn is_still_imported(evidence: &Evidence, found: &Found) -> bool {
-    let is_other_server =
-        !evidence.server.is_empty() && !found.server.is_empty() && evidence.server != found.server;
-    is_other_server || found.database.as_ref().is_some_and(|database| database.oid == evidence.database)
+pub fn is_still_imported(evidence: &ServerIdentity, found: &Found) -> bool {
+    let is_other_server = !evidence.system_identifier.is_empty()
+        && !found.server.is_empty()
+        && evidence.system_identifier != found.server;
+    is_other_server || found.database.as_ref().is_some_and(|database| database.oid == evidence.database_oid)
 }

@@ -1,6 +1,7 @@
 //! The next thing to do to drop a database that Covenant has made.
 
-use super::{Evidence, Found, marker};
+use super::{Found, marker};
+use crate::api::postgresql_database::ServerIdentity;
 
 /// The next thing to do. Each is safe to be done again.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -11,7 +12,7 @@ pub enum Leaving {
         /// Whether there is a database.
         with_database: bool,
         /// What identifies both.
-        evidence: Evidence,
+        evidence: ServerIdentity,
     },
     /// Drop the database under its parked name.
     DropDatabase,
@@ -30,15 +31,12 @@ pub fn leave(uid: &str, role_name: &str, found: &Found) -> Leaving {
     if found.parked_role.as_ref().is_some_and(|role| role.comment == marker) {
         return Leaving::DropRole;
     }
-    let Some(role) = found.role.as_ref().filter(|role| role.comment == marker) else { return Leaving::Done };
+    if found.role.as_ref().is_none_or(|role| role.comment != marker) {
+        return Leaving::Done;
+    }
     let database = found.database.as_ref();
     let database = database.filter(|found| found.owner == role_name && found.owner_comment == marker);
-    Leaving::Park {
-        with_database: database.is_some(),
-        evidence: Evidence {
-            server: found.server.clone(),
-            database: database.map_or(0, |database| database.oid),
-            role: role.oid,
-        },
-    }
+    let evidence =
+        ServerIdentity { database_oid: database.map_or(0, |database| database.oid), ..found.identity() };
+    Leaving::Park { with_database: database.is_some(), evidence }
 }

@@ -13,9 +13,7 @@ mod server;
 mod tests;
 
 pub use ensure::{Action, Kept, Obstacle, Wanted};
-pub use facts::{
-    Evidence, Found, FoundDatabase, FoundRole, MarkedRole, Survey, marked_uid, marker, parked_name,
-};
+pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, Survey, marked_uid, marker, parked_name};
 pub use import::{import_faults, is_still_imported};
 pub use leave::{Leaving, leave};
 pub use server::{server_faults, server_notes};

@@ -3,6 +3,7 @@
 #![expect(clippy::unnecessary_wraps, reason = "what is found is given as it is looked for: there, or not")]
 
 use super::*;
+use crate::api::postgresql_database::ServerIdentity;
 
 const UID: &str = "7";
 
@@ -33,8 +34,8 @@ fn whole() -> Found {
     }
 }
 
-fn evidence() -> Evidence {
-    Evidence { server: "s1".to_owned(), database: 22, role: 11 }
+fn evidence() -> ServerIdentity {
+    ServerIdentity { system_identifier: "s1".to_owned(), database_oid: 22, role_oid: 11 }
 }
 
 #[test]
@@ -159,7 +160,7 @@ fn a_drop_touches_only_what_the_marker_names() {
     };
     let park = |with_database: bool| Leaving::Park {
         with_database,
-        evidence: Evidence { database: if with_database { 22 } else { 0 }, ..evidence() },
+        evidence: ServerIdentity { database_oid: if with_database { 22 } else { 0 }, ..evidence() },
     };
     for (found, next) in [
         (whole(), park(true)),
@@ -196,5 +197,5 @@ fn an_import_is_told_every_fault_at_once() {
     assert_eq!(import_faults("shop", "shop", "shop", &found).len(), 7);
     assert_eq!(import_faults("shop", "shop", "admin", &Found::default()).len(), 2);
     assert!(is_still_imported(&evidence(), &whole()));
-    assert!(!is_still_imported(&Evidence { database: 23, ..evidence() }, &whole()));
+    assert!(!is_still_imported(&ServerIdentity { database_oid: 23, ..evidence() }, &whole()));
 }

@@ -1,5 +1,6 @@
+use covenant::api::postgresql_database::ServerIdentity;
 use covenant::postgres::FaultKind;
-use covenant::provision::{Evidence, marker};
+use covenant::provision::marker;
 
 use crate::server::{Names, kind, servers};
 
@@ -16,8 +17,8 @@ async fn a_database_in_use_is_parked_and_dropped_and_its_names_are_free() {
         assert!(application.is_closed());
         let found = administrator.look(database, role, uid).await.unwrap();
         assert!(found.database.is_none() && found.role.is_none());
-        assert_eq!(found.parked_database.unwrap().oid, evidence.database);
-        assert_eq!(found.parked_role.unwrap().oid, evidence.role);
+        assert_eq!(found.parked_database.unwrap().oid, evidence.database_oid);
+        assert_eq!(found.parked_role.unwrap().oid, evidence.role_oid);
 
         let successor = Names { uid: "uid-successor".to_owned(), ..Names::of("parked") };
         server.provision(&administrator, &successor).await;
@@ -41,9 +42,9 @@ async fn nothing_is_parked_that_is_not_what_was_recorded() {
         let application = server.login(role, password, database).await.unwrap();
 
         let others = [
-            (uid, Evidence { database: evidence.database + 1, ..evidence.clone() }),
-            (uid, Evidence { role: evidence.role + 1, ..evidence.clone() }),
-            (uid, Evidence { server: "1".to_owned(), ..evidence.clone() }),
+            (uid, ServerIdentity { database_oid: evidence.database_oid + 1, ..evidence.clone() }),
+            (uid, ServerIdentity { role_oid: evidence.role_oid + 1, ..evidence.clone() }),
+            (uid, ServerIdentity { system_identifier: "1".to_owned(), ..evidence.clone() }),
             (&"uid-other".to_owned(), evidence.clone()),
         ];
         for (uid, recorded) in &others {
@@ -85,7 +86,7 @@ async fn a_database_whose_drop_broke_off_can_still_be_parked_and_dropped() {
         let names @ Names { database, role, uid, .. } = &Names::of("broken");
         let evidence = server.provision(&administrator, names).await;
         // This is how the server marks it.
-        let oid = evidence.database;
+        let oid = evidence.database_oid;
         server.sql("postgres", &format!("UPDATE pg_database SET datconnlimit = -2 WHERE oid = {oid}"));
 
         let found = administrator.look(database, role, uid).await.unwrap();
@@ -141,14 +142,18 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
         let found = own.look("Legacy", "legacy", "uid-import").await.unwrap();
         let (role, database) = (found.role.unwrap(), found.database.unwrap());
         assert!(role.comment.is_none() && database.is_public);
-        let evidence = Evidence { server: found.server, database: database.oid, role: role.oid };
+        let evidence = ServerIdentity {
+            system_identifier: found.server,
+            database_oid: database.oid,
+            role_oid: role.oid,
+        };
 
         let administrator = server.administrator().await;
         if server.major >= 16 {
             let refused = administrator.drop_own_database("Legacy", &evidence).await;
             assert_eq!(kind(refused), FaultKind::NotPermitted);
         }
-        let other = Evidence { database: database.oid + 1, ..evidence.clone() };
+        let other = ServerIdentity { database_oid: database.oid + 1, ..evidence.clone() };
         assert_eq!(kind(own.drop_own_database("Legacy", &other).await), FaultKind::Exists);
 
         let application = server.login("legacy", "legacy-secret", "Legacy").await.unwrap();

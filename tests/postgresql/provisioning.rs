@@ -90,9 +90,9 @@ async fn a_survey_tells_what_the_server_is_and_holds() {
             (Some(true), Some(false), None)
         );
 
-        assert_eq!(survey.databases[&names.database], evidence.database);
-        let role = survey.roles.iter().find(|found| found.oid == evidence.role).unwrap();
-        assert_eq!((&role.name, &role.comment), (&names.role, &marker(&names.uid)));
+        assert_eq!(survey.databases[&names.database], evidence.database_oid);
+        let role = survey.roles.iter().find(|found| found.name == names.role).unwrap();
+        assert_eq!(role.comment, marker(&names.uid));
         assert!(role.is_manageable);
         // Made by somebody else, so that the administrator cannot act for it.
         let foreign = survey.roles.iter().find(|found| found.name == "foreign_role").unwrap();

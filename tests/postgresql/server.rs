@@ -3,9 +3,10 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::LazyLock;
 
+use covenant::api::postgresql_database::ServerIdentity;
 use covenant::controlplane::postgresql::PostgreSql;
 use covenant::postgres::{Endpoint, Fault, FaultKind, Login, Session, SslMode};
-use covenant::provision::{Evidence, marker};
+use covenant::provision::marker;
 
 use crate::{majors, start};
 
@@ -77,16 +78,16 @@ impl Server {
     }
 
     /// Makes a role and its open database, and tells what identifies them.
-    pub async fn provision(&self, administrator: &Session, names: &Names) -> Evidence {
+    pub async fn provision(&self, administrator: &Session, names: &Names) -> ServerIdentity {
         let Names { database, role, uid, password } = names;
         administrator.create_role(role, password, &marker(uid)).await.unwrap();
         administrator.create_database(database, role).await.unwrap();
         administrator.open_database(database, role).await.unwrap();
         let found = administrator.look(database, role, uid).await.unwrap();
-        Evidence {
-            server: found.server,
-            database: found.database.unwrap().oid,
-            role: found.role.unwrap().oid,
+        ServerIdentity {
+            system_identifier: found.server,
+            database_oid: found.database.unwrap().oid,
+            role_oid: found.role.unwrap().oid,
         }
     }
 }

@@ -5,7 +5,7 @@ use super::connections::{Connections, Turn};
 use super::stop::Stop;
 use crate::binding::{Act, Database, Instance, Observation, Resource, tenant_key};
 use crate::controller::binding::Shared;
-use crate::provision::{Evidence, Found};
+use crate::provision::Found;
 
 impl Servers {
     /// Makes and proves a database, or drops it. What came of it is known from then on, and its Tenant is told the news.
@@ -56,15 +56,6 @@ pub(super) struct Job<'a> {
 impl Job<'_> {
     pub(super) fn uid(&self) -> &str {
         &self.database.metadata.uid
-    }
-
-    /// The identity on record, which outlives the loss of the credential.
-    pub(super) fn recorded(&self) -> Option<Evidence> {
-        self.database.status.identity.as_ref().map(|identity| Evidence {
-            server: identity.system_identifier.clone(),
-            database: u32::try_from(identity.database_oid).unwrap_or_default(),
-            role: u32::try_from(identity.role_oid).unwrap_or_default(),
-        })
     }
 
     /// Waits for a turn on the server, and looks for the database. The server must still be usable by then, and be the one that

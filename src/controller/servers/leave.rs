@@ -42,19 +42,19 @@ impl Job<'_> {
 
     pub(super) async fn leave_import(&self) -> Result<Observation, Stop> {
         let database = self.database;
-        let (Some(place), Some(evidence)) = (&database.credential, self.recorded()) else {
+        let (Some(place), Some(evidence)) = (&database.credential, &database.status.identity) else {
             return Ok(Observation::Dropped { kept_role: None });
         };
         let credential = self.servers.store.imported(&place.mount, &place.path).await?.credential;
         let (mut turn, found) = self.look().await?;
         // What has the name by now is another database.
-        if found.database.is_some_and(|found| found.oid == evidence.database) {
+        if found.database.is_some_and(|found| found.oid == evidence.database_oid) {
             self.may_write()?;
             let (user, password) = (credential.username.as_str(), credential.password.expose());
             let login = Login { user, password, database: &turn.access.database.clone() };
             let session = turn.log_in(&login).await;
             let session = session.map_err(|fault| Stop::login(fault, database))?;
-            session.drop_own_database(&database.database, &evidence).await.map_err(not_dropped)?;
+            session.drop_own_database(&database.database, evidence).await.map_err(not_dropped)?;
         }
         Ok(Observation::Dropped { kept_role: Some(database.login_role.clone()) })
     }

@@ -89,7 +89,7 @@ fn agrees(survey: &Survey, database: &str, observation: &Observation) -> bool {
         Observation::NotYet => false,
         Observation::Verified { proof: Proof { identity: Some(identity), .. }, .. } => {
             identity.system_identifier == survey.server
-                && survey.databases.get(database).copied().map(i64::from) == Some(identity.database_oid)
+                && survey.databases.get(database) == Some(&identity.database_oid)
         }
         _ => true,
     }

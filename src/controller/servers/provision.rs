@@ -12,7 +12,7 @@ use crate::cluster::objects;
 use crate::credentials::{Credential, Owner, Password, StoreFault, Stored};
 use crate::postgres::{Fault, FaultKind, Login};
 use crate::process::clock;
-use crate::provision::{Action, Evidence, Found, Kept, Wanted, import_faults, is_still_imported, marker};
+use crate::provision::{Action, Found, Kept, Wanted, import_faults, is_still_imported, marker};
 use crate::rules::facts::Lookup;
 
 /// The most rounds: a new database takes six, a rotation two more.
@@ -30,7 +30,8 @@ impl Job<'_> {
             role,
             rotation: database.rotation.as_deref(),
         };
-        let recorded = self.recorded();
+        // The identity in the status outlives the loss of the credential.
+        let recorded = database.status.identity.as_ref();
         let mut stored = store.read(self.uid()).await?;
         for _ in 0..ROUNDS {
             let (mut turn, found) = self.look().await?;
@@ -42,9 +43,7 @@ impl Job<'_> {
                     Some(credential) => credential.rotation.as_deref(),
                     None => database.status.rotation.as_deref(),
                 },
-                evidence: credential
-                    .and_then(|credential| credential.evidence.as_ref())
-                    .or(recorded.as_ref()),
+                evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(recorded),
             };
             let action = wanted.next(&kept, &found);
             let action = action.map_err(|obstacle| Stop::obstacle(obstacle, database))?;
@@ -59,7 +58,7 @@ impl Job<'_> {
                 }
                 (Action::StoreNext, None) => {
                     drop(turn);
-                    let credential = new_credential(database, recorded.clone())?;
+                    let credential = new_credential(database, recorded.cloned())?;
                     let next = Some(credential.password.clone());
                     stored = Some(self.keep(&Credential { next, ..credential }).await?);
                 }
@@ -158,7 +157,7 @@ impl Job<'_> {
     async fn prove(&self, turn: &mut Turn<'_>, stored: &Stored, found: &Found) -> Result<Observation, Stop> {
         let credential = &stored.credential;
         let (extensions, missing_extensions) = self.log_in(turn, credential, true).await?;
-        let evidence = seen(found);
+        let evidence = found.identity();
         if credential.evidence.as_ref() != Some(&evidence) {
             let credential = Credential { evidence: Some(evidence.clone()), ..credential.clone() };
             self.servers.store.replace(&self.owner(), stored, &credential).await?;
@@ -167,10 +166,9 @@ impl Job<'_> {
             // What cannot be removed now is removed with the next proof.
             let _ = self.servers.store.forget_former(former, credential).await;
         }
-        let rotation = credential.rotation.clone();
         Ok(self.verified(Proof {
-            identity: Some(identity(&evidence)),
-            rotation,
+            identity: Some(evidence),
+            rotation: credential.rotation.clone(),
             credential_url: stored.url(),
             extensions,
             missing_extensions,
@@ -198,8 +196,8 @@ impl Job<'_> {
         };
         let credential = &stored.credential;
         let (mut turn, found) = self.look().await?;
-        if let Some(recorded) = self.recorded()
-            && !is_still_imported(&recorded, &found)
+        if let Some(recorded) = &database.status.identity
+            && !is_still_imported(recorded, &found)
         {
             let text =
                 format!("the database {:?} that was imported is not there any more", database.database);
@@ -216,9 +214,8 @@ impl Job<'_> {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
         let (extensions, missing_extensions) = self.log_in(&mut turn, credential, false).await?;
-        let identity = Some(identity(&seen(&found)));
         Ok(self.verified(Proof {
-            identity,
+            identity: Some(found.identity()),
             rotation: None,
             credential_url: stored.url(),
             extensions,
@@ -284,7 +281,7 @@ fn missing_extension(name: &str, fault: &Fault, database: &str) -> String {
     format!("Extension {name:?} is not installed ({}): {remedy}", fault.message)
 }
 
-fn new_credential(database: &Database, evidence: Option<Evidence>) -> Result<Credential, Stop> {
+fn new_credential(database: &Database, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
     Ok(Credential {
         username: database.login_role.clone(),
         password: Password::random()?,
@@ -293,20 +290,4 @@ fn new_credential(database: &Database, evidence: Option<Evidence>) -> Result<Cre
         evidence,
         changed_at: clock::now(),
     })
-}
-
-fn seen(found: &Found) -> Evidence {
-    Evidence {
-        server: found.server.clone(),
-        database: found.database.as_ref().map_or(0, |database| database.oid),
-        role: found.role.as_ref().map_or(0, |role| role.oid),
-    }
-}
-
-fn identity(evidence: &Evidence) -> ServerIdentity {
-    ServerIdentity {
-        system_identifier: evidence.server.clone(),
-        database_oid: i64::from(evidence.database),
-        role_oid: i64::from(evidence.role),
-    }
 }

@@ -7,8 +7,8 @@ use std::str::FromStr;
 
 use serde_json::Value;
 
+use crate::api::postgresql_database::ServerIdentity;
 use crate::credentials::{Credential, Owner, Password};
-use crate::provision::Evidence;
 
 pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'static str, String> {
     let mut data = BTreeMap::from([
@@ -20,11 +20,11 @@ pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'sta
     ]);
     data.extend(credential.next.as_ref().map(|next| ("next-password", next.expose().to_owned())));
     data.extend(credential.rotation.clone().map(|request| ("rotation-request", request)));
-    if let Some(Evidence { server, database, role }) = &credential.evidence {
+    if let Some(evidence) = &credential.evidence {
         data.extend([
-            ("system-identifier", server.clone()),
-            ("database-oid", database.to_string()),
-            ("role-oid", role.to_string()),
+            ("system-identifier", evidence.system_identifier.clone()),
+            ("database-oid", evidence.database_oid.to_string()),
+            ("role-oid", evidence.role_oid.to_string()),
         ]);
     }
     data
@@ -60,7 +60,9 @@ pub(super) fn login(secret: &Value) -> Result<Credential, String> {
 pub(super) fn read(secret: &Value) -> Result<Credential, String> {
     let server = optional(secret, "system-identifier")?;
     let evidence = match (server, optional(secret, "database-oid")?, optional(secret, "role-oid")?) {
-        (Some(server), Some(database), Some(role)) => Some(Evidence { server, database, role }),
+        (Some(system_identifier), Some(database_oid), Some(role_oid)) => {
+            Some(ServerIdentity { system_identifier, database_oid, role_oid })
+        }
         (None, None, None) => None,
         _ => {
             return Err(

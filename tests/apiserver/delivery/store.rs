@@ -1,7 +1,7 @@
 //! Where the logins of databases are kept.
 
+use covenant::api::postgresql_database::ServerIdentity;
 use covenant::credentials::{Credential, Owner, Password, StoreFault};
-use covenant::provision::Evidence;
 
 use super::{Team, credential};
 use crate::support::{Finished as _, kubectl};
@@ -20,7 +20,11 @@ fn a_login_is_kept_with_its_evidence_and_changed_only_as_it_was_read() {
         assert_eq!(created.credential, first);
         assert_eq!(store.create(&owner, &first).await.unwrap_err(), StoreFault::Overtaken);
 
-        let evidence = Evidence { server: "7012345678901234567".into(), database: 16_400, role: 16_399 };
+        let evidence = ServerIdentity {
+            system_identifier: "7012345678901234567".into(),
+            database_oid: 16_400,
+            role_oid: 16_399,
+        };
         let rotating = Credential {
             next: Some(Password::new("second".into())),
             rotation: Some("2026-12".into()),

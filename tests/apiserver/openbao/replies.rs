@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
+use covenant::api::postgresql_database::ServerIdentity;
 use covenant::credentials::{Credential, Owner, Password, Store, StoreFault};
-use covenant::provision::Evidence;
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -65,7 +65,11 @@ fn an_entry_is_changed_only_as_it_was_read_and_only_if_it_is_ours() {
     let whole = Credential {
         next: Some(Password::new("second".into())),
         rotation: Some("1".into()),
-        evidence: Some(Evidence { server: String::new(), database: 16_400, role: 16_399 }),
+        evidence: Some(ServerIdentity {
+            system_identifier: String::new(),
+            database_oid: 16_400,
+            role_oid: 16_399,
+        }),
         ..credential("first")
     };
     let replace = |credential| bench.runtime.block_on(store.replace(&OWNER, &first, credential)).map(drop);
