@@ -4,17 +4,15 @@
 //! The keys are those of the Service Binding specification, so that frameworks bind without configuration, and `sslmode`,
 //! `hostaddr` and `ca.crt`, which libpq knows under the same names.
 
-use std::net::IpAddr;
-
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::Credential;
 use super::metadata::Metadata;
-use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::{Kind, names};
 use crate::cluster::stored_secret::StoredSecret;
 use crate::format::uri::escape;
+use crate::provision::Endpoint;
 
 /// The type of the Secret.
 pub(super) const TYPE: &str = "servicebinding.io/postgresql";
@@ -32,16 +30,8 @@ pub struct Delivery<'a> {
     pub secret: &'a str,
     /// The UID of the Tenant's PostgreSQLDatabase.
     pub database_uid: &'a str,
-    /// The server's DNS name.
-    pub host: &'a str,
-    /// The server's address.
-    pub address: IpAddr,
-    /// The server's port.
-    pub port: u16,
-    /// How the connection is protected.
-    pub ssl_mode: SslMode<'a>,
-    /// The certificates of the authorities that may sign the server's, in PEM, where the Instance has some.
-    pub authorities: Option<&'a str>,
+    /// How the server is reached.
+    pub endpoint: &'a Endpoint,
     /// The name of the database on the server.
     pub database: &'a str,
     /// The login.
@@ -76,24 +66,24 @@ impl Delivery<'_> {
     /// The same with these texts for the password, as it is and as it stands in a URI.
     pub(super) fn data_with(&self, password: &str, escaped: &str) -> Vec<(&'static str, String)> {
         let username = &self.credential.username;
-        let (host, port, ssl_mode) = (self.host, self.port.to_string(), self.ssl_mode.as_str());
-        let database = escape(self.database);
-        let server = [host, ":", &port, "/", &database, "?sslmode=", ssl_mode].concat();
+        let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;
+        let server =
+            format!("{host}:{port}/{}?sslmode={}", escape(self.database).as_str(), ssl_mode.as_str());
         let uri = ["postgresql://", &escape(username), ":", escaped, "@", &server].concat();
         let mut data = vec![
             ("type", "postgresql".to_owned()),
             ("provider", "covenant".to_owned()),
-            ("host", host.to_owned()),
-            ("port", port),
+            ("host", host.clone()),
+            ("port", port.to_string()),
             ("database", self.database.to_owned()),
             ("username", username.clone()),
             ("password", password.to_owned()),
             ("uri", uri),
             ("jdbc-url", format!("jdbc:postgresql://{server}")),
-            ("sslmode", ssl_mode.to_owned()),
-            ("hostaddr", self.address.to_string()),
+            ("sslmode", ssl_mode.as_str().to_owned()),
+            ("hostaddr", address.to_string()),
         ];
-        data.extend(self.authorities.map(|authorities| ("ca.crt", authorities.to_owned())));
+        data.extend(authorities.clone().map(|authorities| ("ca.crt", authorities)));
         data
     }
 
@@ -187,12 +177,22 @@ pub(super) fn is_owned(secret: &StoredSecret, uid: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
+    use std::sync::LazyLock;
 
     use base64::Engine as _;
     use base64::engine::general_purpose::STANDARD;
 
     use super::*;
+    use crate::api::postgresql_instance::effective::SslMode;
     use crate::credentials::Password;
+
+    static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
+        host: "main.db.example.com".to_owned(),
+        address: "2001:db8::1".parse().unwrap(),
+        port: 5433,
+        ssl_mode: SslMode::VerifyFull,
+        authorities: None,
+    });
 
     fn credential(password: &str) -> Credential {
         Credential {
@@ -212,11 +212,7 @@ mod tests {
             tenant_uid: "t-uid",
             secret: "main-orders-postgresql",
             database_uid: "d-uid",
-            host: "main.db.example.com",
-            address: "2001:db8::1".parse().unwrap(),
-            port: 5433,
-            ssl_mode: SslMode::VerifyFull,
-            authorities: None,
+            endpoint: &ENDPOINT,
             database: "shop/1",
             credential,
         }
@@ -236,9 +232,8 @@ mod tests {
     #[test]
     fn the_keys_are_those_of_the_specification_and_every_part_is_escaped() {
         let credential = credential("p:w/d?");
-        let mut delivery = delivery(&credential);
-        delivery.authorities = Some("PEM");
-        let data = delivery.data();
+        let endpoint = Endpoint { authorities: Some("PEM".to_owned()), ..ENDPOINT.clone() };
+        let data = Delivery { endpoint: &endpoint, ..delivery(&credential) }.data();
         let data: Vec<_> =
             data.iter().map(|(key, value)| (*key, std::str::from_utf8(value).unwrap())).collect();
         assert_eq!(

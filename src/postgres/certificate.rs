@@ -12,12 +12,14 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
-use super::{Endpoint, Fault, FaultKind, SslMode};
+use super::{Fault, FaultKind};
+use crate::api::postgresql_instance::effective::SslMode;
+use crate::provision::Endpoint;
 
 /// Checks as much of a certificate as the mode asks for. A server must prove that it has the key in every mode.
 #[derive(Debug)]
 pub struct ServerVerifier {
-    mode: SslMode,
+    mode: SslMode<'static>,
     address: IpAddr,
     roots: RootCertStore,
     provider: Arc<CryptoProvider>,
@@ -60,7 +62,7 @@ impl ServerCertVerifier for ServerVerifier {
             let certificate = ParsedCertificate::try_from(leaf)?;
             let algorithms = self.provider.signature_verification_algorithms.all;
             verify_server_cert_signed_by_trust_anchor(&certificate, &self.roots, chain, now, algorithms)?;
-            if self.mode == SslMode::VerifyFull {
+            if self.mode != SslMode::VerifyCa {
                 verify_server_name(&certificate, host)?;
                 verify_server_name(&certificate, &self.address.to_canonical().into())?;
             }

@@ -11,7 +11,8 @@ use tokio_postgres::config::SslNegotiation;
 use tokio_postgres::{CancelToken, Client, Config};
 
 use super::stream::{Connected, Stream};
-use super::{Endpoint, Fault, FaultKind, Login, statements};
+use super::{Fault, FaultKind, Login, statements};
+use crate::provision::Endpoint;
 
 /// How long a login may take from the first packet on: whoever gave a wrong address is told within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);

@@ -15,7 +15,9 @@ use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 use tokio_rustls::TlsConnector;
 
 use super::certificate::{ServerVerifier, refusal};
-use super::{Endpoint, Fault, FaultKind, SslMode};
+use super::{Fault, FaultKind};
+use crate::api::postgresql_instance::effective::SslMode;
+use crate::provision::Endpoint;
 
 /// Asks a server for TLS: a length of 8 and a code in place of a protocol version.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];

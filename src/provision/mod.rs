@@ -4,6 +4,7 @@
 //! Evidence decides, never what the server would let us do: a role is ours if its comment is our [`marker`], a database if
 //! such a role owns it. Anything else of that name belongs to somebody else and is left alone.
 
+mod endpoint;
 mod ensure;
 mod facts;
 mod import;
@@ -12,6 +13,7 @@ mod server;
 #[cfg(test)]
 mod tests;
 
+pub use endpoint::Endpoint;
 pub use ensure::{Action, Kept, Obstacle, Wanted};
 pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, Survey, marked_uid, marker, parked_name};
 pub use import::{import_faults, is_still_imported};

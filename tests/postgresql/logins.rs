@@ -1,8 +1,10 @@
 use std::net::{IpAddr, Ipv4Addr};
 
+use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::pki::Authority;
-use covenant::postgres::{Endpoint, Fault, FaultKind, Login, Session, SslMode};
+use covenant::postgres::{Fault, FaultKind, Login, Session};
 use covenant::process::clock;
+use covenant::provision::Endpoint;
 use jiff::SignedDuration;
 
 use crate::server::{Server, kind, servers};

@@ -4,9 +4,10 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::LazyLock;
 
 use covenant::api::postgresql_database::ServerIdentity;
+use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controlplane::postgresql::PostgreSql;
-use covenant::postgres::{Endpoint, Fault, FaultKind, Login, Session, SslMode};
-use covenant::provision::marker;
+use covenant::postgres::{Fault, FaultKind, Login, Session};
+use covenant::provision::{Endpoint, marker};
 
 use crate::{majors, start};
 

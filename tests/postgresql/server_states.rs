@@ -1,9 +1,10 @@
 use std::process::Command;
 use std::time::Duration;
 
+use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
-use covenant::postgres::{Endpoint, FaultKind, Login, Session, SslMode};
-use covenant::provision::marker;
+use covenant::postgres::{FaultKind, Login, Session};
+use covenant::provision::{Endpoint, marker};
 
 use crate::server::{Server, kind, servers};
 use crate::support::Frozen;

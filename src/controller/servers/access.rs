@@ -7,7 +7,8 @@ use crate::api::postgresql_instance::effective::{DEFAULT_CA_KEY, SslMode};
 use crate::binding::Instance;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::credentials::Password;
-use crate::postgres::{Endpoint, Login};
+use crate::postgres::Login;
+use crate::provision::Endpoint;
 use crate::rules::facts::Lookup;
 
 /// Everything that a connection needs.
@@ -65,12 +66,15 @@ impl Access {
         let address = endpoint.hostaddr.parse().map_err(|_| {
             refused(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
         })?;
+        // A word that this version does not know gets the strictest mode.
+        let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
+        let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);
         Ok(Self {
             endpoint: Endpoint {
                 host: endpoint.host.clone(),
                 address,
                 port: u16::try_from(endpoint.port).unwrap_or_default(),
-                ssl_mode: SslMode::from_word(&endpoint.ssl_mode).into(),
+                ssl_mode,
                 authorities,
             },
             user,

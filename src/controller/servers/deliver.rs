@@ -4,7 +4,6 @@ use super::Servers;
 use super::access::Access;
 use super::memory::DeliveredSecret;
 use crate::api::conditions::TenantReason;
-use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::binding::{Database, Delivery, Instance, Observation, Tenant};
 use crate::cluster::stored_secret;
@@ -51,11 +50,7 @@ impl Servers {
             tenant_uid: &place.uid,
             secret: &secret,
             database_uid: &database.metadata.uid,
-            host: &access.endpoint.host,
-            address: access.endpoint.address,
-            port: access.endpoint.port,
-            ssl_mode: SslMode::from_word(&instance.spec.endpoint.ssl_mode),
-            authorities: access.endpoint.authorities.as_deref(),
+            endpoint: &access.endpoint,
             database: &database.database,
             credential: &stored.credential,
         };

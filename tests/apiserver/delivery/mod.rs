@@ -7,11 +7,14 @@ mod policy;
 mod silence;
 mod store;
 
+use std::sync::LazyLock;
+
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::cluster::client;
 use covenant::credentials::{
     Credential, Delivered, Delivery, DeliveryFault, Password, Store, deliver, is_guarded,
 };
+use covenant::provision::Endpoint;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -21,6 +24,14 @@ use crate::shipped::install;
 use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_with_input, namespace};
 
 const SECRET: &str = "main-orders-postgresql";
+
+static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
+    host: "main.db.example.com".to_owned(),
+    address: "192.0.2.1".parse().unwrap(),
+    port: 5432,
+    ssl_mode: SslMode::VerifyFull,
+    authorities: Some("the authority".to_owned()),
+});
 
 /// A team with a Tenant `orders`, and the controller's connection to the API server.
 struct Team {
@@ -57,11 +68,7 @@ impl Team {
             tenant_uid: &self.tenant_uid,
             secret: SECRET,
             database_uid: "d-uid",
-            host: "main.db.example.com",
-            address: "192.0.2.1".parse().unwrap(),
-            port: 5432,
-            ssl_mode: SslMode::VerifyFull,
-            authorities: Some("the authority"),
+            endpoint: &ENDPOINT,
             database: "orders",
             credential,
         }

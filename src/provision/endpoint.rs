@@ -1,0 +1,27 @@
+//! How a server is reached, by the controller and by the applications that get its credentials.
+
+use std::fmt;
+use std::net::IpAddr;
+
+use crate::api::postgresql_instance::effective::SslMode;
+
+/// Where a server listens, and how its identity is checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Endpoint {
+    /// The DNS name that the certificate must cover. It is not looked up.
+    pub host: String,
+    /// The address to connect to.
+    pub address: IpAddr,
+    /// The port to connect to.
+    pub port: u16,
+    /// How the connection is protected.
+    pub ssl_mode: SslMode<'static>,
+    /// The certificates of the trusted authorities in PEM. Without them, the public authorities are trusted.
+    pub authorities: Option<String>,
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} at {} port {}", self.host, self.address, self.port)
+    }
+}
