@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::builder::BoolishValueParser;
 use jiff::SignedDuration;
 
-use crate::credentials::{OpenBao, OpenBaoFlags, Place};
+use crate::credentials::{Backend, OpenBao, OpenBaoFlags};
 use crate::go::regexp::STEPS_PER_SECRET;
 use crate::pods::plan;
 use crate::process::exit::StartError;
@@ -114,7 +114,7 @@ pub struct Flags {
 
     /// Where the passwords of new databases are kept. An existing one moves there when it is rotated.
     #[arg(long, env = "COVENANT_CREDENTIAL_STORE", value_name = "PLACE", default_value = "cluster")]
-    pub credential_store: Place,
+    pub credential_store: Backend,
 
     /// How OpenBao is reached.
     #[command(flatten)]
@@ -133,7 +133,7 @@ pub enum Certificates {
 impl Flags {
     /// The OpenBao server, if there is one.
     pub fn openbao(&self) -> Result<Option<OpenBao>, StartError> {
-        if self.credential_store == Place::OpenBao && self.openbao.address.is_none() {
+        if self.credential_store == Backend::OpenBao && self.openbao.address.is_none() {
             return Err(StartError::configuration(
                 "--credential-store=openbao needs a server",
                 "set --openbao-address",

@@ -19,7 +19,7 @@ mod retry;
 mod run;
 mod servers;
 
-pub use binding::{Observe, Process as BindingProcess};
+pub use binding::{BindingProcess, Observe};
 pub use certificates::Process as CertificatesProcess;
 pub use flags::{Certificates, Flags};
 pub use run::run;

@@ -12,7 +12,7 @@ use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::binding::Process as BindingProcess;
+use super::binding::BindingProcess;
 use super::certificates::Process as CertificatesProcess;
 use super::contract_triggers::{self, Watched};
 use super::contracts::Contracts;

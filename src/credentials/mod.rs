@@ -24,4 +24,4 @@ pub use external::ExternalSecret;
 pub use guard::is_guarded;
 pub use import::CLUSTER_MOUNT;
 pub use openbao::{Entry, OpenBao, OpenBaoFlags};
-pub use store::{Owner, Place, Store, StoreFault, Stored};
+pub use store::{Backend, Owner, Store, StoreFault, Stored};

@@ -11,7 +11,7 @@ use crate::cluster::stored_secret::StoredSecret;
 
 /// Where new passwords are kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Place {
+pub enum Backend {
     /// In Secrets in the namespace covenant-credentials; the controller delivers them.
     Cluster,
     /// In OpenBao or Vault; the External Secrets Operator delivers them.
@@ -76,17 +76,17 @@ pub enum StoreFault {
 pub struct Store {
     pub(super) client: Client,
     pub(super) openbao: Option<OpenBao>,
-    place: Place,
+    place: Backend,
 }
 
 impl Store {
     /// The store in the cluster that `client` reaches.
     pub const fn new(client: Client) -> Self {
-        Self { client, openbao: None, place: Place::Cluster }
+        Self { client, openbao: None, place: Backend::Cluster }
     }
 
     /// A store that reads both places, and keeps new passwords in `place`.
-    pub const fn with_openbao(client: Client, openbao: OpenBao, place: Place) -> Self {
+    pub const fn with_openbao(client: Client, openbao: OpenBao, place: Backend) -> Self {
         Self { client, openbao: Some(openbao), place }
     }
 
@@ -104,8 +104,8 @@ impl Store {
     /// Fails if a new password could not be delivered now: a rotation would lock the application out.
     pub async fn check_delivery(&self) -> Result<(), StoreFault> {
         match self.place {
-            Place::Cluster => Ok(()),
-            Place::OpenBao => external::check_store(&self.client).await,
+            Backend::Cluster => Ok(()),
+            Backend::OpenBao => external::check_store(&self.client).await,
         }
     }
 
@@ -125,8 +125,8 @@ impl Store {
     /// Keeps the first credential of a PostgreSQLDatabase, or the first after it was lost.
     pub async fn create(&self, owner: &Owner<'_>, credential: &Credential) -> Result<Stored, StoreFault> {
         match self.place {
-            Place::Cluster => secrets::create(&self.client, owner, credential).await,
-            Place::OpenBao => match self.openbao()?.read(owner.uid).await? {
+            Backend::Cluster => secrets::create(&self.client, owner, credential).await,
+            Backend::OpenBao => match self.openbao()?.read(owner.uid).await? {
                 (entry, None) => self.write(&entry, owner, credential).await,
                 (_, Some(_)) => Err(StoreFault::Overtaken),
             },
@@ -161,17 +161,17 @@ impl Store {
     pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreFault> {
         let Some(openbao) = &self.openbao else { return Ok(None) };
         match (self.place, &stored.origin) {
-            (Place::OpenBao, Origin::Entry(_)) => Ok(None),
-            (Place::OpenBao, Origin::Secret(secret)) => {
+            (Backend::OpenBao, Origin::Entry(_)) => Ok(None),
+            (Backend::OpenBao, Origin::Secret(secret)) => {
                 let (entry, _) = openbao.read(owner.uid).await?;
                 let moved = self.write(&entry, owner, &stored.credential).await?;
                 secrets::remove(&self.client, secret).await.map(|()| Some(moved))
             }
-            (Place::Cluster, Origin::Entry(_)) => {
+            (Backend::Cluster, Origin::Entry(_)) => {
                 let moved = secrets::create(&self.client, owner, &stored.credential).await?;
                 openbao.remove(owner.uid).await.map(|()| Some(moved))
             }
-            (Place::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
+            (Backend::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
         }
     }
 

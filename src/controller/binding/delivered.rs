@@ -12,7 +12,7 @@ use kube::{Api, ResourceExt as _};
 use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
-use super::Process;
+use super::BindingProcess;
 use super::shared::Shared;
 use crate::api::{Kind, names, raw};
 use crate::binding::{Metadata, Outcome, StepName, Withdrawal};
@@ -62,7 +62,7 @@ pub(super) async fn follow(shared: Arc<Shared>, scope: Option<String>, ending: C
 /// Deletes the ExternalSecrets of a Tenant. They are found by their labels, for an orphaned one has no owner any more.
 ///
 /// Where the kind does not exist, nothing was delivered; nor where this controller may not even look.
-pub(super) async fn withdraw(process: &Process, tenant: &Metadata) -> Withdrawal {
+pub(super) async fn withdraw(process: &BindingProcess, tenant: &Metadata) -> Withdrawal {
     let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, &tenant.uid)];
     let mut withdrawal = Withdrawal::Done;
     for version in &process.installation.external_secret_api_versions {
@@ -78,7 +78,7 @@ pub(super) async fn withdraw(process: &Process, tenant: &Metadata) -> Withdrawal
 }
 
 /// Nothing here waits for the External Secrets Operator, which may be away for good: neither for its finalizer nor for its webhook.
-async fn delete_all(process: &Process, path: &str, list: &[Value]) -> Withdrawal {
+async fn delete_all(process: &BindingProcess, path: &str, list: &[Value]) -> Withdrawal {
     for object in list.iter().filter(|object| object.pointer("/metadata/deletionTimestamp").is_none()) {
         let text = |field| raw::text(object.get("metadata"), field).unwrap_or_default();
         let deleted =

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 pub use observe::Observe;
-pub use process::Process;
+pub use process::BindingProcess;
 pub(super) use shared::Shared;
 
 use super::engine::{Next, Reconciler};

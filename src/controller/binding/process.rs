@@ -22,7 +22,7 @@ use crate::process::health::Readiness;
 use crate::rules::Installation;
 
 /// Everything that the controllers of Instance, Database and Tenant stand on.
-pub struct Process {
+pub struct BindingProcess {
     pub(in crate::controller) client: Client,
     pub(in crate::controller) installation: Arc<Installation>,
     /// The controller's own namespace.
@@ -35,7 +35,7 @@ pub struct Process {
     pub(in crate::controller) observer: Arc<dyn Observe>,
 }
 
-impl Process {
+impl BindingProcess {
     /// Controllers for all namespaces, with figures that nobody reads. `identity` is the reporter of Events.
     pub fn new(client: Client, namespace: &str, identity: &str, observer: Arc<dyn Observe>) -> Self {
         Self {

@@ -8,7 +8,7 @@ use futures::channel::mpsc::UnboundedSender;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
-use super::Process;
+use super::BindingProcess;
 use crate::api::Kind;
 use crate::binding::{Graph, NamespacedName, Object, ObjectKey, Resource};
 use crate::cluster::objects;
@@ -20,7 +20,7 @@ const TURNS: usize = 32;
 type Queues = HashMap<Resource, UnboundedSender<NamespacedName>>;
 
 pub(in crate::controller) struct Shared {
-    pub(super) process: Process,
+    pub(super) process: BindingProcess,
     pub(super) turns: Semaphore,
     queues: Queues,
     graph: Mutex<Graph>,
@@ -29,7 +29,7 @@ pub(in crate::controller) struct Shared {
 }
 
 impl Shared {
-    pub(super) fn new(process: Process, queues: Queues) -> Self {
+    pub(super) fn new(process: BindingProcess, queues: Queues) -> Self {
         let awaited = AtomicUsize::new(Kind::POSTGRESQL.len() + 1);
         Self { process, turns: Semaphore::new(TURNS), queues, graph: Mutex::default(), awaited }
     }
