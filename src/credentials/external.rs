@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::deliver::{fault, read_secret};
 use super::delivery::{Step, TYPE, is_owned};
+use super::guard::check_policy;
 use super::{Delivery, DeliveryFault, Entry, StoreFault};
 use crate::api::{names, raw};
 use crate::cluster::objects;
@@ -136,14 +137,7 @@ impl ExternalSecret<'_> {
             "metadata": {"generateName": "covenant-forbidden-"},
             "spec": {"secretStoreRef": {"name": "other"}, "data": [{"secretKey": "any", "remoteRef": {"key": "any"}}]},
         });
-        match objects::create(client, &self.collection(), &forbidden, true).await {
-            Err(refusal) if refusal.code() == Some(403) && refusal.message.contains(POLICY) => Ok(()),
-            Err(refusal) => Err(fault(&self.to_string(), &refusal)),
-            Ok(_) => Err(DeliveryFault::Refused(format!(
-                "The admission policy {POLICY} is not in force: an administrator applies manifests/openbao/policy.yaml. \
-                 Nothing is delivered before."
-            ))),
-        }
+        check_policy(client, POLICY, "manifests/openbao/policy.yaml", &self.collection(), &forbidden).await
     }
 
     fn manifest(&self, entry: &Entry) -> Value {

@@ -4,31 +4,37 @@
 //! rest away. Nothing is delivered where that policy is not in force.
 
 use kube::Client;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::StoreFault;
+use super::DeliveryFault;
+use super::secrets::is_passing;
 use crate::cluster::objects;
 
-/// The admission policy, which names itself in each refusal.
-const POLICY: &str = "covenant-secrets";
-
-/// Tries to do what the policy forbids, as a dry run: to create a namespace of another name than that of the credentials.
-/// That can be tried in every cluster, for it needs no namespace that exists and no right beyond those that the controller has.
-pub async fn is_guarded(client: &Client) -> Result<bool, StoreFault> {
+/// Fails unless that policy is in force. It forbids a namespace of another name than that of the credentials, which can be tried in
+/// every cluster: it needs no namespace that exists and no right beyond those that the controller has.
+pub async fn check_guard(client: &Client) -> Result<(), DeliveryFault> {
     let namespace =
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"generateName": "covenant-forbidden-"}});
-    match objects::create(client, "/api/v1/namespaces", &namespace, true).await {
-        Ok(_) => Ok(false),
-        Err(refusal) if refusal.code() == Some(403) && refusal.message.contains(POLICY) => Ok(true),
-        Err(refusal) => {
-            let message = &refusal.message;
-            let text =
-                format!("whether the admission policy {POLICY} is in force cannot be found out: {message}");
-            Err(if refusal.code() == Some(403) {
-                StoreFault::Refused(text)
-            } else {
-                StoreFault::Unavailable(text)
-            })
-        }
+    check_policy(client, "covenant-secrets", "manifests/policies", "/api/v1/namespaces", &namespace).await
+}
+
+/// Fails unless the admission policy refuses a dry run that creates `forbidden` below `path`. A policy names itself in each refusal.
+pub(super) async fn check_policy(
+    client: &Client,
+    policy: &str,
+    manifest: &str,
+    path: &str,
+    forbidden: &Value,
+) -> Result<(), DeliveryFault> {
+    let Err(refusal) = objects::create(client, path, forbidden, true).await else {
+        return Err(DeliveryFault::Refused(format!(
+            "The admission policy {policy} is not in force: an administrator applies {manifest}. Nothing is delivered before."
+        )));
+    };
+    if refusal.code() == Some(403) && refusal.message.contains(policy) {
+        return Ok(());
     }
+    let text =
+        format!("whether the admission policy {policy} is in force cannot be found out: {}", refusal.message);
+    Err(if is_passing(&refusal) { DeliveryFault::Unavailable(text) } else { DeliveryFault::Refused(text) })
 }

@@ -2,7 +2,7 @@
 //!
 //! [`Store`] keeps one for each PostgreSQLDatabase, in a Secret in the namespace `covenant-credentials` or in [`OpenBao`].
 //! [`Delivery`] says, without I/O, what belongs into the Secret that a PostgreSQLTenant's applications use. For a credential
-//! in the cluster [`deliver`] writes that Secret, and [`is_guarded`] finds out whether the API server holds the controller to
+//! in the cluster [`deliver`] writes that Secret, and [`check_guard`] finds out whether the API server holds the controller to
 //! such Secrets. For one in OpenBao an [`ExternalSecret`] has it written.
 
 mod credential;
@@ -21,7 +21,7 @@ pub use credential::{Credential, Password};
 pub use deliver::{Delivered, DeliveryFault, deliver};
 pub use delivery::Delivery;
 pub use external::ExternalSecret;
-pub use guard::is_guarded;
+pub use guard::check_guard;
 pub use import::CLUSTER_MOUNT;
 pub use openbao::{Entry, OpenBao, OpenBaoFlags};
 pub use store::{Backend, Owner, Store, StoreFault, Stored};

@@ -91,7 +91,7 @@ impl Servers {
         if let Some(entry) = stored.entry() {
             return external.deliver(&self.client, entry).await;
         }
-        self.guarded().await.map_err(DeliveryFault::Refused)?;
+        self.guarded.get_or_try_init(|| credentials::check_guard(&self.client)).await?;
         credentials::deliver(&self.client, external.delivery).await?;
         if self.store.has_openbao() || tenant.status.credential_url.is_some() {
             external.withdraw(&self.client).await?;
@@ -116,23 +116,6 @@ impl Servers {
         }
         let stored = self.store.read(&database.metadata.uid).await?;
         Ok(stored.filter(|stored| stored.credential.evidence.is_some()))
-    }
-
-    /// Whether the admission policy is in force without which nothing is delivered.
-    async fn guarded(&self) -> Result<(), String> {
-        if self.is_guarded.get().is_some() {
-            return Ok(());
-        }
-        match credentials::is_guarded(&self.client).await {
-            Ok(true) => {
-                let _ = self.is_guarded.set(());
-                Ok(())
-            }
-            Ok(false) => Err("The admission policy covenant-secrets is not in force, without which this controller could write every \
-                              Secret: an administrator applies manifests/policies. Nothing is delivered before."
-                .to_owned()),
-            Err(fault) => Err(fault.to_string()),
-        }
     }
 }
 

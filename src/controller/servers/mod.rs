@@ -14,10 +14,11 @@ mod memory;
 mod provision;
 mod stop;
 
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use kube::Client;
+use tokio::sync::OnceCell;
 
 use super::binding::{Observe, Shared};
 use crate::binding::{
@@ -46,7 +47,7 @@ pub struct Servers {
     /// Whoever needs the graph too locks that first.
     memory: Mutex<Memory>,
     /// Set once the API server was seen to hold this controller to the Secrets that are its own.
-    is_guarded: OnceLock<()>,
+    guarded: OnceCell<()>,
 }
 
 impl Servers {
@@ -58,7 +59,7 @@ impl Servers {
             namespace: namespace.to_owned(),
             fence,
             memory: Mutex::default(),
-            is_guarded: OnceLock::new(),
+            guarded: OnceCell::new(),
         }
     }
 

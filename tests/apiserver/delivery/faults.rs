@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use covenant::credentials::{Delivered, DeliveryFault, Store, StoreFault, deliver, is_guarded};
+use covenant::credentials::{Delivered, DeliveryFault, Store, StoreFault, check_guard, deliver};
 use serde_json::json;
 
 use super::{Team, credential};
@@ -79,8 +79,11 @@ fn missing_rights_name_the_role_to_bind() {
     let fault = deliver().unwrap_err();
     assert!(matches!(&fault, DeliveryFault::Refused(why) if why.contains(role)), "{fault:?}");
     // Whether the policy is in force cannot be asked without the right that it limits.
-    let fault = team.runtime.block_on(is_guarded(&client)).unwrap_err();
-    assert!(matches!(fault, StoreFault::Refused(_)), "{fault:?}");
+    let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
+    assert!(
+        matches!(&fault, DeliveryFault::Refused(why) if why.contains("cannot be found out")),
+        "{fault:?}"
+    );
 
     // The installation that binds the rights to Secrets in single namespaces.
     let account = format!("{}:covenant-controller", team.namespace);

@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::cluster::client;
 use covenant::credentials::{
-    Credential, Delivered, Delivery, DeliveryFault, Password, Store, deliver, is_guarded,
+    Credential, Delivered, Delivery, DeliveryFault, Password, Store, check_guard, deliver,
 };
 use covenant::provision::Endpoint;
 use kube::Client;
@@ -50,9 +50,7 @@ impl Team {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let client = runtime.block_on(client::connect(Some(&rig.kubeconfig), "covenant-controller")).unwrap();
-        eventually("covenant-secrets is in force", || {
-            runtime.block_on(is_guarded(&client)).is_ok_and(|is_guarded| is_guarded).then_some(())
-        });
+        eventually("covenant-secrets is in force", || runtime.block_on(check_guard(&client)).ok());
         let tenant_uid = tenant(&namespace, "orders");
         Self { namespace, tenant_uid, rig, client, runtime }
     }

@@ -1,6 +1,6 @@
 //! `covenant-secrets`: the controller may write Secrets everywhere and yet only its own.
 
-use covenant::credentials::is_guarded;
+use covenant::credentials::check_guard;
 use serde_json::{Value, json};
 
 use super::{SECRET, Team, credential};
@@ -72,10 +72,11 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
 #[test]
 fn a_controller_that_nothing_holds_finds_that_out() {
     let team = Team::new("unguarded");
-    assert_eq!(team.runtime.block_on(is_guarded(&team.client)), Ok(true));
+    assert_eq!(team.runtime.block_on(check_guard(&team.client)), Ok(()));
     let client = team.account("renamed");
     let name = format!("system:serviceaccount:{}:renamed", team.namespace);
     User::new(&name).with_cluster_role("covenant-controller");
-    assert_eq!(team.runtime.block_on(is_guarded(&client)), Ok(false));
+    let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
+    assert!(fault.to_string().contains("covenant-secrets is not in force"), "{fault}");
     assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
 }
