@@ -10,15 +10,6 @@ use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::rules::facts::Lookup;
 
-/// What had to be done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivered {
-    /// Nothing: the Secret was as it must be.
-    Unchanged,
-    /// It was written.
-    Written,
-}
-
 /// Why the Secret is not as it must be. The texts name the object and say what to do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DeliveryFault {
@@ -37,11 +28,11 @@ pub enum DeliveryFault {
 }
 
 /// Delivers the Secret, or puts back what somebody has deleted, edited or made immutable.
-pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<Delivered, DeliveryFault> {
+pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryFault> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let found = read_secret(client, delivery).await?;
     let written = match (delivery.step(found.as_ref()), &found) {
-        (Step::Keep, _) => return Ok(Delivered::Unchanged),
+        (Step::Keep, _) => return Ok(()),
         (Step::Leave(why), _) => return Err(DeliveryFault::NameTaken(why)),
         (Step::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it holds that up");
@@ -56,7 +47,7 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<Deliver
     };
     let stored = written.map_err(|refusal| fault(&place, &refusal))?;
     if delivery.step(Some(&stored)) == Step::Keep {
-        return Ok(Delivered::Written);
+        return Ok(());
     }
     Err(DeliveryFault::Refused(format!(
         "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"

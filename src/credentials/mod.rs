@@ -18,7 +18,7 @@ mod secrets;
 mod store;
 
 pub use credential::{Credential, Password};
-pub use deliver::{Delivered, DeliveryFault, deliver};
+pub use deliver::{DeliveryFault, deliver};
 pub use delivery::Delivery;
 pub use external::ExternalSecret;
 pub use guard::check_guard;

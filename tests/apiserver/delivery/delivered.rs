@@ -2,10 +2,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use covenant::credentials::{Credential, Delivered, DeliveryFault, Password};
+use covenant::credentials::{Credential, DeliveryFault, Password};
 use serde_json::{Value, json};
 
-use super::{SECRET, Team, credential, tenant};
+use super::{Delivered, SECRET, Team, credential, tenant};
 use crate::support::{Finished as _, kubectl, kubectl_with_input};
 
 fn text(secret: &Value, key: &str) -> String {

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use covenant::credentials::{Delivered, DeliveryFault, Store, StoreFault, check_guard, deliver};
+use covenant::credentials::{DeliveryFault, Store, StoreFault, check_guard, deliver};
 use serde_json::json;
 
-use super::{Team, credential};
+use super::{Delivered, Team, credential};
 use crate::fault::{Fault, Write};
 use crate::shipped::User;
 use crate::support::{Finished as _, eventually, kubectl, kubectl_with_input};

@@ -11,9 +11,7 @@ use std::sync::LazyLock;
 
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::cluster::client;
-use covenant::credentials::{
-    Credential, Delivered, Delivery, DeliveryFault, Password, Store, check_guard, deliver,
-};
+use covenant::credentials::{Credential, Delivery, DeliveryFault, Password, Store, check_guard, deliver};
 use covenant::provision::Endpoint;
 use kube::Client;
 use serde_json::{Value, json};
@@ -32,6 +30,13 @@ static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
     ssl_mode: SslMode::VerifyFull,
     authorities: Some("the authority".to_owned()),
 });
+
+/// Whether a delivery has sent a write to the API server.
+#[derive(Debug, PartialEq, Eq)]
+enum Delivered {
+    Unchanged,
+    Written,
+}
 
 /// A team with a Tenant `orders`, and the controller's connection to the API server.
 struct Team {
@@ -73,7 +78,9 @@ impl Team {
     }
 
     fn deliver(&self, credential: &Credential) -> Result<Delivered, DeliveryFault> {
-        self.runtime.block_on(deliver(&self.client, &self.delivery(credential)))
+        let before = self.rig.writes().len();
+        self.runtime.block_on(deliver(&self.client, &self.delivery(credential)))?;
+        Ok(if self.rig.writes().len() == before { Delivered::Unchanged } else { Delivered::Written })
     }
 
     /// The connection of another service account, which is made for it in the team's namespace.
