@@ -73,12 +73,8 @@ fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Ste
     } else {
         match (&pass.context.observation, trusted) {
             (Observation::Due, Some(_)) => return Ok(Step::Act(Act::Provision)),
-            (Observation::Clear, Some(_)) if fields.attempt.is_some() => {
-                return Ok(Step::Act(Act::Provision));
-            }
             (Observation::Clear, Some(_)) => {
-                fields.attempt = pass.begun();
-                Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING)
+                return Ok(pass.begin(StepName::RecordBinding, DatabasePhase::Bound, fields));
             }
             (_, Some(instance)) if pass.context.observation.verifies(pass.database, instance) => {
                 fields = pass.proven(fields);
@@ -90,11 +86,7 @@ fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Ste
             {
                 return Ok(pass.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
             }
-            (Observation::Away { message }, _) => {
-                Ready::no(DatabaseReason::ServerUnreachable, texts::from_server(message))
-            }
-            (Observation::Failed { reason, message }, _) => Ready::no(*reason, texts::from_server(message)),
-            _ => Ready::no(DatabaseReason::ServerNotObserved, texts::BOUND_UNVERIFIED),
+            _ => pass.unverified(texts::BOUND_UNVERIFIED),
         }
     };
     Ok(pass.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, pass.now))

@@ -16,7 +16,7 @@ use super::graph::Graph;
 use super::observed::{Database, Instance, Tenant};
 use super::report::Ready;
 use super::servers::Observation;
-use super::step::{Step, StepName, add_finalizer};
+use super::step::{Act, Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
@@ -184,9 +184,25 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// The record that work outside Kubernetes begins now, if it did not begin before.
-    fn begun(&self) -> Option<Attempt> {
-        self.database.status.attempt.clone().or_else(|| Some(Attempt { started_at: Some(time(self.now)) }))
+    /// Why the database does not count as verified. `unobserved` is the message where nothing is known of it.
+    fn unverified(&self, unobserved: &str) -> Ready<DatabaseReason> {
+        match &self.context.observation {
+            Observation::Failed { reason, message } => Ready::no(*reason, texts::from_server(message)),
+            Observation::Away { message } => {
+                Ready::no(DatabaseReason::ServerUnreachable, texts::from_server(message))
+            }
+            _ => Ready::no(DatabaseReason::ServerNotObserved, unobserved),
+        }
+    }
+
+    /// Records that work outside Kubernetes begins now. Once that is on record, the work is done.
+    fn begin(&self, step: StepName, phase: DatabasePhase, fields: PostgreSQLDatabaseStatus) -> Step {
+        if fields.attempt.is_some() {
+            return Step::Act(Act::Provision);
+        }
+        let attempt = Some(Attempt { started_at: Some(time(self.now)) });
+        let ready = Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING);
+        self.database.report(step, phase, PostgreSQLDatabaseStatus { attempt, ..fields }, ready, self.now)
     }
 
     /// Whether a new password was asked for and not set yet.

@@ -50,28 +50,19 @@ pub(super) fn plan(pass: &Pass<'_>) -> Result<Step, Step> {
 }
 
 fn free(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
-    let pending = |reason: DatabaseReason, message: String| {
-        pass.stay(DatabasePhase::Pending, Ready::no(reason, message))
-    };
     match &pass.context.observation {
         Observation::Due => Ok(Step::Act(Act::Provision)),
-        Observation::Clear => make(pass, instance),
+        // Nothing stands for it on the server yet. Its names are fixed once the beginning is on record.
+        Observation::Clear => {
+            Ok(pass.begin(StepName::ReportStatus, DatabasePhase::Validating, reserve(pass, instance)?))
+        }
         seen if seen.verifies(pass.database, instance) => available(pass, instance),
         Observation::Away { .. } if is_current(pass, instance) => {
             Ok(pass.stands(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
         // After a restart: what is stored stands for the eye; to bind, it is not enough.
         Observation::NotYet | Observation::Verified { .. } if is_current(pass, instance) => Ok(Step::Idle),
-        Observation::Failed { reason, message } => Ok(pending(*reason, texts::from_server(message))),
-        Observation::Away { message } => {
-            Ok(pending(DatabaseReason::ServerUnreachable, texts::from_server(message)))
-        }
-        Observation::NotObserved
-        | Observation::NotYet
-        | Observation::Verified { .. }
-        | Observation::Dropped { .. } => {
-            Ok(pending(DatabaseReason::ServerNotObserved, texts::UNVERIFIED.to_owned()))
-        }
+        _ => Ok(pass.stay(DatabasePhase::Pending, pass.unverified(texts::UNVERIFIED))),
     }
 }
 
@@ -83,17 +74,6 @@ fn reserve(pass: &Pass<'_>, instance: &Instance) -> Result<PostgreSQLDatabaseSta
     }
     let instance_uid = Some(instance.metadata.uid.clone());
     Ok(PostgreSQLDatabaseStatus { instance_uid, ..pass.database.status.clone() })
-}
-
-/// Nothing stands for it on the server yet: it is made once the beginning is on record. Its names are fixed from then on.
-fn make(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
-    let mut fields = reserve(pass, instance)?;
-    if fields.attempt.is_some() {
-        return Ok(Step::Act(Act::Provision));
-    }
-    fields.attempt = pass.begun();
-    let ready = Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING);
-    Ok(pass.database.report(StepName::ReportStatus, DatabasePhase::Validating, fields, ready, pass.now))
 }
 
 fn is_current(pass: &Pass<'_>, instance: &Instance) -> bool {
