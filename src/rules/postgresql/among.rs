@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use super::stored;
+use super::tenant::delivered_name;
+use super::{invalid, stored};
 use crate::api::names::{DELIVERY_SUFFIX, TENANT_DATABASE_PREFIX};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::effective::EffectiveDatabase;
@@ -10,7 +11,7 @@ use crate::api::postgresql_instance::effective::EffectiveInstance;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::{Kind, Message, raw, texts};
 use crate::rules::field::FieldPath;
-use crate::rules::finding::{Finding, Findings, Holder, Shown};
+use crate::rules::finding::{Finding, Findings, Holder, Severity, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::limits;
 use crate::rules::world::{Key, World};
@@ -34,9 +35,10 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
         let (mount, path) = (credential.mount.unwrap_or_default(), credential.path.unwrap_or_default());
         let key = Key::Credential(mount.to_owned(), path.to_owned());
         let holders = world.having(Kind::PostgreSQLDatabase, &key).filter(|&other| !is_same(object, other));
-        let rule = RuleId::DatabaseDuplicateCredential;
-        let text = Taken::always(texts::CREDENTIAL_IS_TAKEN);
-        report(rule, "spec.credentialRef.path", path, text, holders, &mut findings);
+        let (rule, field) = (RuleId::DatabaseDuplicateCredential, "spec.credentialRef.path");
+        if let Some(finding) = duplicate(rule, field, path, texts::CREDENTIAL_IS_TAKEN, holders) {
+            findings.push(finding);
+        }
     }
     // What a backup restores is bound to somebody who is gone, and must come back before it can be released.
     if database.tenant.is_some() {
@@ -63,26 +65,27 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     } else if let Some(name) = tenant.source.database_ref() {
         database_ref(object, &tenant, name, world, &mut findings);
     }
-    delivered_names(object, &tenant, world, &mut findings);
+    findings.extend(delivered_names(object, &tenant, world));
     findings
 }
 
 /// What is wrong with an Instance beside the other objects: the database that it connects to is nobody's.
 pub fn instance(object: &Value, world: &dyn World) -> Findings {
-    let mut findings = Findings::new();
     let own = EffectiveInstance::of_object(object).database;
     if own.is_empty() || texts::RESERVED_DATABASES.contains(&own) {
-        return findings;
+        return Findings::new();
     }
     let key = Key::Database(stored::name(object).to_owned(), own.to_owned());
-    // For a bound Tenant its Database speaks.
-    let is_unbound = |&tenant: &&Value| stored::recorded_uid(tenant, "databaseRef").is_empty();
-    let holders = world
-        .having(Kind::PostgreSQLDatabase, &key)
-        .chain(world.having(Kind::PostgreSQLTenant, &key).filter(is_unbound));
-    let (rule, text) = (RuleId::InstanceOwnDatabase, Taken::always(texts::OWN_DATABASE_IS_TAKEN));
-    report(rule, "spec.endpoint.database", own, text, holders, &mut findings);
-    findings
+    let holders = world.having(Kind::PostgreSQLDatabase, &key).chain(unbound_tenants(&key, world));
+    let (rule, field) = (RuleId::InstanceOwnDatabase, "spec.endpoint.database");
+    duplicate(rule, field, own, texts::OWN_DATABASE_IS_TAKEN, holders).into_iter().collect()
+}
+
+/// The Tenants with this key that have no Database on record. For a bound Tenant its Database speaks.
+fn unbound_tenants<'a>(key: &Key, world: &'a dyn World) -> impl Iterator<Item = &'a Value> {
+    world
+        .having(Kind::PostgreSQLTenant, key)
+        .filter(|tenant| stored::recorded_uid(tenant, "databaseRef").is_empty())
 }
 
 /// The names that an object takes on a server, each after its field, and which rules speak of them.
@@ -105,12 +108,7 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         let made_for = stored::name(other).strip_prefix(TENANT_DATABASE_PREFIX).unwrap_or_default();
         !is_same(object, other) && !is_own(stored::tenant_uid(other)) && !is_own(made_for)
     };
-    // For a bound Tenant its Database speaks.
-    let is_other_tenant = |&other: &&Value| {
-        !is_same(object, other)
-            && !is_own(stored::uid(other))
-            && stored::recorded_uid(other, "databaseRef").is_empty()
-    };
+    let is_other_tenant = |&other: &&Value| !is_same(object, other) && !is_own(stored::uid(other));
     let (_, instance) = claim.instance;
     for ((field, name), key, living, leaving) in [
         (claim.database, Key::Database as MakeKey, texts::DATABASE_IS_TAKEN, texts::DATABASE_IS_STILL_HELD),
@@ -119,45 +117,32 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         let Some(name) = name.filter(|name| !name.is_empty()) else { continue };
         let key = key(instance.to_owned(), name.to_owned());
         let databases = world.having(Kind::PostgreSQLDatabase, &key).filter(is_other_database);
-        let tenants = world.having(Kind::PostgreSQLTenant, &key).filter(is_other_tenant);
-        report(claim.duplicate, field, name, Taken { living, leaving }, databases.chain(tenants), findings);
-    }
-}
-
-/// What is said of a value that a holder has.
-struct Taken {
-    /// While one of them lives.
-    living: Message,
-    /// While the last of them is leaving.
-    leaving: Message,
-}
-
-impl Taken {
-    /// The same in either case.
-    fn always(text: Message) -> Self {
-        Self { living: text.clone(), leaving: text }
+        let holders = databases.chain(unbound_tenants(&key, world).filter(is_other_tenant));
+        let Some(mut finding) = duplicate(claim.duplicate, field, name, living, holders) else { continue };
+        if finding.severity == Severity::Warning {
+            finding.detail = leaving;
+        }
+        findings.push(finding);
     }
 }
 
 /// A value that `holders` have: refused while one of them lives, a warning while the last of them is leaving.
-fn report<'a>(
+fn duplicate<'a>(
     rule: RuleId,
     field: &'static str,
     value: &str,
-    text: Taken,
+    detail: Message,
     holders: impl Iterator<Item = &'a Value>,
-    findings: &mut Findings,
-) {
-    let Some(holder) = holders.min_by_key(|holder| stored::is_leaving(holder)) else { return };
-    let lives = !stored::is_leaving(holder);
+) -> Option<Finding> {
+    let holder = holders.min_by_key(|holder| stored::is_leaving(holder))?;
     let mut finding = Finding::duplicate(rule, FieldPath::dotted(field), Shown::text(value));
+    finding.detail = detail;
     finding.holder = Some(Holder {
         kind: raw::text(Some(holder), "kind").unwrap_or_default().to_owned(),
         namespace: stored::namespace(holder).to_owned(),
         name: stored::name(holder).to_owned(),
     });
-    finding.detail = if lives { text.living } else { text.leaving };
-    findings.push(if lives { finding } else { finding.as_warning() });
+    Some(if stored::is_leaving(holder) { finding.as_warning() } else { finding })
 }
 
 /// The Instance exists, and the claim is not for its own database.
@@ -179,9 +164,7 @@ fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
 /// has said so.
 pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> Option<Finding> {
     let is_reserved = name == own && !texts::RESERVED_DATABASES.contains(&name);
-    let finding =
-        || Finding::invalid(rule, FieldPath::dotted(field), Shown::text(name), texts::INSTANCE_OWN_DATABASE);
-    is_reserved.then(finding)
+    is_reserved.then(|| invalid(rule, field, name, texts::INSTANCE_OWN_DATABASE))
 }
 
 /// Warns, in one text for every reason, of a Database that cannot be bound now; judges the names where it is seen.
@@ -192,7 +175,7 @@ fn database_ref(
     world: &dyn World,
     findings: &mut Findings,
 ) {
-    let field = || FieldPath::dotted("spec.databaseRef.name");
+    let field = "spec.databaseRef.name";
     let database = world.find(Kind::PostgreSQLDatabase, "", name);
     let is_free = database.is_some_and(|database| {
         let bound_to = stored::tenant_uid(database);
@@ -203,16 +186,10 @@ fn database_ref(
         is_own || is_available
     });
     if world.knows_absence() && !is_free {
-        let (shown, detail) = (Shown::text(name), texts::CANNOT_BE_BOUND);
-        let finding = Finding::invalid(RuleId::TenantReferenceExists, field(), shown, detail);
+        let finding = invalid(RuleId::TenantReferenceExists, field, name, texts::CANNOT_BE_BOUND);
         findings.push(finding.as_warning());
     }
-    let instance = database.and_then(|database| EffectiveDatabase::of_object(database).instance);
-    let characters = |name: Option<&str>| name.map_or(0, |name| name.chars().count());
-    if characters(instance) + characters(tenant.name) > limits::DELIVERED_NAMES_CHARACTERS {
-        let rule = RuleId::TenantDeliveredName;
-        findings.push(Finding::invalid(rule, field(), Shown::omitted(), texts::DELIVERED_NAME));
-    }
+    delivered_name(instance_of(tenant, world), tenant, field, findings);
 }
 
 /// The Instance that a Tenant's database is on, as far as it is known.
@@ -223,16 +200,14 @@ fn instance_of<'a>(tenant: &EffectiveTenant<'a>, world: &'a dyn World) -> Option
     })
 }
 
-/// The names of what is delivered to a Tenant, as far as they are known.
-struct Delivered {
-    secret: Option<String>,
-    external_secret: Option<String>,
+/// The name of a Tenant's ExternalSecret, if its Instance is known.
+fn external_secret_name(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Option<String> {
+    tenant.delivery_name(instance_of(tenant, world)?)
 }
 
-fn delivered(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Delivered {
-    let delivery = instance_of(tenant, world).and_then(|instance| tenant.delivery_name(instance));
-    let secret = tenant.declared_secret_name.map(str::to_owned);
-    Delivered { secret: secret.or_else(|| delivery.clone()), external_secret: delivery }
+/// The name of a Tenant's Secret, if it is known.
+fn secret_name(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Option<String> {
+    tenant.declared_secret_name.map(str::to_owned).or_else(|| external_secret_name(tenant, world))
 }
 
 /// The Tenants of `namespace` that can have something delivered under `name`: those that write it out as their Secret,
@@ -251,31 +226,21 @@ fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a 
 }
 
 /// Secrets and ExternalSecrets of one namespace have one owner each.
-fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn World, findings: &mut Findings) {
-    let own = delivered(tenant, world);
+fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn World) -> Findings {
+    let taken = |name_of: fn(&EffectiveTenant<'_>, &dyn World) -> Option<String>, field, detail| {
+        let name = name_of(tenant, world)?;
+        let has_it = |other| name_of(&EffectiveTenant::of_object(other), world).as_ref() == Some(&name);
+        let others = candidates(stored::namespace(object), &name, world).into_iter();
+        let holders = others.filter(|&other| !is_same(object, other) && has_it(other));
+        duplicate(RuleId::TenantDuplicateDelivery, field, &name, detail, holders)
+    };
     let source =
         if tenant.instance().is_some() { "spec.provision.instanceRef.name" } else { "spec.databaseRef.name" };
-    let rule = RuleId::TenantDuplicateDelivery;
-    let others = |name: &str| {
-        let found = candidates(stored::namespace(object), name, world).into_iter();
-        let others = found.filter(|&other| !is_same(object, other));
-        others.map(|other| (other, delivered(&EffectiveTenant::of_object(other), world))).collect::<Vec<_>>()
-    };
-    let mut is_said = false;
-    if let Some(name) = &own.external_secret {
-        let others = others(name);
-        let has = |names: &Delivered| names.external_secret.as_ref() == Some(name);
-        is_said = others.iter().any(|(_, names)| has(names));
-        let holders = others.iter().filter(|(_, names)| has(names)).map(|(holder, _)| *holder);
-        report(rule, source, name, Taken::always(texts::DELIVERY_IS_TAKEN), holders, findings);
-    }
-    if let Some(name) = own.secret.filter(|_| !is_said || tenant.declared_secret_name.is_some()) {
-        let others = others(&name);
-        let holders = others.iter().filter(|(_, names)| names.secret.as_ref() == Some(&name));
-        let holders = holders.map(|(holder, _)| *holder);
-        let text = Taken::always(texts::SECRET_IS_TAKEN);
-        report(rule, "spec.secretName", &name, text, holders, findings);
-    }
+    let delivery = taken(external_secret_name, source, texts::DELIVERY_IS_TAKEN);
+    // By default the Secret has the same name, which is one fault and not two.
+    let is_said = delivery.is_some() && tenant.declared_secret_name.is_none();
+    let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN).filter(|_| !is_said);
+    delivery.into_iter().chain(secret).collect()
 }
 
 /// Whether both are the same object, by kind, namespace and name.

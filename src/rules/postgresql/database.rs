@@ -3,12 +3,12 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::reference;
+use super::{invalid, reference};
 use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
 use crate::api::texts;
 use crate::format::dns_label;
 use crate::rules::field::FieldPath;
-use crate::rules::finding::{Finding, Findings, Shown};
+use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 use crate::rules::{Installation, grammar, limits};
 
@@ -69,26 +69,24 @@ fn credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut F
 fn credential_place(database: &EffectiveDatabase<'_>, installation: &Installation, findings: &mut Findings) {
     let Some(credential) = database.credential else { return };
     let rule = RuleId::DatabaseCredentialPath;
-    let mut refuse = |field: &'static str, text: &str, detail: String| {
-        findings.push(Finding::invalid(rule, FieldPath::dotted(field), Shown::text(text), detail));
-    };
+    let mut refuse = |field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));
     let mut are_plain = true;
     let places =
         [("spec.credentialRef.mount", credential.mount), ("spec.credentialRef.path", credential.path)];
     for (field, text) in places {
         let Some(text) = text.filter(|text| !text.is_empty()) else { continue };
         if text.split('/').any(|segment| matches!(segment, "" | "." | "..")) {
-            refuse(field, text, texts::PLAIN_SEGMENTS.to_owned());
+            refuse(field, text, texts::PLAIN_SEGMENTS);
             are_plain = false;
         }
         if text.chars().any(|letter| matches!(letter, '%' | '?' | '#' | '\\') || letter.is_ascii_control()) {
-            refuse(field, text, texts::PLAIN_CHARACTERS.to_owned());
+            refuse(field, text, texts::PLAIN_CHARACTERS);
             are_plain = false;
         }
     }
     let Some(path) = credential.path else { return };
     if matches!(path.split('/').next(), Some("data" | "metadata")) {
-        refuse("spec.credentialRef.path", path, texts::LOGICAL_PATH.to_owned());
+        refuse("spec.credentialRef.path", path, texts::LOGICAL_PATH);
     }
     if let Some(mount) = credential.mount
         && are_plain
@@ -97,7 +95,7 @@ fn credential_place(database: &EffectiveDatabase<'_>, installation: &Installatio
         let permitted = installation.credential_paths.join("', '");
         let detail =
             format!("must lie, with its mount, below one of the installation's places: '{permitted}'");
-        refuse("spec.credentialRef.path", path, detail);
+        refuse("spec.credentialRef.path", path, &detail);
     }
 }
 
@@ -117,8 +115,7 @@ fn tenant(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
     if let Some(namespace) = tenant.namespace
         && !grammar(namespace, limits::LABEL_CHARACTERS, dns_label).is_empty()
     {
-        let field = FieldPath::dotted("spec.tenantRef.namespace");
-        findings.push(Finding::invalid(rule, field, Shown::text(namespace), texts::NAMESPACE_NAME));
+        findings.push(invalid(rule, "spec.tenantRef.namespace", namespace, texts::NAMESPACE_NAME));
     }
     reference(rule, tenant.name, "PostgreSQLTenant", "spec.tenantRef.name", findings);
 }

@@ -1,8 +1,9 @@
 //! Names of databases and roles on a server.
 
+use super::invalid;
 use crate::api::texts;
 use crate::rules::field::FieldPath;
-use crate::rules::finding::{Finding, Findings, Shown};
+use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 
 /// What a name is for: databases and roles have different reserved names.
@@ -20,20 +21,6 @@ impl Purpose {
         match self {
             Self::Database => texts::RESERVED_DATABASES.contains(&name),
             Self::Role => name.starts_with("pg_") || texts::RESERVED_ROLES.contains(&name),
-        }
-    }
-
-    const fn prefix(self) -> &'static str {
-        match self {
-            Self::Database => "db_",
-            Self::Role => "role_",
-        }
-    }
-
-    fn reserved_text(self) -> String {
-        match self {
-            Self::Database => texts::database_not_reserved(),
-            Self::Role => texts::role_not_reserved(),
         }
     }
 }
@@ -70,12 +57,14 @@ pub(super) fn check(
     let Some(name) = name.filter(|name| !name.is_empty()) else { return };
     if name.chars().count() <= 63 && !fits(name) {
         let detail = format!("{}{}", texts::identifier(), proposal(name, |_| false, "db_"));
-        let field = FieldPath::dotted(field);
-        findings.push(Finding::invalid(RuleId::FieldPattern, field, Shown::text(name), detail));
+        findings.push(invalid(RuleId::FieldPattern, field, name, detail));
     }
     if purpose.is_reserved(name) {
-        let field = FieldPath::dotted(field);
-        findings.push(Finding::invalid(reserved_rule, field, Shown::text(name), purpose.reserved_text()));
+        let detail = match purpose {
+            Purpose::Database => texts::database_not_reserved(),
+            Purpose::Role => texts::role_not_reserved(),
+        };
+        findings.push(invalid(reserved_rule, field, name, detail));
     }
 }
 
@@ -84,7 +73,8 @@ pub(super) fn check_default(purpose: Purpose, name: &str, field: &'static str, f
     if fits(name) && !purpose.is_reserved(name) {
         return;
     }
-    let proposal = proposal(name, |name| purpose.is_reserved(name), purpose.prefix());
+    let prefix = if purpose == Purpose::Role { "role_" } else { "db_" };
+    let proposal = proposal(name, |name| purpose.is_reserved(name), prefix);
     let detail = format!("{}{proposal}", texts::default_name());
     findings.push(Finding::required(RuleId::TenantDefaultName, FieldPath::dotted(field), detail));
 }

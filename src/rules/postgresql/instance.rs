@@ -1,15 +1,14 @@
 //! SHAPE of PostgreSQLInstance.
 
-use serde_json::Value;
-
 use std::net::IpAddr;
 
-use super::reference;
+use serde_json::Value;
+
+use super::{invalid, reference};
 use crate::api::postgresql_instance::effective::{EffectiveInstance, SslMode};
 use crate::api::{Message, texts};
 use crate::format::{dns_label, secret_key};
-use crate::rules::field::FieldPath;
-use crate::rules::finding::{Finding, Findings, Shown};
+use crate::rules::finding::Findings;
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
@@ -46,17 +45,15 @@ pub fn shape(object: &Value) -> Findings {
     ] {
         let Some(key) = key else { continue };
         if !grammar(key, limits::NAME_CHARACTERS, secret_key).is_empty() {
-            let field = FieldPath::dotted(field);
-            findings.push(Finding::invalid(rule, field, Shown::text(key), texts::SECRET_KEY));
+            findings.push(invalid(rule, field, key, texts::SECRET_KEY));
         }
     }
     findings
 }
 
 fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
-    let mut refuse = |rule, field: &'static str, text: &str, detail: &str| {
-        findings.push(Finding::invalid(rule, FieldPath::dotted(field), Shown::text(text), detail));
-    };
+    let mut refuse =
+        |rule, field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));
     if let Some(host) = instance.host.filter(|host| !host.is_empty()) {
         if !host.split('.').all(|label| dns_label(label).is_empty()) {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_A_DNS_NAME);
@@ -87,7 +84,6 @@ fn transport(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
         }
         _ => return,
     };
-    let field = FieldPath::dotted("spec.endpoint.sslMode");
-    let shown = Shown::text(instance.ssl_mode.as_str());
-    findings.push(Finding::invalid(RuleId::InstanceInsecureTransport, field, shown, detail).as_warning());
+    let rule = RuleId::InstanceInsecureTransport;
+    findings.push(invalid(rule, "spec.endpoint.sslMode", instance.ssl_mode.as_str(), detail).as_warning());
 }

@@ -23,7 +23,7 @@ use super::finding::{Finding, Findings, Shown};
 use super::id::RuleId;
 use super::world::World;
 use super::{grammar, limits};
-use crate::api::{Kind, texts};
+use crate::api::{Kind, Message, texts};
 use crate::format::dns_subdomain;
 
 /// What is wrong with an object beside the others.
@@ -54,11 +54,15 @@ pub(super) fn transition(kind: Kind, object: &Value, old: &Value, world: &dyn Wo
     }
 }
 
+/// The text `value` at `field` breaks a rule.
+fn invalid(rule: RuleId, field: &'static str, value: &str, detail: impl Into<Message>) -> Finding {
+    Finding::invalid(rule, FieldPath::dotted(field), Shown::text(value), detail)
+}
+
 /// Judges the name of an object of `kind` that a field refers to.
 fn reference(rule: RuleId, name: Option<&str>, kind: &str, field: &'static str, findings: &mut Findings) {
     let Some(name) = name else { return };
     if !grammar(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {
-        let detail = texts::dns_subdomain(kind);
-        findings.push(Finding::invalid(rule, FieldPath::dotted(field), Shown::text(name), detail));
+        findings.push(invalid(rule, field, name, texts::dns_subdomain(kind)));
     }
 }

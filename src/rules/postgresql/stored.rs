@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use crate::api::phases::{DatabasePhase, TenantPhase};
-use crate::api::raw;
-use crate::api::{Kind, postgresql_database::effective::EffectiveDatabase};
+use crate::api::phases::DatabasePhase::{Deleting, Released, Releasing};
+use crate::api::phases::TenantPhase;
+use crate::api::{Kind, raw};
 use crate::rules::world::{Key, World};
 
 fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
@@ -31,6 +31,11 @@ pub(super) fn is_deleting(object: &Value) -> bool {
     !metadata(object, "deletionTimestamp").is_empty()
 }
 
+/// `spec`, if it is there.
+pub(super) fn spec(object: &Value) -> Option<&Value> {
+    raw::object(Some(object), "spec")
+}
+
 /// `status`, if it is there.
 pub(super) fn status(object: &Value) -> Option<&Value> {
     raw::object(Some(object), "status")
@@ -53,24 +58,19 @@ pub(super) fn release(database: &Value) -> Option<&Value> {
 
 /// UID of the Tenant in `spec.tenantRef`; empty where there is none.
 pub(super) fn tenant_uid(database: &Value) -> &str {
-    let tenant = EffectiveDatabase::of_object(database).tenant;
-    tenant.and_then(|tenant| tenant.uid).unwrap_or_default()
+    raw::text(raw::object(spec(database), "tenantRef"), "uid").unwrap_or_default()
 }
 
 /// Whether what an object holds is on its way out, so that somebody else may already ask for it.
 pub(super) fn is_leaving(object: &Value) -> bool {
-    let leaving = [
-        DatabasePhase::Releasing.as_str(),
-        DatabasePhase::Released.as_str(),
-        DatabasePhase::Deleting.as_str(),
-    ];
+    let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];
     is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))
 }
 
 /// Whether a Database was observed on its server or is bound: what it is there is fixed from then on.
 pub(super) fn is_fixed_database(database: &Value) -> bool {
     let was_observed = raw::text(status(database), "instanceUID").is_some_and(|uid| !uid.is_empty());
-    was_observed || EffectiveDatabase::of_object(database).tenant.is_some()
+    was_observed || raw::object(spec(database), "tenantRef").is_some()
 }
 
 /// Whether binding of a Tenant has begun. A phase of a later version counts as begun.

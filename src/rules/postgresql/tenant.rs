@@ -33,17 +33,13 @@ pub fn shape(object: &Value) -> Findings {
     let mut findings = Findings::new();
     source(object, &tenant, &mut findings);
     names(&tenant, &mut findings);
-    let rule = RuleId::TenantReferenceName;
-    reference(
-        rule,
-        tenant.instance(),
-        "PostgreSQLInstance",
-        "spec.provision.instanceRef.name",
-        &mut findings,
-    );
-    let database_ref = tenant.source.database_ref();
-    reference(rule, database_ref, "PostgreSQLDatabase", "spec.databaseRef.name", &mut findings);
-    reference(rule, tenant.declared_secret_name, "Secret", "spec.secretName", &mut findings);
+    for (name, kind, field) in [
+        (tenant.instance(), "PostgreSQLInstance", "spec.provision.instanceRef.name"),
+        (tenant.source.database_ref(), "PostgreSQLDatabase", "spec.databaseRef.name"),
+        (tenant.declared_secret_name, "Secret", "spec.secretName"),
+    ] {
+        reference(RuleId::TenantReferenceName, name, kind, field, &mut findings);
+    }
     extensions(&tenant, &mut findings);
     findings
 }
@@ -78,11 +74,20 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
             identifier::check_default(purpose, default, field, findings);
         }
     }
+    delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
+}
+
+/// What is delivered is named after Instance and Tenant, so both must fit into one name. `field` leads to the Instance.
+pub(super) fn delivered_name(
+    instance: Option<&str>,
+    tenant: &EffectiveTenant<'_>,
+    field: &'static str,
+    findings: &mut Findings,
+) {
     let characters = |name: Option<&str>| name.map_or(0, |name| name.chars().count());
-    if characters(provision.instance) + characters(tenant.name) > limits::DELIVERED_NAMES_CHARACTERS {
-        let field = FieldPath::dotted("spec.provision.instanceRef.name");
-        let detail = texts::DELIVERED_NAME;
-        findings.push(Finding::invalid(RuleId::TenantDeliveredName, field, Shown::omitted(), detail));
+    if characters(instance) + characters(tenant.name) > limits::DELIVERED_NAMES_CHARACTERS {
+        let (rule, field) = (RuleId::TenantDeliveredName, FieldPath::dotted(field));
+        findings.push(Finding::invalid(rule, field, Shown::omitted(), texts::DELIVERED_NAME));
     }
 }
 

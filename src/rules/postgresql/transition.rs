@@ -12,14 +12,14 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::world::{Key, World};
 
-const TENANT_REF: &str = "spec.tenantRef";
-
-fn spec<'a>(object: &'a Value, field: &str) -> Option<&'a Value> {
-    raw::field(raw::object(Some(object), "spec"), field).filter(|value| !value.is_null())
+/// Whether the update changes a field of `spec`, such as `spec.source`.
+fn changes(object: &Value, old: &Value, path: &str) -> bool {
+    let field = path.trim_start_matches("spec.");
+    raw::field(stored::spec(object), field) != raw::field(stored::spec(old), field)
 }
 
-fn forbid(rule: RuleId, field: &'static str, detail: impl Into<Message>, findings: &mut Findings) {
-    findings.push(Finding::forbidden(rule, FieldPath::dotted(field), detail));
+fn forbidden(rule: RuleId, field: &'static str, detail: impl Into<Message>) -> Finding {
+    Finding::forbidden(rule, FieldPath::dotted(field), detail)
 }
 
 /// What an update of a Tenant breaks.
@@ -29,19 +29,19 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     if stored::has_begun(old) || carrier.is_some() {
         // With its status lost, a Tenant may be put back to what its Database holds; the definition forbids it else.
         let is_put_back = carrier.is_some_and(|database| is_target(object, database));
-        for (field, path) in [("provision", "spec.provision"), ("databaseRef", "spec.databaseRef")] {
-            if spec(object, field) != spec(old, field) && (stored::has_begun(old) || !is_put_back) {
-                forbid(RuleId::TenantTarget, path, texts::FROZEN_TARGET, &mut findings);
+        for path in ["spec.provision", "spec.databaseRef"] {
+            if changes(object, old, path) && (stored::has_begun(old) || !is_put_back) {
+                findings.push(forbidden(RuleId::TenantTarget, path, texts::FROZEN_TARGET));
             }
         }
-        if spec(object, "secretName") != spec(old, "secretName") {
-            forbid(RuleId::TenantTarget, "spec.secretName", texts::FROZEN_SECRET_NAME, &mut findings);
+        if changes(object, old, "spec.secretName") {
+            findings.push(forbidden(RuleId::TenantTarget, "spec.secretName", texts::FROZEN_SECRET_NAME));
         }
     }
     let removed = removed_extensions(object, old);
     if !removed.is_empty() {
         let detail = format!("{}: [{}]", texts::EXTENSIONS_STAY, removed.join(", "));
-        forbid(RuleId::TenantInstalledExtensions, "spec.extensions", detail, &mut findings);
+        findings.push(forbidden(RuleId::TenantInstalledExtensions, "spec.extensions", detail));
     }
     findings
 }
@@ -59,9 +59,8 @@ fn is_target(tenant: &Value, database: &Value) -> bool {
 
 /// Only what the stored `spec` still holds is judged: a name removed before it was installed must not block the object.
 fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
-    let is_wanted = |name: &str| {
-        raw::texts(raw::object(Some(object), "spec"), "extensions").any(|item| item.value == name)
-    };
+    let is_wanted =
+        |name: &str| raw::texts(stored::spec(object), "extensions").any(|item| item.value == name);
     let is_installed =
         |name: &str| raw::texts(stored::status(old), "installedExtensions").any(|item| item.value == name);
     let before = EffectiveTenant::of_object(old).extensions.into_iter().map(|item| item.value);
@@ -70,32 +69,37 @@ fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
 
 /// What an update of a Database breaks.
 pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
-    let mut findings = Findings::new();
-    let before = EffectiveDatabase::of_object(old);
-    if spec(object, "instanceRef") != spec(old, "instanceRef") {
+    let (before, after) = (EffectiveDatabase::of_object(old), EffectiveDatabase::of_object(object));
+    let mut findings = Vec::new();
+    if changes(object, old, "spec.instanceRef") {
         let rule = RuleId::DatabaseInstanceImmutable;
-        forbid(rule, "spec.instanceRef", texts::INSTANCE_IS_IMMUTABLE, &mut findings);
+        findings.push(forbidden(rule, "spec.instanceRef", texts::INSTANCE_IS_IMMUTABLE));
     }
-    if stored::is_fixed_database(old) {
-        for (field, path, text) in [
-            ("database", "spec.database", texts::FROZEN_DATABASE),
-            ("loginRole", "spec.loginRole", texts::FROZEN_FIELD),
-            ("source", "spec.source", texts::FROZEN_FIELD),
-            ("credentialRef", "spec.credentialRef", texts::FROZEN_CREDENTIAL),
-        ] {
-            if spec(object, field) != spec(old, field) {
-                forbid(RuleId::DatabaseFrozen, path, text, &mut findings);
-            }
+    for (path, text) in [
+        ("spec.database", texts::FROZEN_DATABASE),
+        ("spec.loginRole", texts::FROZEN_FIELD),
+        ("spec.source", texts::FROZEN_FIELD),
+        ("spec.credentialRef", texts::FROZEN_CREDENTIAL),
+    ] {
+        if changes(object, old, path) && stored::is_fixed_database(old) {
+            findings.push(forbidden(RuleId::DatabaseFrozen, path, text));
         }
     }
-    if EffectiveDatabase::of_object(object).reclaim_policy != before.reclaim_policy {
-        policy(old, world, &mut findings);
+    if after.reclaim_policy != before.reclaim_policy {
+        findings.extend(policy(old, world));
     }
-    tenant_ref(object, old, world, &mut findings);
-    findings
+    findings.extend(match (before.tenant, after.tenant) {
+        (None, Some(tenant)) if tenant.is_full() => bind(object, old, &tenant, world),
+        (Some(_), None) => reopen(object, old, world),
+        (Some(before), Some(after)) if before != after => {
+            Some(refused_binding(texts::TENANT_COMES_AND_GOES_WHOLE))
+        }
+        _ => None,
+    });
+    findings.into_iter().collect()
 }
 
-fn policy(old: &Value, world: &dyn World, findings: &mut Findings) {
+fn policy(old: &Value, world: &dyn World) -> Option<Finding> {
     let bound_to = stored::tenant_uid(old);
     let orphaned =
         world.knows_absence() && !bound_to.is_empty() && stored::tenant_of(bound_to, world).is_none();
@@ -109,33 +113,17 @@ fn policy(old: &Value, world: &dyn World, findings: &mut Findings) {
             "it can be once it was re-opened",
         )
     } else {
-        return;
+        return None;
     };
-    forbid(RuleId::DatabasePolicyFrozen, "spec.reclaimPolicy", text, findings);
+    Some(forbidden(RuleId::DatabasePolicyFrozen, "spec.reclaimPolicy", text))
 }
 
-fn tenant_ref(object: &Value, old: &Value, world: &dyn World, findings: &mut Findings) {
-    let (before, after) =
-        (EffectiveDatabase::of_object(old).tenant, EffectiveDatabase::of_object(object).tenant);
-    match (before, after) {
-        (None, Some(tenant)) if tenant.is_full() => bind(object, old, &tenant, world, findings),
-        (Some(tenant), None) => reopen(object, old, &tenant, world, findings),
-        (Some(before), Some(after)) if before != after => {
-            forbid(RuleId::DatabaseBinding, TENANT_REF, texts::TENANT_COMES_AND_GOES_WHOLE, findings);
-        }
-        _ => {}
-    }
+fn refused_binding(detail: impl Into<Message>) -> Finding {
+    forbidden(RuleId::DatabaseBinding, "spec.tenantRef", detail)
 }
 
 /// The conditions of truth of a binding. They hold for everybody, whatever rights they have.
-fn bind(
-    object: &Value,
-    old: &Value,
-    tenant: &EffectiveTenantRef<'_>,
-    world: &dyn World,
-    findings: &mut Findings,
-) {
-    let rule = RuleId::DatabaseBinding;
+fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dyn World) -> Option<Finding> {
     let is_in = |parent: Option<&Value>| {
         let record = raw::object(parent, "tenantRef");
         raw::text(record, "uid") == tenant.uid
@@ -143,36 +131,27 @@ fn bind(
             && raw::text(record, "namespace") == tenant.namespace
     };
     if stored::release(old).is_none() && !stored::recorded_uid(old, "tenantRef").is_empty() {
-        if !is_in(stored::status(old)) {
-            let text = "may only be put back as status.tenantRef has it on record; the database is released from there";
-            forbid(rule, TENANT_REF, text, findings);
-        }
-        return;
+        let text =
+            "may only be put back as status.tenantRef has it on record; the database is released from there";
+        return (!is_in(stored::status(old))).then(|| refused_binding(text));
     }
     if stored::is_deleting(old) {
-        let text = Message::new("cannot be set while the database is being deleted", "");
-        forbid(rule, TENANT_REF, text, findings);
-        return;
+        return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
     }
     // One that was re-opened too early is put back as its records have it, also while that Tenant goes and once it is gone.
     if !world.knows_absence() || is_in(stored::release(old)) || is_in(stored::status(old)) {
-        return;
+        return None;
     }
-    let (uid, namespace, name) = (
-        tenant.uid.unwrap_or_default(),
-        tenant.namespace.unwrap_or_default(),
-        tenant.name.unwrap_or_default(),
-    );
-    let live = world.find(Kind::PostgreSQLTenant, namespace, name).filter(|&live| stored::uid(live) == uid);
-    match live {
+    let uid = tenant.uid?;
+    let live = world.find(Kind::PostgreSQLTenant, tenant.namespace?, tenant.name?);
+    match live.filter(|&live| stored::uid(live) == uid) {
         Some(live) if stored::is_deleting(live) => {
-            let text = Message::new("cannot be set to a tenant that is being deleted", "");
-            forbid(rule, TENANT_REF, text, findings);
+            Some(refused_binding(Message::new("cannot be set to a tenant that is being deleted", "")))
         }
-        Some(live) if asks_for(live, stored::name(object)) => {}
+        Some(live) if asks_for(live, stored::name(object)) => None,
         _ => {
             let field = FieldPath::dotted("spec.tenantRef.uid");
-            findings.push(Finding::not_found(rule, field, Shown::text(uid)));
+            Some(Finding::not_found(RuleId::DatabaseBinding, field, Shown::text(uid)))
         }
     }
 }
@@ -190,14 +169,8 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
 }
 
 /// The conditions of a re-opening, and of the removal of what was put there past the rules.
-fn reopen(
-    object: &Value,
-    old: &Value,
-    tenant: &EffectiveTenantRef<'_>,
-    world: &dyn World,
-    findings: &mut Findings,
-) {
-    let uid = tenant.uid.unwrap_or_default();
+fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
+    let uid = stored::tenant_uid(old);
     let released =
         raw::text(raw::object(stored::release(old), "tenantRef"), "uid").is_some_and(|record| record == uid);
     let text = if stored::is_deleting(old) {
@@ -212,9 +185,9 @@ fn reopen(
     } else if !only_tenant_ref_differs(object, old) {
         "must be removed alone: make the other changes in an edit of their own".into()
     } else {
-        return;
+        return None;
     };
-    forbid(RuleId::DatabaseBinding, TENANT_REF, text, findings);
+    Some(refused_binding(text))
 }
 
 /// Whether `spec.tenantRef`, with this UID, was put there past the rules: another Tenant has the Database on a record, its own
@@ -233,7 +206,7 @@ fn is_misplaced(old: &Value, uid: &str, world: &dyn World) -> bool {
 
 fn only_tenant_ref_differs(object: &Value, old: &Value) -> bool {
     let [rest, before] = [object, old].map(|object| {
-        let spec = raw::object(Some(object), "spec").and_then(Value::as_object);
+        let spec = stored::spec(object).and_then(Value::as_object);
         spec.into_iter().flatten().filter(|(name, _)| *name != "tenantRef")
     });
     rest.eq(before)
