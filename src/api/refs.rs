@@ -2,8 +2,6 @@
 //!
 //! A name locates, a UID identifies: only a reference with a UID says which object is meant once and for all.
 
-#![allow(unreachable_pub, reason = "the schema derive makes a public copy of each type inside a function")]
-
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -11,7 +11,7 @@ mod pods;
 use std::fmt;
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 pub use contract::{
     ContractCondition, ContractReason, ViolationReason, ViolationRule, WorkloadFindingReason,
@@ -27,8 +27,9 @@ pub const MAX_MESSAGE_BYTES: usize = 1024;
 pub const MAX_CONDITIONS: usize = 16;
 
 /// What a condition says. Anything but True and False reads as Unknown.
-#[derive(Clone, Copy, Debug, Default, Eq, Hash, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
-#[schemars(transform = without_descriptions)]
+#[derive(
+    Clone, Copy, Debug, Default, Deserialize, Eq, Hash, JsonSchema, Ord, PartialEq, PartialOrd, Serialize,
+)]
 pub enum ConditionStatus {
     /// It holds.
     True,
@@ -36,14 +37,8 @@ pub enum ConditionStatus {
     False,
     /// It could not be decided.
     #[default]
+    #[serde(other)]
     Unknown,
-}
-
-/// Words with descriptions of their own are listed by schemars as alternatives; a plain list is what the API server reads.
-fn without_descriptions(schema: &mut schemars::Schema) {
-    schema.remove("oneOf");
-    schema.insert("type".to_owned(), "string".into());
-    schema.insert("enum".to_owned(), serde_json::json!(["True", "False", "Unknown"]));
 }
 
 impl ConditionStatus {
@@ -60,16 +55,6 @@ impl ConditionStatus {
 impl fmt::Display for ConditionStatus {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(self.as_str())
-    }
-}
-
-impl<'de> Deserialize<'de> for ConditionStatus {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(match String::deserialize(deserializer)?.as_str() {
-            "True" => Self::True,
-            "False" => Self::False,
-            _ => Self::Unknown,
-        })
     }
 }
 

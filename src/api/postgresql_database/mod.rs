@@ -1,7 +1,5 @@
 //! `PostgreSQLDatabase`: one database with its one login role, managed by the platform and bound to at most one tenant.
 
-#![allow(unreachable_pub, reason = "the schema derive makes a public copy of each type inside a function")]
-
 pub mod effective;
 
 use kube::{CustomResource, KubeSchema};

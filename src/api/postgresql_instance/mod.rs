@@ -1,7 +1,5 @@
 //! `PostgreSQLInstance`: a PostgreSQL server that an administrator registers.
 
-#![allow(unreachable_pub, reason = "the schema derive makes a public copy of each type inside a function")]
-
 pub mod effective;
 
 use kube::{CustomResource, KubeSchema};

@@ -1,7 +1,5 @@
 //! `PostgreSQLTenant`: a team's claim for a database, delivered as a Secret in its namespace.
 
-#![allow(unreachable_pub, reason = "the schema derive makes a public copy of each type inside a function")]
-
 pub mod effective;
 
 use kube::{CustomResource, KubeSchema};

@@ -193,9 +193,8 @@ impl<'a> EffectiveContract<'a> {
 
 impl<'a> EffectiveKey<'a> {
     fn of_item(item: Indexed<&'a Value>) -> Option<Self> {
-        let key = Some(item.value).filter(|value| value.is_object());
-        key?;
-        Some(Self {
+        let key = Some(item.value);
+        item.value.is_object().then(|| Self {
             index: item.index,
             name: raw::text(key, "name"),
             required: raw::flag(key, "required").unwrap_or(true),
@@ -211,9 +210,8 @@ impl<'a> EffectiveKey<'a> {
 
 impl<'a> EffectiveWorkload<'a> {
     fn of_item(item: Indexed<&'a Value>) -> Option<Self> {
-        let workload = Some(item.value).filter(|value| value.is_object());
-        workload?;
-        Some(Self {
+        let workload = Some(item.value);
+        item.value.is_object().then(|| Self {
             index: item.index,
             api_version: raw::text(workload, "apiVersion"),
             kind: raw::text(workload, "kind").map(WorkloadKind::from_word),
