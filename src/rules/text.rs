@@ -28,8 +28,13 @@ pub fn counted(count: usize, noun: &str) -> String {
 
 /// Names in quotes, separated by commas; after `most` of them, how many more there are.
 pub fn listed<'a>(names: impl ExactSizeIterator<Item = &'a str>, most: usize) -> String {
-    let total = names.len();
-    let mut text = names.take(most).map(|name| format!("\"{name}\"")).collect::<Vec<_>>().join(", ");
+    first_of(names.map(|name| format!("\"{name}\"")), most)
+}
+
+/// The first `most` of the items, separated by commas, and how many more there are.
+pub(super) fn first_of(items: impl ExactSizeIterator<Item = String>, most: usize) -> String {
+    let total = items.len();
+    let mut text = items.take(most).collect::<Vec<_>>().join(", ");
     if total > most {
         let _ = write!(text, " and {} more", total - most);
     }

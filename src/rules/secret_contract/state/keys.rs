@@ -1,6 +1,6 @@
 //! `KeysValid`: every rule of every key against the decoded bytes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::secret::{content, future_keys, missing_from};
 use super::{Evaluator, Verdict, Violation};
@@ -12,7 +12,7 @@ use crate::format;
 use crate::go::regexp::Budget;
 use crate::rules::facts::{ContractFacts, SecretFacts};
 use crate::rules::limits;
-use crate::rules::text::{counted, listed};
+use crate::rules::text::{counted, first_of, listed};
 
 /// How many names a message lists before it counts the rest; `status` lists more.
 const NAMES_IN_MESSAGE: usize = 5;
@@ -27,79 +27,54 @@ const ENCODE: &str =
 /// The longest variable that Linux passes on to a program, with its name, `=` and a zero byte (`MAX_ARG_STRLEN`).
 const VARIABLE_BYTES: usize = 128 << 10;
 
-/// The verdict with what it rests on.
-pub(super) struct Keys {
-    pub(super) verdict: Verdict,
+/// One pass over the keys of one Secret, and what it found.
+pub(super) struct Keys<'a> {
+    evaluator: &'a Evaluator,
+    budget: Budget,
     pub(super) missing: Vec<String>,
     pub(super) violations: Vec<Violation>,
     /// What is worth knowing of values that break no rule.
     pub(super) notes: Vec<String>,
-}
-
-impl Keys {
-    fn without_findings(verdict: Verdict) -> Self {
-        Self { verdict, missing: Vec::new(), violations: Vec::new(), notes: Vec::new() }
-    }
-
-    /// Of a Secret that is still to be made only its keys are known: a required key that is not among them will be missing,
-    /// whatever the values turn out to be; otherwise the verdict is `unknown`.
-    fn of_future(
-        contract: &EffectiveContract<'_>,
-        (keys, maker): (&BTreeSet<String>, &str),
-        unknown: Verdict,
-    ) -> Self {
-        let missing = missing_from(contract, keys);
-        if missing.is_empty() {
-            return Self::without_findings(unknown);
-        }
-        let message = format!("{}, in the {maker}", missing_keys(&missing));
-        let verdict = Verdict::no(ContractReason::KeysInvalid, message).advising("");
-        Self { missing, ..Self::without_findings(verdict) }
-    }
-}
-
-/// `2 required keys are missing: "a", "b"`.
-fn missing_keys(missing: &[String]) -> String {
-    let mut names: Vec<&str> = missing.iter().map(String::as_str).collect();
-    names.sort_unstable();
-    let keys = listed(names.into_iter(), NAMES_IN_MESSAGE);
-    let verb = if missing.len() == 1 { "is" } else { "are" };
-    format!("{} {verb} missing: {keys}", counted(missing.len(), "required key"))
+    /// Keys with a rule that was given up.
+    exceeded: Vec<String>,
+    /// Keys whose one line ends in a line break.
+    ended: Vec<String>,
 }
 
 /// Judges the keys of the Secret. `variables` are the keys that stand in the final environment of a container of a declared
 /// workload, each with its longest variable.
-pub(super) fn judge(
+pub(super) fn judge<'a>(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
     variables: &BTreeMap<String, String>,
-    evaluator: &Evaluator,
-) -> Keys {
-    let secret = match (content(contract, facts), future_keys(facts)) {
-        (Ok(secret), _) => secret,
-        (Err(verdict), Some(future)) => return Keys::of_future(contract, future, verdict),
-        (Err(verdict), None) => return Keys::without_findings(verdict),
+    evaluator: &'a Evaluator,
+) -> (Verdict, Keys<'a>) {
+    let mut keys = Keys {
+        evaluator,
+        budget: Budget::new(evaluator.settings.evaluation_steps),
+        missing: Vec::new(),
+        violations: Vec::new(),
+        notes: Vec::new(),
+        exceeded: Vec::new(),
+        ended: Vec::new(),
     };
-    if evaluator.is_denied(secret) {
-        return Keys::without_findings(Verdict::unknown(
+    let verdict = match content(contract, facts) {
+        Err(unknown) => keys.of_future(contract, facts).unwrap_or(unknown),
+        Ok(secret) if evaluator.is_denied(secret) => Verdict::unknown(
             ContractReason::TypeNotPermitted,
             format!("Secrets of type {} are not evaluated by this installation", secret.type_),
-        ));
-    }
-    let mut evaluation = Evaluation::new(evaluator);
-    for (key, variable) in variables {
-        evaluation.representation(key, variable, secret);
-    }
-    if contract.keys.is_empty() && evaluation.violations.is_empty() {
-        return Keys::without_findings(Verdict::yes(
-            ContractReason::NoRules,
-            "The contract declares no key rules; only the Secret's existence is asked for",
-        ));
-    }
-    for key in &contract.keys {
-        evaluation.key(key, secret);
-    }
-    evaluation.finish()
+        ),
+        Ok(secret) => {
+            for (key, variable) in variables {
+                keys.representation(key, variable, secret);
+            }
+            for key in &contract.keys {
+                keys.key(key, secret);
+            }
+            keys.verdict(contract)
+        }
+    };
+    (verdict, keys)
 }
 
 /// A value that ends in a line break, without it.
@@ -108,28 +83,14 @@ fn without_line_break(value: &[u8]) -> Option<&[u8]> {
     Some(line.strip_suffix(b"\r").unwrap_or(line))
 }
 
-/// One pass over the keys of one Secret.
-struct Evaluation<'a> {
-    evaluator: &'a Evaluator,
-    budget: Budget,
-    missing: Vec<String>,
-    violations: Vec<Violation>,
-    /// Keys with a rule that was given up.
-    exceeded: Vec<String>,
-    /// Keys whose one line ends in a line break.
-    ended: Vec<String>,
-}
-
-impl<'a> Evaluation<'a> {
-    fn new(evaluator: &'a Evaluator) -> Self {
-        Self {
-            evaluator,
-            budget: Budget::new(evaluator.settings.evaluation_steps),
-            missing: Vec::new(),
-            violations: Vec::new(),
-            exceeded: Vec::new(),
-            ended: Vec::new(),
-        }
+impl Keys<'_> {
+    /// Of a Secret that is still to be made only its keys are known: a required key that is not among them will be missing,
+    /// whatever the values turn out to be.
+    fn of_future(&mut self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<Verdict> {
+        let (keys, maker) = future_keys(facts)?;
+        self.missing = missing_from(contract, keys);
+        let message = format!("{}, in the {maker}", self.faults()?);
+        Some(Verdict::no(ContractReason::KeysInvalid, message).advising(""))
     }
 
     fn key(&mut self, key: &EffectiveKey<'_>, secret: &SecretFacts) {
@@ -188,15 +149,15 @@ impl<'a> Evaluation<'a> {
             self.exceeded.push(name.to_owned());
             return;
         }
+        let line = without_line_break(value);
         if let Some(pattern) = key.pattern {
+            let wrong = "does not match the rule's pattern";
             match self.matches(pattern, value) {
                 Some(true) => {}
-                Some(false) => {
-                    let line = without_line_break(value);
-                    let is_cause = line.is_some_and(|line| self.matches(pattern, line) == Some(true));
-                    let wrong = "does not match the rule's pattern";
-                    self.wrong_content(name, ViolationRule::Pattern, wrong, "", is_cause);
+                Some(false) if line.is_some_and(|line| self.matches(pattern, line) == Some(true)) => {
+                    self.line_break(name, ViolationRule::Pattern, wrong);
                 }
+                Some(false) => self.violation(name, ViolationRule::Pattern, wrong),
                 None => self.exceeded.push(name.to_owned()),
             }
         }
@@ -206,9 +167,13 @@ impl<'a> Evaluation<'a> {
             Format::Uri => (format::uri::is_valid, "is not an absolute URI", ENCODE),
             Format::Pem => (format::pem::is_valid, "is not one or more PEM blocks and nothing else", ""),
         };
-        if !is_valid(value) {
-            let is_cause = without_line_break(value).is_some_and(is_valid);
-            self.wrong_content(name, ViolationRule::Format, wrong, remedy, is_cause);
+        if is_valid(value) {
+            return;
+        }
+        if line.is_some_and(is_valid) {
+            self.line_break(name, ViolationRule::Format, wrong);
+        } else {
+            self.advise(name, ViolationRule::Format, wrong, remedy);
         }
     }
 
@@ -217,20 +182,9 @@ impl<'a> Evaluation<'a> {
         self.evaluator.program(pattern)?.is_match(value, &mut self.budget).ok()
     }
 
-    /// `by_line_break`: whether the value would be right without the line break at its end.
-    fn wrong_content(
-        &mut self,
-        key: &str,
-        rule: ViolationRule,
-        wrong: &str,
-        remedy: &'static str,
-        by_line_break: bool,
-    ) {
-        if by_line_break {
-            self.advise(key, rule, &format!("{wrong}: it ends in a line break"), WITHOUT_LINE_BREAK);
-        } else {
-            self.advise(key, rule, wrong, remedy);
-        }
+    /// The value would be right without the line break at its end.
+    fn line_break(&mut self, key: &str, rule: ViolationRule, wrong: &str) {
+        self.advise(key, rule, &format!("{wrong}: it ends in a line break"), WITHOUT_LINE_BREAK);
     }
 
     fn violation(&mut self, key: &str, rule: ViolationRule, wrong: &str) {
@@ -242,51 +196,52 @@ impl<'a> Evaluation<'a> {
         self.violations.push(Violation { key: key.to_owned(), rule, text });
     }
 
-    fn finish(self) -> Keys {
-        let mut notes = Vec::new();
-        let verdict = if !self.missing.is_empty() || !self.violations.is_empty() {
-            Verdict::no(ContractReason::KeysInvalid, self.faults()).advising("")
-        } else if !self.exceeded.is_empty() {
-            let keys = listed(self.exceeded.iter().map(String::as_str), NAMES_IN_MESSAGE);
+    fn verdict(&mut self, contract: &EffectiveContract<'_>) -> Verdict {
+        if let Some(faults) = self.faults() {
+            return Verdict::no(ContractReason::KeysInvalid, faults).advising("");
+        }
+        if !self.exceeded.is_empty() {
+            let keys = names(&self.exceeded);
             let message = format!(
                 "The rules of {keys} could not be evaluated within the limits: 1 MiB a value, and the steps that \
                  patterns may cost"
             );
-            Verdict::unknown(ContractReason::EvaluationLimitExceeded, message)
-        } else {
-            if !self.ended.is_empty() {
-                let keys = listed(self.ended.iter().map(String::as_str), NAMES_IN_MESSAGE);
-                notes.push(format!("a line break ends the value of {keys}; echo adds one, printf does not"));
-            }
-            Verdict::yes(ContractReason::RulesSatisfied, "All declared key rules are satisfied")
-        };
-        let (missing, violations) = (self.missing, self.violations);
-        Keys { missing, violations, notes, ..Keys::without_findings(verdict) }
+            return Verdict::unknown(ContractReason::EvaluationLimitExceeded, message);
+        }
+        if contract.keys.is_empty() {
+            let message = "The contract declares no key rules; only the Secret's existence is asked for";
+            return Verdict::yes(ContractReason::NoRules, message);
+        }
+        if !self.ended.is_empty() {
+            let keys = names(&self.ended);
+            self.notes.push(format!("a line break ends the value of {keys}; echo adds one, printf does not"));
+        }
+        Verdict::yes(ContractReason::RulesSatisfied, "All declared key rules are satisfied")
     }
 
-    /// What is missing and what is broken, each with its number and the first names.
-    fn faults(&self) -> String {
-        let mut sentences = Vec::new();
-        if !self.missing.is_empty() {
-            sentences.push(missing_keys(&self.missing));
-        }
-        if !self.violations.is_empty() {
-            let mut violations: Vec<&Violation> = self.violations.iter().collect();
-            violations.sort_unstable();
-            let first: Vec<&str> = violations
-                .iter()
-                .take(NAMES_IN_MESSAGE)
-                .map(|violation| violation.text.summary.as_ref())
-                .collect();
-            let rest = violations.len().saturating_sub(NAMES_IN_MESSAGE);
-            let more = if rest == 0 { String::new() } else { format!(" and {rest} more") };
-            let verb = if violations.len() == 1 { "is" } else { "are" };
-            sentences.push(format!(
-                "{} {verb} broken: {}{more}",
-                counted(violations.len(), "rule"),
-                first.join(", ")
-            ));
-        }
-        sentences.join("; ")
+    /// What is missing and what is broken, each with its number and the first names; none where nothing is.
+    fn faults(&self) -> Option<String> {
+        let mut missing: Vec<&String> = self.missing.iter().collect();
+        missing.sort_unstable();
+        let mut broken: Vec<&Violation> = self.violations.iter().collect();
+        broken.sort_unstable();
+        let missing = missing.iter().map(|key| format!("\"{key}\""));
+        let broken = broken.iter().map(|violation| violation.text.summary.to_string());
+        let sentences = [sentence("required key", "missing", missing), sentence("rule", "broken", broken)];
+        sentences.into_iter().flatten().reduce(|missing, broken| format!("{missing}; {broken}"))
     }
+}
+
+fn names(keys: &[String]) -> String {
+    listed(keys.iter().map(String::as_str), NAMES_IN_MESSAGE)
+}
+
+/// `2 required keys are missing: "a", "b"`; none without items.
+fn sentence(noun: &str, state: &str, items: impl ExactSizeIterator<Item = String>) -> Option<String> {
+    let verb = match items.len() {
+        0 => return None,
+        1 => "is",
+        _ => "are",
+    };
+    Some(format!("{} {verb} {state}: {}", counted(items.len(), noun), first_of(items, NAMES_IN_MESSAGE)))
 }

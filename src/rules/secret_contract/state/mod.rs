@@ -92,40 +92,41 @@ impl Evaluator {
 
     /// Judges a contract without errors of SHAPE.
     pub fn judge(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Report {
-        let mut report = Report::default();
-        let exists = secret::exists(contract, facts);
         let external_secret = external_secret::judge(contract, facts, now);
-        let known = workloads::Secret {
-            content: secret::content(contract, facts).ok().filter(|secret| !self.is_denied(secret)),
-            future: facts.sealed_keys.as_ref().or(facts.produced_keys.as_ref()),
-        };
-        let workloads = workloads::judge(contract, known, &facts.workloads);
-        let keys = keys::judge(contract, facts, &workloads.variables, self);
-        let tls = known.content.map(|secret| tls::judge(secret, now)).unwrap_or_default();
+        let content = secret::content(contract, facts).ok();
+        let permitted = content.filter(|secret| !self.is_denied(secret));
+        let future = secret::future_keys(facts).map(|(keys, _)| keys);
+        let workloads = workloads::judge(contract, permitted, future, &facts.workloads);
+        let (keys_valid, keys) = keys::judge(contract, facts, &workloads.variables, self);
+        let tls = permitted.map(|secret| tls::judge(secret, now)).unwrap_or_default();
         let notes = [keys.notes, tls.notes].concat();
         let rotation = rotation::judge(contract, facts, &self.settings, now);
-        let checks = [
-            (ContractCondition::SecretExists, exists),
-            (ContractCondition::KeysValid, keys.verdict.noting(&notes)),
+        let mut conditions = vec![
+            (ContractCondition::SecretExists, secret::exists(contract, facts)),
+            (ContractCondition::KeysValid, keys_valid.noting(&notes)),
             (ContractCondition::ExternalSecretReady, external_secret.verdict),
             (ContractCondition::WorkloadsConfigured, workloads.verdict),
             (ContractCondition::RotationPolicySatisfied, rotation.verdict),
         ];
-        let ready = ready::judge(contract.policy, &checks);
-        report.conditions.extend(checks);
-        report.conditions.push((ContractCondition::Ready, ready));
-        report.observed_secret = observed(&facts.secret);
-        report.missing_keys = keys.missing;
-        report.violations = keys.violations;
-        report.workload_findings = workloads.findings;
-        report.workload_finding_count = workloads.finding_count;
+        conditions.push((ContractCondition::Ready, ready::judge(contract.policy, &conditions)));
         let of = |condition, notes: Vec<String>| notes.into_iter().map(move |note| (condition, note));
-        report.notes = of(ContractCondition::KeysValid, notes)
-            .chain(of(ContractCondition::WorkloadsConfigured, workloads.notes))
-            .collect();
         let changes = [rotation.next_change, external_secret.next_change, tls.next_change];
-        report.next_change = changes.into_iter().flatten().min();
-        report
+        Report {
+            conditions,
+            observed_secret: content.map(|secret| ObservedSecret {
+                name: secret.name.clone(),
+                uid: secret.uid.clone(),
+                resource_version: secret.resource_version.clone(),
+            }),
+            missing_keys: keys.missing,
+            violations: keys.violations,
+            workload_findings: workloads.findings,
+            workload_finding_count: workloads.finding_count,
+            notes: of(ContractCondition::KeysValid, notes)
+                .chain(of(ContractCondition::WorkloadsConfigured, workloads.notes))
+                .collect(),
+            next_change: changes.into_iter().flatten().min(),
+        }
     }
 }
 
@@ -319,17 +320,6 @@ impl Report {
         now: Timestamp,
     ) -> Self {
         Evaluator::new(settings.clone()).judge(contract, facts, now)
-    }
-}
-
-fn observed(secret: &Lookup<SecretFacts>) -> Option<ObservedSecret> {
-    match secret {
-        Lookup::Found(secret) => Some(ObservedSecret {
-            name: secret.name.clone(),
-            uid: secret.uid.clone(),
-            resource_version: secret.resource_version.clone(),
-        }),
-        _ => None,
     }
 }
 

@@ -16,7 +16,6 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use self::message::Group;
 pub use self::message::{has_note, of_findings as message_of_findings};
 pub use self::selection::selected_containers;
 use self::start::Variables;
@@ -75,28 +74,7 @@ struct Declared<'a> {
     content: Option<&'a SecretFacts>,
 }
 
-/// The Secret as far as it is known.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Secret<'a> {
-    /// What was read.
-    pub(super) content: Option<&'a SecretFacts>,
-    /// The keys that it will have, where files hold only what it is made from.
-    pub(super) future: Option<&'a BTreeSet<String>>,
-}
-
-impl<'a> Declared<'a> {
-    fn new(contract: &EffectiveContract<'a>, secret: Secret<'a>) -> Self {
-        let keys = contract.keys.iter().filter_map(|key| Some((key.name?, key.required))).collect();
-        let read = secret.content.map(|secret| secret.data.keys().map(String::as_str).collect());
-        let future = || secret.future.map(|keys| keys.iter().map(String::as_str).collect());
-        Self {
-            secret: contract.secret_name.unwrap_or_default(),
-            keys,
-            present: read.or_else(future),
-            content: secret.content,
-        }
-    }
-
+impl Declared<'_> {
     /// Whether the Secret surely does not have a key.
     fn lacks(&self, key: &str) -> bool {
         self.present.as_ref().is_some_and(|keys| !keys.contains(key))
@@ -108,10 +86,12 @@ impl<'a> Declared<'a> {
     }
 }
 
-/// Judges the declared workloads; `workloads` has one lookup to each reference, in the same order.
+/// Judges the declared workloads; `workloads` has one lookup to each reference, in the same order. `content` is the Secret if
+/// it was read, and `future` the keys that it will have, where files hold only what it is made from.
 pub(super) fn judge(
     contract: &EffectiveContract<'_>,
-    secret: Secret<'_>,
+    content: Option<&SecretFacts>,
+    future: Option<&BTreeSet<String>>,
     workloads: &[Lookup<WorkloadFacts>],
 ) -> Workloads {
     let mut outcome = Outcome::default();
@@ -119,7 +99,13 @@ pub(super) fn judge(
         return outcome
             .with(Verdict::yes(ContractReason::NotConfigured, "The contract declares no workloads"));
     }
-    let declared = Declared::new(contract, secret);
+    let read = content.map(|secret| secret.data.keys().map(String::as_str).collect());
+    let declared = Declared {
+        secret: contract.secret_name.unwrap_or_default(),
+        keys: contract.keys.iter().filter_map(|key| Some((key.name?, key.required))).collect(),
+        present: read.or_else(|| future.map(|keys| keys.iter().map(String::as_str).collect())),
+        content,
+    };
     for (index, reference) in contract.workloads.iter().enumerate() {
         match workloads.get(index).unwrap_or(&Lookup::NotInInput) {
             Lookup::Found(facts) => outcome.found(contract, &declared, reference, facts),
@@ -165,10 +151,10 @@ impl Outcome {
         facts: &WorkloadFacts,
     ) {
         let workload = name(reference);
-        let selection = selection::select(reference, &facts.pod);
+        let selected = selected_containers(reference, &facts.pod);
         let keys = contract.keys.len();
         let present = declared.present.as_ref().map_or(0, BTreeSet::len);
-        let cost = cost::of_workload(&selection.containers, &facts.pod, keys)
+        let cost = cost::of_workload(&selected, &facts.pod, keys)
             .saturating_add(cost::of_start(&facts.pod, present));
         if cost > cost::STEPS {
             let summary = format!("The pod template of {workload} has more entries than are evaluated");
@@ -200,15 +186,10 @@ impl Outcome {
             let summary = format!("{workload} is being deleted");
             return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
-        for (container, reason) in selection.faults {
-            let fault = if reason == WorkloadFindingReason::InitContainerNotIncluded {
-                format!("has {} as an init container only", quote_bounded(container))
-            } else {
-                message::no_container(container, &facts.pod, reference.include_init_containers)
-            };
-            self.finding(reference, container, (None, reason, fault));
+        for (container, finding) in selection::faults(reference, &facts.pod) {
+            self.finding(reference, container, finding);
         }
-        for container in selection.containers {
+        for container in selected {
             let judged =
                 container::judge(container, &facts.pod, declared, &contract.keys, reference.consumption);
             for finding in judged.findings {
@@ -237,24 +218,29 @@ impl Outcome {
         }
     }
 
-    fn verdict(&mut self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
-        let told = self.findings.iter().take(message::SENTENCES).map(WorkloadFinding::message).collect();
-        let mut groups = vec![Group::of_findings(told, self.findings.len() + self.more_findings)];
+    fn verdict(&self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
+        let findings = self.findings.iter().map(WorkloadFinding::message);
+        let mut text = message::of_findings(findings, self.findings.len() + self.more_findings);
         // The first that has something to say gives the reason.
         let mut first = self.findings.first().map(|_| (False, ContractReason::ReferenceMissing));
         for (reason, status, noun) in REASONS {
-            if let Some(sentences) = self.sentences.remove(&reason) {
+            if let Some(sentences) = self.sentences.get(&reason) {
                 first.get_or_insert((status, reason));
-                groups.push(Group::of(noun, sentences));
+                message::append(&mut text, noun, sentences.iter().cloned(), sentences.len());
             }
         }
         if first.is_none() {
-            groups.push(Group::of("", BTreeSet::from([configured(contract, declared)])));
+            text = configured(contract, declared);
         }
-        groups.push(Group::of("note", self.notes.iter().map(|note| message::note(note)).collect()));
+        message::append(
+            &mut text,
+            "note",
+            self.notes.iter().map(|note| message::note(note)),
+            self.notes.len(),
+        );
         let (status, reason) = first.unwrap_or((True, ContractReason::WorkloadsReferenceSecret));
         // Each sentence says itself what to do.
-        Verdict::new(status, reason, message::joined(&groups)).advising("")
+        Verdict::new(status, reason, text).advising("")
     }
 
     fn with(self, verdict: Verdict) -> Workloads {

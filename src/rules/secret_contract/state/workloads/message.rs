@@ -1,37 +1,18 @@
 //! What is said of workloads and their containers: names of objects, containers, keys, variables and volumes, and fixed
 //! words. Names that no API server has judged are quoted and cut.
 
-use std::collections::BTreeSet;
-
 use super::Arrival;
 use super::container::Ways;
 use super::files::Miss;
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::secret_contract::effective::Consumption;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::PodTemplate;
-use crate::rules::text::cut;
+use crate::rules::text::{counted, cut};
 
 /// How many names a message lists before it counts the rest.
 pub(super) const NAMES: usize = 5;
 /// How many of each a condition's message lists before it counts the rest.
-pub(super) const SENTENCES: usize = 3;
-
-/// A workload has no container of the `name` that the contract lists; no name where it has none at all.
-pub(super) fn no_container(name: &str, pod: &PodTemplate, with_init: bool) -> String {
-    if name.is_empty() {
-        return "has no containers in its pod template".to_owned();
-    }
-    let init = pod.init_containers.iter().filter(|_| with_init);
-    let names: Vec<_> = pod.containers.iter().chain(init).map(|container| container.name.as_str()).collect();
-    let quoted: Vec<String> = names.iter().take(NAMES).map(|name| quote_bounded(name)).collect();
-    let names = match names.len().saturating_sub(NAMES) {
-        0 if names.is_empty() => "none".to_owned(),
-        0 => quoted.join(", "),
-        more => format!("{} and {more} more", quoted.join(", ")),
-    };
-    format!("has no container {}: it has {names}", quote_bounded(name))
-}
+const SENTENCES: usize = 3;
 
 /// A required key reaches the container in no way that counts.
 pub(super) fn missing(ways: &Ways<'_>) -> String {
@@ -75,31 +56,11 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     })
 }
 
-/// Sentences of one sort.
-pub(super) struct Group {
-    /// What one of them is about, for the count of those that are not told.
-    pub(super) noun: &'static str,
-    /// The first of them, at least [`SENTENCES`] where there are so many.
-    pub(super) first: Vec<String>,
-    /// How many there are.
-    pub(super) total: usize,
-}
-
-impl Group {
-    /// Findings about containers, of which these are the first.
-    pub(super) const fn of_findings(first: Vec<String>, total: usize) -> Self {
-        Self { noun: "finding", first, total }
-    }
-
-    pub(super) fn of(noun: &'static str, sentences: BTreeSet<String>) -> Self {
-        let total = sentences.len();
-        Self { noun, first: sentences.into_iter().take(SENTENCES).collect(), total }
-    }
-}
-
 /// The message of the condition where nothing is wrong but `total` findings, of which these are the first.
-pub fn of_findings(first: Vec<String>, total: usize) -> String {
-    joined(&[Group::of_findings(first, total)])
+pub fn of_findings(first: impl IntoIterator<Item = String>, total: usize) -> String {
+    let mut message = String::new();
+    append(&mut message, "finding", first, total);
+    message
 }
 
 /// What stands before each note.
@@ -115,30 +76,27 @@ pub fn has_note(message: &str) -> bool {
     message.contains(NOTE)
 }
 
-/// One message of all groups: of each as many of the first sentences as fit, and the count of the rest. The very first
-/// sentence is told in any case.
-pub(super) fn joined(groups: &[Group]) -> String {
+/// Adds as many of the `first` of `total` sentences as fit, and the count of the rest, each of which is a `noun`. The very
+/// first sentence of a message is added in any case.
+pub(super) fn append(
+    message: &mut String,
+    noun: &str,
+    first: impl IntoIterator<Item = String>,
+    total: usize,
+) {
     // Room for the count of the rest.
     let room = MAX_MESSAGE_BYTES - 40;
-    let mut message = String::new();
-    for group in groups {
-        let mut told = 0;
-        for sentence in group.first.iter().take(SENTENCES) {
-            if !message.is_empty() && message.len() + 1 + sentence.len() > room {
-                break;
-            }
-            push(&mut message, &cut(sentence.clone(), room));
-            told += 1;
+    let mut rest = total;
+    for sentence in first.into_iter().take(SENTENCES) {
+        if !message.is_empty() && message.len() + 1 + sentence.len() > room {
+            break;
         }
-        let rest = group.total.saturating_sub(told);
-        if rest > 0 {
-            push(
-                &mut message,
-                &format!("And {rest} more {}{}.", group.noun, if rest == 1 { "" } else { "s" }),
-            );
-        }
+        push(message, &cut(sentence, room));
+        rest = rest.saturating_sub(1);
     }
-    message
+    if rest > 0 {
+        push(message, &format!("And {}.", counted(rest, &format!("more {noun}"))));
+    }
 }
 
 fn push(message: &mut String, sentence: &str) {

@@ -1,54 +1,48 @@
 //! Which containers of a pod template the contract is about.
 
-use std::collections::BTreeSet;
-
-use crate::api::conditions::WorkloadFindingReason;
+use super::Finding;
+use super::message::NAMES;
+use crate::api::conditions::WorkloadFindingReason::{ContainerNotFound, InitContainerNotIncluded};
 use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, PodTemplate};
+use crate::rules::text::first_of;
 
-/// The selected containers, and the names that select none.
-pub(super) struct Selection<'a> {
-    pub(super) containers: Vec<&'a Container>,
-    pub(super) faults: Vec<(&'a str, WorkloadFindingReason)>,
+/// The regular containers, and the init containers where the contract includes them.
+fn candidates<'a>(reference: &EffectiveWorkload<'_>, pod: &'a PodTemplate) -> Vec<&'a Container> {
+    let init = pod.init_containers.iter().filter(|_| reference.include_init_containers);
+    pod.containers.iter().chain(init).collect()
 }
 
-/// Selects the listed containers; every regular one where none is listed. Init containers only where the contract
-/// includes them.
-pub(super) fn select<'a>(reference: &EffectiveWorkload<'a>, pod: &'a PodTemplate) -> Selection<'a> {
-    let mut selection = Selection { containers: Vec::new(), faults: Vec::new() };
-    let include = reference.include_init_containers;
-    if reference.containers.is_empty() {
-        selection.containers.extend(&pod.containers);
-        if include {
-            selection.containers.extend(&pod.init_containers);
-        }
-        if selection.containers.is_empty() {
-            selection.faults.push(("", WorkloadFindingReason::ContainerNotFound));
-        }
-        return selection;
-    }
-    let listed: BTreeSet<&str> = reference.containers.iter().map(|listed| listed.value).collect();
-    for name in listed {
-        let regular: Vec<_> = named(&pod.containers, name).collect();
-        let init: Vec<_> = named(&pod.init_containers, name).collect();
-        match (regular.is_empty(), init.is_empty()) {
-            (false, _) => selection.containers.extend(regular),
-            (true, false) if include => selection.containers.extend(init),
-            (true, false) => selection.faults.push((name, WorkloadFindingReason::InitContainerNotIncluded)),
-            (true, true) => selection.faults.push((name, WorkloadFindingReason::ContainerNotFound)),
-        }
-    }
-    selection
-}
-
-/// The containers of a pod template that a contract is about.
+/// The containers of a pod template that a contract is about: the listed ones, or all where none is listed.
 pub fn selected_containers<'a>(
-    reference: &EffectiveWorkload<'a>,
+    reference: &EffectiveWorkload<'_>,
     pod: &'a PodTemplate,
 ) -> Vec<&'a Container> {
-    select(reference, pod).containers
+    let mut containers = candidates(reference, pod);
+    if !reference.containers.is_empty() {
+        containers
+            .retain(|container| reference.containers.iter().any(|listed| listed.value == container.name));
+    }
+    containers
 }
 
-fn named<'a>(containers: &'a [Container], name: &str) -> impl Iterator<Item = &'a Container> {
-    containers.iter().filter(move |container| container.name == name)
+/// The listed names that select no container, each with its finding. A template without containers has one without a name.
+pub(super) fn faults<'a>(reference: &EffectiveWorkload<'a>, pod: &PodTemplate) -> Vec<(&'a str, Finding)> {
+    let candidates = candidates(reference, pod);
+    if candidates.is_empty() && reference.containers.is_empty() {
+        return vec![("", (None, ContainerNotFound, "has no containers in its pod template".to_owned()))];
+    }
+    let finding = |name: &str| {
+        let quoted = quote_bounded(name);
+        if pod.init_containers.iter().any(|container| container.name == name) {
+            return (None, InitContainerNotIncluded, format!("has {quoted} as an init container only"));
+        }
+        let names = first_of(candidates.iter().map(|container| quote_bounded(&container.name)), NAMES);
+        let names = if names.is_empty() { "none" } else { &names };
+        (None, ContainerNotFound, format!("has no container {quoted}: it has {names}"))
+    };
+    let listed = reference.containers.iter().map(|listed| listed.value);
+    let unknown = listed.filter(|name| candidates.iter().all(|container| container.name != *name));
+    unknown.map(|name| (name, finding(name))).collect()
 }

@@ -55,12 +55,17 @@ fn spec(keys: &Value, mut reference: Value) -> Value {
 }
 
 fn judged(keys: &Value, reference: Value, pod: &Value) -> Workloads {
-    judged_with(keys, reference, pod, Secret::default())
+    judged_with(keys, reference, pod, None)
 }
 
-fn judged_with(keys: &Value, reference: Value, pod: &Value, secret: Secret<'_>) -> Workloads {
+fn judged_with(
+    keys: &Value,
+    reference: Value,
+    pod: &Value,
+    keys_of_secret: Option<&BTreeSet<String>>,
+) -> Workloads {
     let spec = spec(keys, reference);
-    let judged = judge(&EffectiveContract::of_spec(Some(&spec)), secret, &[workload(pod)]);
+    let judged = judge(&EffectiveContract::of_spec(Some(&spec)), None, keys_of_secret, &[workload(pod)]);
     check(&judged);
     judged
 }

@@ -263,8 +263,7 @@ fn keys_that_stand_in_the_environment() {
         for consumption in ["EnvVars", "Volume", "Any"] {
             let pod = json!({"containers": [{"name": "app", "env": env, "envFrom": env_from}]});
             let there = present(&["K", "L", "a.b"]);
-            let secret = Secret { future: Some(&there), ..Secret::default() };
-            let judged = judged_with(&keys, json!({"consumption": consumption}), &pod, secret);
+            let judged = judged_with(&keys, json!({"consumption": consumption}), &pod, Some(&there));
             let found: Vec<&str> = judged.variables.keys().map(String::as_str).collect();
             assert_eq!(found, expected, "{what} {consumption}");
         }

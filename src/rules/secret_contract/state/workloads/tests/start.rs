@@ -5,9 +5,8 @@ use super::*;
 /// A Secret with the keys `K` and `L`, and what is found of a pod with these containers and volumes.
 fn found(containers: Value, volumes: Value) -> Vec<String> {
     let there = present(&["K", "L"]);
-    let secret = Secret { future: Some(&there), ..Secret::default() };
     let pod = json!({"containers": containers, "volumes": volumes});
-    let judged = judged_with(&json!([]), json!({}), &pod, secret);
+    let judged = judged_with(&json!([]), json!({}), &pod, Some(&there));
     judged
         .findings
         .iter()
@@ -62,12 +61,11 @@ fn keys_that_the_secret_does_not_have() {
 #[test]
 fn what_the_contract_says_of_an_absent_key() {
     let there = present(&["L"]);
-    let secret = Secret { future: Some(&there), ..Secret::default() };
     let pod = json!({"containers": [{"name": "app", "env": [from_key("V", "K")]}]});
     for (required, expected) in [(true, &[][..]), (false, &["app K KeyNotInSecret"])] {
         let keys = json!([{"name": "K", "required": required}]);
         assert_eq!(
-            told(&judged_with(&keys, json!({}), &pod, secret)),
+            told(&judged_with(&keys, json!({}), &pod, Some(&there))),
             expected,
             "KeysValid tells of a required one"
         );
@@ -142,10 +140,9 @@ fn a_path_that_is_file_and_folder() {
 #[test]
 fn messages_name_the_container_and_the_place() {
     let there = present(&["K"]);
-    let secret = Secret { future: Some(&there), ..Secret::default() };
     let message = |container: Value| {
         let pod = json!({"containers": [container], "volumes": [{"name": "e", "emptyDir": {}}]});
-        judged_with(&json!([]), json!({}), &pod, secret).verdict.message()
+        judged_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message()
     };
     assert_eq!(
         message(json!({"name": "app", "env": [from_key("TOKEN", "VALUE")]})),
