@@ -1277,6 +1277,12 @@ crds/postgresqltenants.yaml: |
                     Lost. From Binding on the target is fixed.
                   maxLength: 63
                   type: string
+                rotation:
+                  description: >-
+                    The `status.rotation` of the PostgreSQLDatabase that the password in the
+                    delivered Secret belongs to.
+                  maxLength: 256
+                  type: string
                 secretName:
                   description: Name of the delivered Secret in the Tenant's namespace.
                   maxLength: 253

@@ -316,6 +316,12 @@ spec:
                   Lost. From Binding on the target is fixed.
                 maxLength: 63
                 type: string
+              rotation:
+                description: >-
+                  The `status.rotation` of the PostgreSQLDatabase that the password in the
+                  delivered Secret belongs to.
+                maxLength: 256
+                type: string
               secretName:
                 description: Name of the delivered Secret in the Tenant's namespace.
                 maxLength: 253

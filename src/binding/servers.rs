@@ -115,6 +115,8 @@ pub enum Delivery {
         secret: String,
         /// Where the credential is, if it is in OpenBao.
         credential_url: Option<String>,
+        /// The request for a rotation that its password answers.
+        rotation: Option<String>,
     },
     /// It cannot be delivered.
     Failed {

@@ -137,6 +137,10 @@ pub struct PostgreSQLTenantStatus {
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
+    /// The `status.rotation` of the PostgreSQLDatabase that the password in the delivered Secret belongs to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
+    pub rotation: Option<String>,
     /// The extensions that were installed for the Tenant; at most 256, each once.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]

@@ -71,7 +71,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
     {
         return bound(reason, pass.tenant.message().unwrap_or_default().to_owned());
     }
-    let (secret, credential_url) = match &context.delivery {
+    let (secret, credential_url, rotation) = match &context.delivery {
         Delivery::Due => return Step::Act(Act::Deliver),
         Delivery::Unknown => return Step::Wait,
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
@@ -82,7 +82,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
             };
             return bound(TenantReason::BindingComplete, message);
         }
-        Delivery::Delivered { secret, credential_url } => (secret, credential_url.clone()),
+        Delivery::Delivered { secret, credential_url, rotation } => (secret, credential_url, rotation),
     };
     let (extensions, missing) = match &context.observation {
         Observation::Verified { proof, .. } => (&proof.extensions, proof.missing_extensions.as_ref()),
@@ -91,7 +91,8 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
     let delivered = PostgreSQLTenantStatus {
         secret_name: Some(secret.clone()),
         binding: Some(DeliveredSecret { name: secret.clone() }),
-        credential_url,
+        credential_url: credential_url.clone(),
+        rotation: rotation.clone(),
         installed_extensions: extensions.clone(),
         ..fields.clone()
     };

@@ -252,7 +252,8 @@ fn what_was_lost_stays_lost_while_nobody_can_look() {
     for reason in ["DatabaseLost", "CredentialRefused"] {
         for observation in [Observation::NotYet, Observation::Away { message: "no answer".to_owned() }] {
             let tenant = tenant().bound_to("tenant-t1", "d1").phase("Bound", reason);
-            let delivery = Delivery::Delivered { secret: "orders".to_owned(), credential_url: None };
+            let delivery =
+                Delivery::Delivered { secret: "orders".to_owned(), credential_url: None, rotation: None };
             let world = claimed(with(tenant, made().on_record("t1")));
             let world = TenantWorld { observation, delivery, ..world };
             assert_eq!(tenant_step(&world), format!("ReportStatus Bound/{reason}"));

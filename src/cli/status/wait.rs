@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::Subject;
-use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason, WorkloadFindingReason};
+use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
 use crate::api::postgresql_database::effective::is_rotation_pending;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::api::{Kind, names, raw};
 use crate::cli::exit::{Failure, tell};
 use crate::cli::server::Server;
-use crate::cli::{conditions, text_at};
+use crate::cli::text_at;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::status::stored;
 
@@ -102,8 +102,6 @@ fn awaited_in_status(Subject { kind, object, report, .. }: &Subject) -> Option<S
 }
 
 /// A new password that is not set or not delivered yet, of a database whose Secret one of the contracts is about.
-///
-/// No status says which password was delivered. A delivery shows only once the Tenant reports it as pending or failed.
 fn pending_rotation(server: &Server, contracts: &[&Subject]) -> Result<Option<String>, ReadFailure> {
     for contracts in contracts.chunk_by(|one, next| one.report.namespace == next.report.namespace) {
         let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
@@ -112,16 +110,18 @@ fn pending_rotation(server: &Server, contracts: &[&Subject]) -> Result<Option<St
             if !contracts.iter().any(|one| text_at(&one.object, "/spec/secretRef/name") == secret) {
                 continue;
             }
-            if awaits_delivery(&tenant) {
-                let name = text_at(&tenant, "/metadata/name");
-                return Ok(Some(format!("the Secret of PostgreSQLTenant {name} is not delivered")));
-            }
             let name = text_at(&tenant, "/status/databaseRef/name");
             if !name.is_empty()
                 && let Some(database) = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
-                && awaits_rotation(&database)
             {
-                return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not set")));
+                if awaits_rotation(&database) {
+                    return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not set")));
+                }
+                if text_at(&database, "/status/rotation") != text_at(&tenant, "/status/rotation") {
+                    return Ok(Some(format!(
+                        "the new password of PostgreSQLDatabase {name} is not delivered"
+                    )));
+                }
             }
         }
     }
@@ -138,13 +138,6 @@ fn awaits_rotation(database: &Value) -> bool {
     let asked = raw::text(database.pointer("/metadata/annotations"), names::ROTATE_ANNOTATION);
     is_rotation_pending(asked, raw::text(database.get("status"), "rotation"))
         && database.pointer("/spec/credentialRef").is_none()
-}
-
-fn awaits_delivery(tenant: &Value) -> bool {
-    conditions(tenant).iter().any(|condition| {
-        let reason = TenantReason::from_word(&condition.reason);
-        matches!(reason, Some(TenantReason::DeliveryPending | TenantReason::DeliveryFailed))
-    })
 }
 
 fn names_workloads(contract: &Value) -> bool {

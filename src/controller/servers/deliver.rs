@@ -56,7 +56,11 @@ impl Servers {
         };
         match self.hand_over(tenant, &ExternalSecret { name: &name, delivery: &delivery }, &stored).await {
             Ok(()) => {
-                let outcome = Delivery::Delivered { secret, credential_url: stored.url() };
+                // While there is a next password, the delivered one answers the request before.
+                let answered =
+                    stored.credential.rotation.clone().filter(|_| stored.credential.next.is_none());
+                let rotation = answered.or_else(|| database.status.rotation.clone());
+                let outcome = Delivery::Delivered { secret, credential_url: stored.url(), rotation };
                 let tenant_uid = place.uid.clone();
                 let secret_name = tenant.secret_name.clone();
                 let delivered = DeliveredSecret { tenant_uid, secret_name, access, outcome: outcome.clone() };
@@ -133,6 +137,7 @@ fn stands(tenant: &Tenant) -> Delivery {
         Some(delivered) => Delivery::Delivered {
             secret: delivered.name.clone(),
             credential_url: tenant.status.credential_url.clone(),
+            rotation: tenant.status.rotation.clone(),
         },
         None => Delivery::NotYet,
     }

@@ -135,12 +135,16 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
     let is_delivery = |write: &Write| write.target.contains("/secrets/main-shop-postgresql");
-    lab.rig.on(usize::MAX, Fault::Answer(403), is_delivery);
+    // A failure that may pass leaves the Tenant Ready.
+    lab.rig.on(usize::MAX, Fault::Answer(503), is_delivery);
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
-    lab.until_reason(TENANT, "shop", "DeliveryFailed");
     let told = wait(lab.plane().kubeconfig());
     assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
     lab.rig.clear();
+    lab.until(TENANT, "shop", "delivered", |tenant| tenant["status"]["rotation"] == "1");
+    assert!(world.logs_in(&world.secret("shop")));
+    let told = wait(lab.plane().kubeconfig());
+    assert!(told.code == 1 && told.err.contains("has not seen the latest Secret"), "{}", told.err);
     kubectl("delete sctr/shop", None);
 }
