@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 
 use super::watch;
 use crate::api::Kind;
-use crate::process::health::Readiness;
+use crate::process::health::Checks;
 use crate::rules::world::Objects;
 
 /// What is known of all Instances, Databases and Tenants.
@@ -32,7 +32,7 @@ impl View {
     }
 
     /// Watches the three kinds until the tasks are dropped. Each list gets a check in `readiness`.
-    pub fn watch(self: &Arc<Self>, client: &Client, readiness: &Readiness) -> JoinSet<()> {
+    pub fn watch(self: &Arc<Self>, client: &Client, readiness: &Checks) -> JoinSet<()> {
         let mut tasks = JoinSet::new();
         for kind in Kind::POSTGRESQL {
             let check = readiness.register(kind.plural(), "not listed yet");

@@ -19,7 +19,7 @@ use serde_json::Value;
 use super::backoff::Backoff;
 use super::request::describe;
 use crate::api::Kind;
-use crate::process::health::{Check, Readiness};
+use crate::process::health::{Check, Checks};
 
 /// From how many failures in a row one that usually passes by itself is reported.
 const LASTING: u32 = 5;
@@ -92,7 +92,7 @@ pub fn changes_of(
     what: &'static str,
 ) -> BoxStream<'static, ()> {
     let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
-    let check = Readiness::new().register("watch", "not listed yet");
+    let check = Checks::new().register("watch", "not listed yet");
     events(api, config, what, check)
         .filter_map(|event| std::future::ready((!matches!(event, Event::Init)).then_some(())))
         .boxed()
@@ -288,7 +288,7 @@ mod tests {
     async fn told(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
         let script =
             Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
-        let readiness = Readiness::new();
+        let readiness = Checks::new();
         let mut events = watched(&script, readiness.register("things", "not listed yet"));
         let mut told = Vec::new();
         loop {
@@ -364,7 +364,7 @@ mod tests {
         });
         let secrets: Api<PartialObjectMeta<Secret>> = Api::namespaced(Client::new(service, "n"), "n");
         let config = watcher::Config::default().fields("metadata.name=one");
-        let check = Readiness::new().register("secrets", "not listed yet");
+        let check = Checks::new().register("secrets", "not listed yet");
         let events = events(secrets, config, "secrets", check);
         let (uri, accept) = tokio::select! {
             () = events.for_each(|_| std::future::ready(())) => panic!("it ended"),

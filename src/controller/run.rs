@@ -29,7 +29,7 @@ use crate::cluster::fence::Fence;
 use crate::cluster::lease::Election;
 use crate::credentials::Store;
 use crate::process::exit::StartError;
-use crate::process::health::{self, Check, Liveness, Readiness};
+use crate::process::health::{self, Check, Checks};
 use crate::process::{listener, signals, telemetry};
 use crate::rules::Installation;
 use crate::rules::secret_contract::state::Evaluator;
@@ -55,8 +55,8 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
 
     let mut registry = Registry::default();
     let metrics = Metrics::register(&mut registry);
-    let readiness = Readiness::new();
-    tokio::spawn(listener::serve(listener, health::router(Liveness::new(), readiness.clone(), registry)));
+    let readiness = Checks::new();
+    tokio::spawn(listener::serve(listener, health::router(Checks::new(), readiness.clone(), registry)));
 
     let identity = identity();
     tracing::info!("covenant-controller {} starts as {identity}", env!("CARGO_PKG_VERSION"));
@@ -82,7 +82,7 @@ struct Controller {
     client: Client,
     store: Store,
     metrics: Metrics,
-    readiness: Readiness,
+    readiness: Checks,
     identity: String,
 }
 

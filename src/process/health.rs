@@ -25,55 +25,52 @@ use prometheus_client::registry::Registry;
 use super::metrics;
 use super::telemetry::{self, LogLevel};
 
-/// The named checks of a process. Clones share them.
+/// The named checks of one endpoint. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Readiness(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
-
-/// The checks of `/livez`: the same, for what only a restart can mend.
-pub type Liveness = Readiness;
+pub struct Checks(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
 
 /// One named check, held by what it is about.
 #[derive(Clone, Debug)]
 pub struct Check {
     name: String,
-    readiness: Readiness,
+    checks: Checks,
 }
 
-impl Readiness {
-    /// No checks yet: ready.
+impl Checks {
+    /// No checks yet, so all pass.
     pub fn new() -> Self {
         Self::default()
     }
 
     /// Adds the check `name` (lower case, words joined by `-`), failing for `reason` until it says otherwise.
     pub fn register(&self, name: impl Into<String>, reason: impl Into<String>) -> Check {
-        let check = Check { name: name.into(), readiness: self.clone() };
+        let check = Check { name: name.into(), checks: self.clone() };
         check.fail(reason);
         check
     }
 
     /// Whether every check passes.
-    pub fn is_ready(&self) -> bool {
-        self.checks().values().all(Result::is_ok)
+    pub fn all_pass(&self) -> bool {
+        self.lock().values().all(Result::is_ok)
     }
 
     /// Why the check `name` fails; `Ok(())` when it passes, `None` when there is no such check.
     pub fn state(&self, name: &str) -> Option<Result<(), String>> {
-        self.checks().get(name).cloned()
+        self.lock().get(name).cloned()
     }
 
-    fn checks(&self) -> MutexGuard<'_, BTreeMap<String, Result<(), String>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Result<(), String>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Sets the state of a check; true if it had another.
     fn write(&self, name: &str, state: Result<(), String>) -> bool {
-        self.checks().insert(name.to_owned(), state.clone()) != Some(state)
+        self.lock().insert(name.to_owned(), state.clone()) != Some(state)
     }
 
     /// The verdict. On failure or with `?verbose` it has one line for each check, as Kubernetes' components write them.
     fn answer(&self, endpoint: &str, RawQuery(query): RawQuery) -> Response {
-        let checks = self.checks();
+        let checks = self.lock();
         let mut text = String::new();
         for (name, state) in &*checks {
             let _ = match state {
@@ -94,7 +91,7 @@ impl Readiness {
 impl Check {
     /// The check passes from now on.
     pub fn pass(&self) {
-        if self.readiness.write(&self.name, Ok(())) {
+        if self.checks.write(&self.name, Ok(())) {
             tracing::info!("health check {} passes", self.name);
         }
     }
@@ -102,14 +99,14 @@ impl Check {
     /// The check fails from now on, for `reason`.
     pub fn fail(&self, reason: impl Into<String>) {
         let reason = reason.into();
-        if self.readiness.write(&self.name, Err(reason.clone())) {
+        if self.checks.write(&self.name, Err(reason.clone())) {
             tracing::debug!(error = reason, "health check {} fails", self.name);
         }
     }
 }
 
 /// The endpoints `/livez`, `/readyz`, `/readyz/<name>` and `/metrics`; `liveness` holds the checks of the first.
-pub fn router(liveness: Liveness, readiness: Readiness, registry: Registry) -> Router {
+pub fn router(liveness: Checks, readiness: Checks, registry: Registry) -> Router {
     Router::new()
         .route("/livez", get(|query| async move { liveness.answer("livez", query) }))
         .route("/readyz/{name}", get(one_check).with_state(readiness.clone()))
@@ -118,7 +115,7 @@ pub fn router(liveness: Liveness, readiness: Readiness, registry: Registry) -> R
         .route("/debug/flags/log-level", put(log_level))
 }
 
-async fn one_check(State(readiness): State<Readiness>, Path(name): Path<String>) -> Response {
+async fn one_check(State(readiness): State<Checks>, Path(name): Path<String>) -> Response {
     match readiness.state(&name) {
         Some(Ok(())) => "ok".into_response(),
         Some(Err(reason)) => (StatusCode::SERVICE_UNAVAILABLE, reason).into_response(),
@@ -158,8 +155,8 @@ mod tests {
 
     use super::*;
 
-    async fn ask(readiness: &Readiness, path: &str) -> (u16, String) {
-        let app = router(Liveness::new(), readiness.clone(), Registry::default());
+    async fn ask(readiness: &Checks, path: &str) -> (u16, String) {
+        let app = router(Checks::new(), readiness.clone(), Registry::default());
         let answer = app.oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap();
         let status = answer.status().as_u16();
         let body = answer.into_body().collect().await.unwrap().to_bytes();
@@ -168,7 +165,7 @@ mod tests {
 
     #[tokio::test]
     async fn readiness_names_what_is_missing() {
-        let readiness = Readiness::new();
+        let readiness = Checks::new();
         assert_eq!(ask(&readiness, "/readyz").await, (200, "ok".to_owned()));
         let contracts = readiness.register("contracts", "not listed yet");
         let leader = readiness.register("leader", "not elected yet");
@@ -182,12 +179,12 @@ mod tests {
         assert_eq!(ask(&readiness, "/readyz").await, (200, "ok".to_owned()));
         let verbose = "[+]contracts ok\n[+]leader ok\nreadyz check passed\n".to_owned();
         assert_eq!(ask(&readiness, "/readyz?verbose").await, (200, verbose));
-        assert!(readiness.is_ready());
+        assert!(readiness.all_pass());
     }
 
     #[tokio::test]
     async fn liveness_and_metrics_do_not_depend_on_readiness() {
-        let readiness = Readiness::new();
+        let readiness = Checks::new();
         readiness.register("contracts", "not listed yet");
         assert_eq!(ask(&readiness, "/livez").await, (200, "ok".to_owned()));
         assert_eq!(ask(&readiness, "/metrics").await, (200, "# EOF\n".to_owned()));
@@ -197,7 +194,7 @@ mod tests {
     async fn the_log_level_is_changed_from_here_alone() {
         let ask = async |from: [u8; 4], level: &'static str| {
             let request = Request::put("/debug/flags/log-level").body(Body::from(level)).unwrap();
-            let app = router(Liveness::new(), Readiness::new(), Registry::default());
+            let app = router(Checks::new(), Checks::new(), Registry::default());
             let app = app.layer(MockConnectInfo(SocketAddr::from((from, 40_000))));
             app.oneshot(request).await.unwrap().status().as_u16()
         };
@@ -209,9 +206,9 @@ mod tests {
 
     #[tokio::test]
     async fn liveness_fails_for_its_own_checks_alone() {
-        let liveness = Liveness::new();
+        let liveness = Checks::new();
         liveness.register("judging", "a review does not end");
-        let app = router(liveness, Readiness::new(), Registry::default());
+        let app = router(liveness, Checks::new(), Registry::default());
         let ask = async |path: &str| {
             let request = Request::get(path).body(Body::empty()).unwrap();
             app.clone().oneshot(request).await.unwrap().status().as_u16()

@@ -22,7 +22,7 @@ use super::metrics::{Counted, Metrics};
 use super::review::{Operation, Review, Unreadable};
 use super::spans::{Spans, TraceContext};
 use crate::cluster::view::View;
-use crate::process::health::{Check, Liveness, Readiness};
+use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
 
 /// Bodies over this size, in bytes, are judged alone, for a review can take thirty times its size in memory, and on a thread
@@ -122,8 +122,8 @@ impl Handler {
             timeouts,
             metrics,
             spans: None,
-            ready: Readiness::new().register("judging", HANGS),
-            alive: Liveness::new().register("judging", HANGS),
+            ready: Checks::new().register("judging", HANGS),
+            alive: Checks::new().register("judging", HANGS),
         }
     }
 
@@ -141,7 +141,7 @@ impl Handler {
 
     /// Adds the check `judging` to both, which fails while a review does not end.
     #[must_use]
-    pub fn with_health(self, liveness: &Liveness, readiness: &Readiness) -> Self {
+    pub fn with_health(self, liveness: &Checks, readiness: &Checks) -> Self {
         let (ready, alive) = (readiness.register("judging", HANGS), liveness.register("judging", HANGS));
         ready.pass();
         alive.pass();

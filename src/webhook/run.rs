@@ -14,7 +14,7 @@ use super::trust::Trust;
 use crate::cluster::client;
 use crate::cluster::view::View;
 use crate::process::exit::StartError;
-use crate::process::health::{Liveness, Readiness};
+use crate::process::health::Checks;
 use crate::process::{health, listener, signals, telemetry};
 
 /// Runs the webhook until the first signal to stop, then drains; a second signal stops at once.
@@ -34,7 +34,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let client = arguments.connect().await?;
     let signals = signals::termination()?;
 
-    let (liveness, readiness) = (Liveness::new(), Readiness::new());
+    let (liveness, readiness) = (Checks::new(), Checks::new());
     let serving = readiness.register("serving", "starting");
     let view = Arc::<View>::default();
     let _watches = view.watch(&client, &readiness);

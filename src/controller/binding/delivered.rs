@@ -18,7 +18,7 @@ use crate::api::{Kind, names, raw};
 use crate::binding::{Metadata, Outcome, StepName, Withdrawal};
 use crate::cluster::objects;
 use crate::cluster::watch;
-use crate::process::health::Readiness;
+use crate::process::health::Checks;
 use crate::rules::facts::ReadFailure;
 
 /// Wakes a Tenant when its Secret changes, until `ending`. Only metadata is watched, and only of what was delivered.
@@ -37,7 +37,7 @@ pub(super) async fn follow(shared: Arc<Shared>, scope: Option<String>, ending: C
         names::TENANT_UID_LABEL
     ));
     // Whoever may not list Secrets still delivers them.
-    let check = Readiness::new().register("delivered-secrets", "not listed yet");
+    let check = Checks::new().register("delivered-secrets", "not listed yet");
     let events = watch::events(api, config, "delivered secrets", check).take_until(ending.cancelled_owned());
     let changed = events.for_each(|event| {
         match event {

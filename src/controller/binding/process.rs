@@ -18,7 +18,7 @@ use crate::binding::Resource;
 use crate::cluster::events::Events;
 use crate::controller::metrics::Metrics;
 use crate::controller::{definitions, engine};
-use crate::process::health::Readiness;
+use crate::process::health::Checks;
 use crate::rules::Installation;
 
 /// Everything that the controllers of Instance, Database and Tenant stand on.
@@ -29,7 +29,7 @@ pub struct BindingProcess {
     pub(in crate::controller) namespace: String,
     /// The namespaces whose Tenants are looked at; none in it for all of them.
     pub(in crate::controller) scopes: Vec<Option<String>>,
-    pub(in crate::controller) readiness: Readiness,
+    pub(in crate::controller) readiness: Checks,
     pub(in crate::controller) metrics: Metrics,
     pub(in crate::controller) events: Events,
     pub(in crate::controller) observer: Arc<dyn Observe>,
@@ -42,7 +42,7 @@ impl BindingProcess {
             installation: Arc::default(),
             namespace: namespace.to_owned(),
             scopes: vec![None],
-            readiness: Readiness::new(),
+            readiness: Checks::new(),
             metrics: Metrics::register(&mut Registry::default()),
             events: Events::new(client.clone(), names::CONTROLLER, identity),
             observer,
@@ -51,7 +51,7 @@ impl BindingProcess {
     }
 
     /// What must be true before it has seen everything.
-    pub fn readiness(&self) -> Readiness {
+    pub fn readiness(&self) -> Checks {
         self.readiness.clone()
     }
 

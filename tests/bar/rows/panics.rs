@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use covenant::cluster::view::View;
 use covenant::pki::{Places, ServingPair};
-use covenant::process::health::{Liveness, Readiness};
+use covenant::process::health::Checks;
 use covenant::rules::Installation;
 use covenant::webhook::config::{Limits, Timeouts};
 use covenant::webhook::{Decision, Handler, Judge, Metrics, Review, Server, Tls, tls_config, validate};
@@ -42,7 +42,7 @@ pub(super) fn serve_with(
     rig: &Rig,
     judge: Judge,
     limits: Limits,
-    (liveness, readiness): (&Liveness, &Readiness),
+    (liveness, readiness): (&Checks, &Checks),
 ) -> (SocketAddr, CancellationToken) {
     let metrics = Metrics::register(&mut Registry::default());
     let timeouts = Timeouts::default();
@@ -73,7 +73,7 @@ fn every_hundredth(review: &Review, installation: &Installation, stores: &View) 
 }
 
 fn panics(rig: &Rig) -> Outcome {
-    let health = (&Liveness::new(), &Readiness::new());
+    let health = (&Checks::new(), &Checks::new());
     let (address, stop) = serve_with(rig, every_hundredth, Limits::default(), health);
     let endpoint = Endpoint::new(rig, address);
     std::panic::set_hook(Box::new(|_| ()));
@@ -109,7 +109,7 @@ fn first_hangs(review: &Review, installation: &Installation, stores: &View) -> D
 }
 
 fn hangs(rig: &Rig) -> Outcome {
-    let (liveness, readiness) = (Liveness::new(), Readiness::new());
+    let (liveness, readiness) = (Checks::new(), Checks::new());
     let (address, stop) = serve_with(rig, first_hangs, Limits::default(), (&liveness, &readiness));
     let endpoint = Endpoint::new(rig, address);
     let begun = std::time::Instant::now();
@@ -123,7 +123,7 @@ fn hangs(rig: &Rig) -> Outcome {
         others += usize::from(
             rig.runtime.block_on(endpoint.once(&good())).is_ok_and(|(answer, _)| answer["allowed"] == true),
         );
-        states.push((readiness.is_ready(), liveness.is_ready()));
+        states.push((readiness.all_pass(), liveness.all_pass()));
     }
     stop.cancel();
     let expected = [(true, true), (true, true), (false, true), (false, true), (false, false)];

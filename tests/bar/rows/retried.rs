@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use covenant::cluster::view::View;
-use covenant::process::health::{Liveness, Readiness};
+use covenant::process::health::Checks;
 use covenant::rules::Installation;
 use covenant::webhook::config::Limits;
 use covenant::webhook::{Decision, Review, validate};
@@ -44,7 +44,7 @@ fn slow(review: &Review, installation: &Installation, stores: &View) -> Decision
 fn retried(rig: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let limits = Limits { concurrent_reviews: 1, queued_reviews: 0, ..Limits::default() };
-        let health = (&Liveness::new(), &Readiness::new());
+        let health = (&Checks::new(), &Checks::new());
         let (address, stop) = serve_with(rig, slow, limits, health);
         cluster.covenant.configure("Fail", address.port(), &rig.authority.cert_pem());
         cluster.until("the full webhook is asked", &good_contract("again"), |answer| {

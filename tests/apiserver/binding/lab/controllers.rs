@@ -63,7 +63,7 @@ pub fn start(kubeconfig: &Path, observer: impl FnOnce(&Client) -> Arc<dyn Observ
         let readiness = process.readiness();
         process.start(tasks, stop);
         let ready = async {
-            while !readiness.is_ready() {
+            while !readiness.all_pass() {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
