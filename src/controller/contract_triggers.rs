@@ -13,6 +13,7 @@ use kube::{Api, Client, ResourceExt as _};
 
 use super::contracts::Contracts;
 use super::engine::{Key, Trigger};
+use super::queue::Priority;
 use super::references::{EXTERNAL_SECRET, References, Referent, SECRET};
 use crate::api::Kind;
 use crate::cluster::watch;
@@ -78,7 +79,8 @@ pub(super) fn contracts(
             (Event::InitDone, _) if std::mem::take(&mut is_first_list) => contracts.pods.slots.listed(),
             _ => {}
         }
-        std::future::ready(due.map(if is_first_list { Trigger::Resync } else { Trigger::Changed }))
+        let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
+        std::future::ready(due.map(|contract| (contract, priority)))
     });
     due.boxed()
 }
@@ -122,8 +124,8 @@ fn due(
 ) -> impl Stream<Item = Trigger> + Send {
     let mut follower = Follower { watched, references, versions: HashMap::new() };
     events.flat_map(move |event| {
-        let trigger = if matches!(event, Event::InitDone) { Trigger::Resync } else { Trigger::Changed };
-        stream::iter(follower.follow(&event)).map(trigger)
+        let priority = if matches!(event, Event::InitDone) { Priority::Routine } else { Priority::Urgent };
+        stream::iter(follower.follow(&event)).map(move |contract| (contract, priority))
     })
 }
 

@@ -15,6 +15,7 @@ use super::engine::{Key, Next, Reconciler, panicked};
 use super::last_secret::LastSecret;
 use super::metrics::Metrics;
 use super::pods::{Counts, Pass, Pods, Waker};
+use super::queue::LONGEST_DELAY;
 use super::references::{References, Referent};
 use super::retry::spread;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
@@ -280,20 +281,20 @@ impl Contracts {
         let seed = format!("{namespace}/{name}");
         if judged.facts.is_none() {
             // Nothing is read and, as a rule, nothing written: but a status that somebody else wrote is put right.
-            return Next::After(spread(self.recheck, JITTER, &seed));
+            return Next::Routine(spread(self.recheck, JITTER, &seed));
         }
         let until = |instant: Timestamp| Duration::try_from(instant.duration_since(now)).unwrap_or_default();
         let scheduled = until(status::next_check(status, self.interval(), now));
-        let mut next = scheduled + spread(self.recheck, JITTER, &seed).saturating_sub(self.recheck);
-        for change in [judged.report.next_change, pods_change].into_iter().flatten() {
-            next = next.min(until(change));
+        let routine = scheduled + spread(self.recheck, JITTER, &seed).saturating_sub(self.recheck);
+        let retry = judged.report.unreadable().map(|reason| {
+            spread(if reason == ContractReason::AccessDenied { DENIED } else { UNANSWERED }, JITTER, &seed)
+        });
+        let changes = [judged.report.next_change, pods_change].into_iter().flatten().map(until);
+        match changes.chain(retry).min() {
+            // A routine pass may be late, so it must not stand in for one that is due soon after it.
+            Some(pause) if pause < routine + LONGEST_DELAY => Next::After(pause.min(routine)),
+            _ => Next::Routine(routine),
         }
-        match judged.report.unreadable() {
-            Some(ContractReason::AccessDenied) => next = next.min(spread(DENIED, JITTER, &seed)),
-            Some(_) => next = next.min(spread(UNANSWERED, JITTER, &seed)),
-            None => {}
-        }
-        Next::After(next)
     }
 
     fn interval(&self) -> SignedDuration {

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::metrics::Metrics;
-use super::queue::Queue;
+use super::queue::{Priority, Queue};
 use super::retry;
 use crate::api::Kind;
 use crate::cluster::request::{FailureClass, RequestError};
@@ -21,13 +21,12 @@ use crate::rules::facts::ReadFailure;
 /// A namespace, empty for an object without one, with a name in it.
 pub(super) type Key = (String, String);
 
-/// Why a pass over an object is due now.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Trigger {
-    /// It has changed, or something that it depends on.
-    Changed(Key),
-    /// A watch has begun anew and may have missed a change. These come by the thousand, so changes go first.
-    Resync(Key),
+/// An object that is due now.
+pub(super) type Trigger = (Key, Priority);
+
+/// An object that has changed, or something that it depends on.
+pub(super) const fn urgent(object: Key) -> Trigger {
+    (object, Priority::Urgent)
 }
 
 /// When the next pass over an object is due if nothing changes.
@@ -37,6 +36,8 @@ pub(super) enum Next {
     Change,
     /// After this time.
     After(Duration),
+    /// After this time, or later where other passes are more urgent.
+    Routine(Duration),
 }
 
 /// One pass over one object of a kind.
@@ -61,28 +62,29 @@ pub(super) async fn run<R: Reconciler>(
     let mut failures = HashMap::new();
     let mut passes = FuturesUnordered::new();
     loop {
+        // Routine passes get a quarter of the workers. More would keep the API server busy, and changes waiting.
+        let is_busy = passes.len() >= R::CONCURRENCY.div_ceil(4);
         tokio::select! {
             // Changes are taken in before a pass begins, so that several of one object cost one pass.
             biased;
             () = stop.cancelled() => break,
             Some((object, outcome)) = passes.next() => {
                 queue.done(&object);
-                let pause = match outcome {
+                let next = match outcome {
                     Ok(next) => {
                         failures.remove(&object);
-                        if let Next::After(pause) = next { Some(pause) } else { None }
+                        next
                     }
-                    Err(error) => failed(kind, &object, &error, &mut failures),
+                    Err(error) => failed(kind, &object, &error, &mut failures).map_or(Next::Change, Next::After),
                 };
-                if let Some(pause) = pause {
-                    queue.add(object, Instant::now() + pause);
+                match next {
+                    Next::Change => {}
+                    Next::After(pause) => queue.add(object, Instant::now() + pause, Priority::Urgent),
+                    Next::Routine(pause) => queue.add(object, Instant::now() + pause, Priority::Routine),
                 }
             }
-            Some(trigger) = due.next() => match trigger {
-                Trigger::Changed(object) => queue.changed(object, Instant::now()),
-                Trigger::Resync(object) => queue.add(object, Instant::now()),
-            },
-            object = queue.next(), if passes.len() < R::CONCURRENCY => {
+            Some((object, priority)) = due.next() => queue.add(object, Instant::now(), priority),
+            object = queue.next(is_busy), if passes.len() < R::CONCURRENCY => {
                 passes.push(pass(kind, reconciler, object, metrics));
             }
         }
@@ -174,8 +176,8 @@ mod tests {
     async fn a_change_does_not_wait_for_a_resync() {
         let (metrics, stop) = (Metrics::register(&mut Registry::default()), CancellationToken::new());
         let (recording, key) = (Recording::default(), |name: &str| (String::new(), name.to_owned()));
-        let resync = (0..100).map(|number| Trigger::Resync(key(&number.to_string())));
-        let due = stream::iter(resync.chain([Trigger::Changed(key("changed"))]));
+        let resync = (0..100).map(|number| (key(&number.to_string()), Priority::Routine));
+        let due = stream::iter(resync.chain([(key("changed"), Priority::Urgent)]));
         let all = async {
             while recording.0.lock().unwrap().len() < 101 {
                 tokio::task::yield_now().await;
@@ -195,7 +197,7 @@ mod tests {
         let running = tokio::spawn(async move {
             let due =
                 ["panics", "fails", "again", "good", "good"].map(|name| ("n".to_owned(), name.to_owned()));
-            let due = stream::iter(due).map(Trigger::Changed).chain(stream::pending());
+            let due = stream::iter(due).map(urgent).chain(stream::pending());
             run(Kind::SecretContract, &*passes, due, &metrics, &ending).await;
         });
         let enough = async {

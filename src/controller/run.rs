@@ -212,7 +212,7 @@ impl Controller {
         let kind = Kind::SecretContract;
         let check = self.check(kind.plural(), scope);
         let own = contract_triggers::contracts(contracts.clone(), namespace, check.clone());
-        let woken = woken.map(engine::Trigger::Changed).boxed();
+        let woken = woken.map(engine::urgent).boxed();
         let due = stream::select_all(built_in.into_iter().chain([external_secrets, own, woken]));
         let (client, metrics, ending) = (self.client.clone(), self.metrics.clone(), ending.clone());
         async move {

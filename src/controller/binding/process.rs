@@ -68,7 +68,7 @@ impl BindingProcess {
             let Some(kind) = resource.kind() else { continue };
             let binding = Binding { kind, resource, shared: shared.clone(), waits: Mutex::default() };
             let (metrics, ending) = (process.metrics.clone(), ending.clone());
-            let due = due.map(engine::Trigger::Changed);
+            let due = due.map(engine::urgent);
             tasks.spawn(async move { engine::run(kind, &binding, due, &metrics, &ending).await });
         }
         let register = |name| process.readiness.register(name, "not listed yet");
