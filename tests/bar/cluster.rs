@@ -6,14 +6,14 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
-use covenant::controlplane::Signal;
+use covenant::controlplane::{ControlPlane, Signal};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::row::Outcome;
 use crate::support::installation::Installation;
 use crate::support::rest::{Answer, Rest};
-use crate::support::{self, Finished as _, eventually};
+use crate::support::{self, Finished as _, audit, eventually};
 
 /// The cluster with Covenant in it.
 pub(crate) struct Cluster {
@@ -26,12 +26,13 @@ pub(crate) struct Cluster {
 /// row is skipped.
 pub(crate) fn on_cluster(check: impl FnOnce(&'static Cluster) -> Outcome) -> Outcome {
     static SHARED: OnceLock<Result<Cluster, String>> = OnceLock::new();
-    run(SHARED.get_or_init(Cluster::start), check)
+    run(SHARED.get_or_init(|| Cluster::start(&audit::FLAGS)), check)
 }
 
-/// Runs a check on a cluster that ends with it. Starting one is much quicker than deleting thousands of objects.
-pub(crate) fn on_own_cluster(check: impl FnOnce(&Cluster) -> Outcome) -> Outcome {
-    run(&Cluster::start(), check)
+/// Runs a check on a cluster that ends with it, whose API server has these flags. Starting one is much quicker than deleting
+/// thousands of objects.
+pub(crate) fn on_own_cluster(flags: &[&str], check: impl FnOnce(&Cluster) -> Outcome) -> Outcome {
+    run(&Cluster::start(flags), check)
 }
 
 fn run<'a>(cluster: &'a Result<Cluster, String>, check: impl FnOnce(&'a Cluster) -> Outcome) -> Outcome {
@@ -45,9 +46,9 @@ fn run<'a>(cluster: &'a Result<Cluster, String>, check: impl FnOnce(&'a Cluster)
 }
 
 impl Cluster {
-    fn start() -> Result<Self, String> {
-        support::binaries()?;
-        let covenant = Installation::new();
+    fn start(flags: &[&str]) -> Result<Self, String> {
+        let covenant =
+            Installation::on(ControlPlane::start(&support::binaries()?, flags).expect("a control plane"));
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let rest = runtime.block_on(Rest::to(&covenant.plane));

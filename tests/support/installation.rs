@@ -53,7 +53,11 @@ fn make_certificate(folder: &Path) -> String {
 impl Installation {
     /// One that the caller has for itself.
     pub fn new() -> Self {
-        let plane = start_control_plane().expect("a control plane");
+        Self::on(start_control_plane().expect("a control plane"))
+    }
+
+    /// The same on a control plane that the caller has started.
+    pub fn on(plane: ControlPlane) -> Self {
         let (port, health_port) = (free_port(), free_port());
         let bundle = make_certificate(plane.folder());
         let installation = Self { plane, port, health_port, bundle };

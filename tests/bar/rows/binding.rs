@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::cpu;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::audit::audit;
+use crate::support::audit::{self, audit};
 use crate::support::eventually;
 use crate::support::health::ask;
 
@@ -113,7 +113,7 @@ fn make(cluster: &Cluster) {
 }
 
 fn many(_: &Rig) -> Outcome {
-    on_own_cluster(|cluster| {
+    on_own_cluster(&audit::FLAGS, |cluster| {
         cluster.namespace(NAMESPACE);
         let spec = json!({
             "endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"},

@@ -141,7 +141,8 @@ fn listening(port: u16) -> u32 {
 }
 
 fn many(_: &Rig) -> Outcome {
-    on_own_cluster(|cluster| {
+    // Without an audit log: to write every status into it takes the API server's time, which shares the machine.
+    on_own_cluster(&[], |cluster| {
         for number in 0..NAMESPACES {
             cluster.namespace(&namespace(number));
         }
