@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use clap::error::ErrorKind;
 
-use super::exit::StartError;
+use super::exit::{StartError, one_line};
 use super::telemetry::{LogFormat, LogLevel};
 use crate::api::names;
 use crate::format;
@@ -96,13 +96,13 @@ pub fn parse<F: clap::Parser>(arguments: impl IntoIterator<Item = OsString>) -> 
     })
 }
 
-/// What is wrong, in clap's words, without the usage text and without the advice to pass an unknown flag as a value.
+/// What is wrong, on one line in clap's words, without the usage text and without the advice to pass an unknown flag as a value.
 pub fn wrong(error: &clap::Error) -> String {
     let rendered = error.render().to_string();
     let is_end =
         |text: &str| ["Usage:", "For more", "  tip: to pass "].iter().any(|end| text.starts_with(end));
     let paragraphs = rendered.trim_start_matches("error: ").split("\n\n").take_while(|text| !is_end(text));
-    paragraphs.map(|text| text.trim_start_matches("  tip: ").trim_end()).collect::<Vec<_>>().join("; ")
+    paragraphs.map(|text| one_line(text.trim_start_matches("  tip: "))).collect::<Vec<_>>().join("; ")
 }
 
 /// A Go duration from `least` to `most`, for `value_parser`.
