@@ -35,7 +35,8 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
             format!("{here} annotate --overwrite secret {secret} {annotation}=$(date -u +%Y-%m-%dT%H:%M:%SZ)")
         }
         (R::RotationTimeMissing | R::RotationTimeInvalid | R::RotationTimeInFuture, _) => {
-            format!("{here} annotate --overwrite secret {secret} {annotation}=2026-10-10T08:30:00Z")
+            // Only the user knows the time, and an example would be pasted as it is.
+            format!("{here} annotate --overwrite secret {secret} {annotation}=TIME")
         }
         _ => return None,
     })
