@@ -52,7 +52,7 @@ fn awaited(server: &Server, subjects: &[Subject]) -> Result<Option<String>, Fail
     let contracts: Vec<_> = subjects.iter().filter(|subject| subject.kind == Kind::SecretContract).collect();
     let unknown_rotation = |failure| Some(format!("whether a rotation is pending is not known: {failure}"));
     // Before the versions are compared, so that a rotation that ends meanwhile shows in them.
-    if let Some(rotation) = pending_rotation(server, &contracts).unwrap_or_else(unknown_rotation) {
+    if let Some(rotation) = pending_rotation(server, subjects, &contracts).unwrap_or_else(unknown_rotation) {
         return Ok(Some(rotation));
     }
     for Subject { report, object, .. } in &contracts {
@@ -86,7 +86,9 @@ fn awaited_in_status(Subject { kind, object, report, .. }: &Subject) -> Option<S
     let title = report.title();
     let SecretContractStatus { conditions, workload_findings, .. } = stored(object);
     let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
-    if !report.is_ready() {
+    if report.is_deleted && !report.is_ready() {
+        Some(format!("{title} is being deleted"))
+    } else if !report.is_ready() {
         Some(format!("{title} is not Ready"))
     } else if *kind == Kind::PostgreSQLDatabase && awaits_rotation(object) {
         Some(format!("the new password of {title} is not set"))
@@ -101,27 +103,33 @@ fn awaited_in_status(Subject { kind, object, report, .. }: &Subject) -> Option<S
     }
 }
 
-/// A new password that is not set or not delivered yet, of a database whose Secret one of the contracts is about.
-fn pending_rotation(server: &Server, contracts: &[&Subject]) -> Result<Option<String>, ReadFailure> {
+/// A new password that is not set or not delivered yet, for one of the Tenants or for the Secret of one of the contracts.
+fn pending_rotation(
+    server: &Server,
+    subjects: &[Subject],
+    contracts: &[&Subject],
+) -> Result<Option<String>, ReadFailure> {
+    let named = subjects.iter().filter(|subject| subject.kind == Kind::PostgreSQLTenant);
+    let mut tenants: Vec<Value> = named.map(|tenant| tenant.object.clone()).collect();
     for contracts in contracts.chunk_by(|one, next| one.report.namespace == next.report.namespace) {
         let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
-        for tenant in if_visible(server.list(Kind::PostgreSQLTenant, namespace))? {
-            let secret = text_at(&tenant, "/status/secretName");
-            if !contracts.iter().any(|one| text_at(&one.object, "/spec/secretRef/name") == secret) {
-                continue;
+        let delivers = |tenant: &Value| {
+            let secret = text_at(tenant, "/status/secretName");
+            contracts.iter().any(|one| text_at(&one.object, "/spec/secretRef/name") == secret)
+        };
+        let listed = if_visible(server.list(Kind::PostgreSQLTenant, namespace))?;
+        tenants.extend(listed.into_iter().filter(delivers));
+    }
+    for tenant in &tenants {
+        let name = text_at(tenant, "/status/databaseRef/name");
+        if !name.is_empty()
+            && let Some(database) = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
+        {
+            if awaits_rotation(&database) {
+                return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not set")));
             }
-            let name = text_at(&tenant, "/status/databaseRef/name");
-            if !name.is_empty()
-                && let Some(database) = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
-            {
-                if awaits_rotation(&database) {
-                    return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not set")));
-                }
-                if text_at(&database, "/status/rotation") != text_at(&tenant, "/status/rotation") {
-                    return Ok(Some(format!(
-                        "the new password of PostgreSQLDatabase {name} is not delivered"
-                    )));
-                }
+            if text_at(&database, "/status/rotation") != text_at(tenant, "/status/rotation") {
+                return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not delivered")));
             }
         }
     }

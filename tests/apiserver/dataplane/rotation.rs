@@ -141,8 +141,14 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
     let told = wait(lab.plane().kubeconfig());
     assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
+    let wait_for_tenant = |limit: &str| {
+        let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit];
+        run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", lab.plane().kubeconfig()), "")
+    };
+    let told = wait_for_tenant("0s");
+    assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
     lab.rig.clear();
-    lab.until(TENANT, "shop", "delivered", |tenant| tenant["status"]["rotation"] == "1");
+    assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));
     let told = wait(lab.plane().kubeconfig());
     assert!(told.code == 1 && told.err.contains("has not seen the latest Secret"), "{}", told.err);
