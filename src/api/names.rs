@@ -104,3 +104,8 @@ pub const CLAIM_ENTRY: &str = "claim.database.ayatori.ddupan.top";
 pub const PROTECT_ENTRY: &str = "protect.database.ayatori.ddupan.top";
 /// Every entry of the webhook configuration that leads to the webhook, in the order of shipping.
 pub const WEBHOOK_ENTRIES: [&str; 3] = [CONTRACT_ENTRY, CLAIM_ENTRY, PROTECT_ENTRY];
+
+/// The name that API servers ask for when they call the webhook's Service in `namespace`. Its certificate must cover it.
+pub fn webhook_host(namespace: &str) -> String {
+    format!("{WEBHOOK}.{namespace}.svc")
+}

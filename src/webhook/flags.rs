@@ -134,9 +134,4 @@ impl Arguments {
     pub(super) fn timeouts(&self) -> Timeouts {
         Timeouts { drain_delay: self.drain_delay, drain_timeout: self.drain_timeout, ..Timeouts::default() }
     }
-
-    /// The name that API servers ask for when they call a Service.
-    pub(super) fn service_name(&self) -> String {
-        format!("{}.{}.svc", names::WEBHOOK, self.shared.namespace)
-    }
 }

@@ -11,6 +11,7 @@ use super::metrics::Metrics;
 use super::server::Server;
 use super::spans::Spans;
 use super::trust::Trust;
+use crate::api::names;
 use crate::cluster::client;
 use crate::cluster::view::View;
 use crate::process::exit::StartError;
@@ -25,7 +26,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let certificates = Certificates::start(
         arguments.source().await?,
         arguments.client_ca_file.clone(),
-        arguments.service_name(),
+        names::webhook_host(&arguments.shared.namespace),
         metrics.clone(),
     )
     .await?;

@@ -113,7 +113,7 @@ impl Process {
     async fn issue(&self, stored: &Stored, validity: Validity) -> Result<Outcome, pki::Error> {
         let value = |key| stored.authority.value(key).unwrap_or_default();
         let authority = Authority::from_pem(value(CERTIFICATE), value(KEY))?;
-        let name = &self.service_name();
+        let name = &names::webhook_host(&self.namespace);
         let request = LeafRequest::serving(name, validity.not_before, validity.not_after)
             .dns_name(name)
             .dns_name(&format!("{name}.cluster.local"));

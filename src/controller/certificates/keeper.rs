@@ -8,6 +8,7 @@ use super::Process;
 use super::execute::Outcome;
 use super::observe::{self, Stored};
 use super::repairs::{self, Repairs};
+use crate::api::names;
 use crate::authority::{Memory, Mode, Observed, Step, plan};
 use crate::controller::flags::{Certificates, signed};
 use crate::process::clock;
@@ -60,7 +61,7 @@ impl Keeper {
             Certificates::External => (Mode::External, None),
             Certificates::SelfManaged => {
                 let stored = Stored::read(client, namespace, &mut problems).await;
-                let name = process.service_name();
+                let name = names::webhook_host(namespace);
                 let parse = |stored: &Stored| stored.parse(&name, configuration.as_ref(), clock::now());
                 (Mode::SelfManaged(stored.as_ref().map(parse).map(Box::new)), stored)
             }

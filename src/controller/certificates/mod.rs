@@ -52,11 +52,6 @@ impl Process {
         tasks.spawn(ending.clone().run_until_cancelled_owned(Keeper::default().run(self)));
     }
 
-    /// The name that API servers ask for.
-    fn service_name(&self) -> String {
-        format!("{}.{}.svc", names::WEBHOOK, self.namespace)
-    }
-
     /// Something each time that one of the objects may have changed.
     fn changes(&self) -> BoxStream<'static, ()> {
         let resource = ApiResource::erase::<ValidatingWebhookConfiguration>(&());
