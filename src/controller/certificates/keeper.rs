@@ -9,7 +9,7 @@ use super::execute::Outcome;
 use super::observe::{self, Stored};
 use super::repairs::{self, Repairs};
 use crate::api::names;
-use crate::authority::{Memory, Mode, Observed, Step, plan};
+use crate::authority::{Entry, Memory, Mode, Observed, Step, plan};
 use crate::controller::flags::{Certificates, signed};
 use crate::process::clock;
 
@@ -37,8 +37,9 @@ impl Keeper {
     /// Goes on for ever.
     pub(super) async fn run(mut self, process: Process) {
         let (mut changes, started) = (process.changes(), Instant::now());
+        let shipped = observe::shipped(&process.namespace);
         loop {
-            let pause = self.pass(&process, started).await;
+            let pause = self.pass(&process, &shipped, started).await;
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 Some(()) = changes.next() => {
@@ -50,7 +51,7 @@ impl Keeper {
     }
 
     /// One pass; how long to wait until the next.
-    async fn pass(&mut self, process: &Process, started: Instant) -> Duration {
+    async fn pass(&mut self, process: &Process, shipped: &[Entry], started: Instant) -> Duration {
         let Process { client, namespace, .. } = process;
         let mut problems = Vec::new();
         let configuration = observe::configuration(client, &mut self.memory, &mut problems).await;
@@ -70,7 +71,7 @@ impl Keeper {
             now: clock::now(),
             lifetimes: process.lifetimes,
             mode,
-            shipped: observe::shipped(namespace),
+            shipped: shipped.to_vec(),
             configuration,
             memory: self.memory.clone(),
         };
