@@ -22,42 +22,29 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("api", &["format", "go"]),
     ("rules", &["api", "format", "go"]),
     ("status", &["rules", "api", "format", "go"]),
-    ("binding", &["rules", "api", "format", "go"]),
-    ("authority", &["api"]),
-    ("provision", &["rules", "api", "format", "go"]),
-    ("pods", &["rules", "api"]),
     ("pki", &[]),
     ("process", &["status", "rules", "api", "format", "go"]),
     ("cluster", &["process", "status", "rules", "api", "format", "go"]),
-    ("postgres", &["provision", "process", "rules", "api", "format", "go"]),
-    ("credentials", &["provision", "cluster", "process", "rules", "api", "format", "go"]),
     ("controlplane", &["pki", "process", "api"]),
     ("webhook", &["cluster", "process", "pki", "status", "rules", "api", "format", "go"]),
-    (
-        "controller",
-        &[
-            "postgres",
-            "credentials",
-            "cluster",
-            "process",
-            "pki",
-            "status",
-            "binding",
-            "authority",
-            "provision",
-            "pods",
-            "rules",
-            "api",
-            "format",
-            "go",
-        ],
-    ),
+    ("controller", &["cluster", "process", "pki", "status", "rules", "api", "format", "go"]),
     ("cli", &["cluster", "process", "pki", "controlplane", "status", "rules", "api", "format", "go"]),
 ];
 
-/// The modules that compile without any feature: facts in, findings out.
-const PURE: &[&str] =
-    &["go", "format", "api", "rules", "status", "binding", "authority", "provision", "pods"];
+/// The folders that compile without any feature: facts in, findings or steps out.
+const PURE: &[&str] = &[
+    "go",
+    "format",
+    "api",
+    "rules",
+    "status",
+    "controller/certificates/plan",
+    "controller/contract/restart",
+    "controller/database/binding",
+    "controller/database/provision",
+];
+/// What carries out a plan, inside the planner's folder.
+const EXECUTORS: &[&str] = &["controller/contract/restart/execute"];
 
 /// What a pure module must not name, and why.
 const BANNED_IN_PURE: &[(&str, &str)] = &[
@@ -87,6 +74,12 @@ struct Source {
     /// The top-level module; `lib` and `bin` stand for themselves.
     module: String,
     text: String,
+}
+
+impl Source {
+    fn is_in(&self, folders: &[&str]) -> bool {
+        folders.iter().any(|folder| self.path.starts_with(folder))
+    }
 }
 
 fn sources() -> Vec<Source> {
@@ -175,7 +168,7 @@ fn arrows_never_point_left() {
 #[test]
 fn pure_modules_have_no_clock_no_io_and_no_log() {
     let mut wrong = String::new();
-    for source in sources().iter().filter(|source| PURE.contains(&source.module.as_str())) {
+    for source in sources().iter().filter(|source| source.is_in(PURE) && !source.is_in(EXECUTORS)) {
         for (line, text) in code(source) {
             for (word, why) in BANNED_IN_PURE {
                 if text.contains(word) {

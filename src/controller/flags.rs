@@ -5,9 +5,9 @@ use std::time::Duration;
 use clap::builder::BoolishValueParser;
 use jiff::SignedDuration;
 
-use crate::credentials::{Backend, OpenBao, OpenBaoFlags};
+use crate::controller::contract::restart::plan;
+use crate::controller::database::credentials::{Backend, OpenBao, OpenBaoFlags};
 use crate::go::regexp::STEPS_PER_SECRET;
-use crate::pods::plan;
 use crate::process::exit::StartError;
 use crate::process::flags::{SharedFlags, dns_label, duration_between};
 use crate::rules::secret_contract::state::Settings;

@@ -13,9 +13,9 @@ use prometheus_client::registry::Registry;
 use crate::api::Kind;
 use crate::api::conditions::ConditionStatus;
 use crate::api::secret_contract::RestartState;
-use crate::authority;
-use crate::binding::StepName;
 use crate::cluster::request::FailureClass;
+use crate::controller::certificates;
+use crate::controller::database::binding::StepName;
 use crate::process::metrics::{Labels, add};
 
 /// From a pass that only looks to one that meets the limits of evaluation, in seconds.
@@ -26,7 +26,7 @@ type Phases = HashMap<(Kind, String, String), String>;
 
 /// All figures of the controller. Clones share them.
 #[derive(Clone)]
-pub(super) struct Metrics {
+pub(crate) struct Metrics {
     seconds: Family<Labels<1>, Histogram, fn() -> Histogram>,
     errors: Family<Labels<2>, Counter>,
     writes: Family<Labels<1>, Counter>,
@@ -87,7 +87,7 @@ impl Metrics {
             phases: Arc::default(),
         };
         // What never happened is shown as 0, so that its first time is an increase.
-        for field in authority::FIELDS {
+        for field in certificates::plan::FIELDS {
             drop(metrics.configuration_repairs.get_or_create(&[("field", field)]));
         }
         for state in [RestartState::Running, RestartState::Done, RestartState::Stuck, RestartState::Reverted]

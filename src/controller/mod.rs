@@ -1,26 +1,27 @@
-//! The controllers: gather facts, decide by the rules, act, report. No rule lives here.
+//! The controllers, one folder each: [`contract`], [`database`] and [`certificates`]. `runtime` runs their reconciles, and
+//! `run` is the whole process.
 //!
-//! [`run`] is the whole process. Each kind has a reconciler that does one pass over one object; [`engine`] watches the
-//! kind, decides when a pass is due, and survives whatever a pass does.
+//! Each has a planner that decides without I/O. The planners compile without any feature; the modules that do I/O need the
+//! feature `controller`.
 
-mod binding;
-mod certificates;
-mod contract_triggers;
-mod contracts;
-mod definitions;
-mod engine;
+pub mod certificates;
+pub mod contract;
+pub mod database;
+#[cfg(feature = "controller")]
 mod flags;
-mod last_secret;
+#[cfg(feature = "controller")]
 mod metrics;
-mod pods;
-mod queue;
-mod references;
-mod retry;
+pub(crate) mod moved;
+#[cfg(feature = "controller")]
 mod run;
-mod servers;
+#[cfg(feature = "controller")]
+mod runtime;
 
-pub use binding::{BindingProcess, Observe};
-pub use certificates::Process as CertificatesProcess;
-pub use flags::{Certificates, Flags};
-pub use run::run;
-pub use servers::Servers;
+#[cfg(feature = "controller")]
+pub use self::{
+    certificates::Process as CertificatesProcess,
+    database::backend::Servers,
+    database::reconcile::{BindingProcess, Observe},
+    flags::{Certificates, Flags},
+    run::run,
+};

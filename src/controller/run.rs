@@ -12,22 +12,22 @@ use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::binding::BindingProcess;
 use super::certificates::Process as CertificatesProcess;
-use super::contract_triggers::{self, Watched};
-use super::contracts::Contracts;
+use super::contract::reconcile::Contracts;
+use super::contract::restart::execute::Pods;
+use super::contract::watches::{self, Watched};
+use super::database::backend::Servers;
+use super::database::reconcile::BindingProcess;
 use super::flags::Flags;
 use super::metrics::Metrics;
-use super::pods::Pods;
-use super::servers::Servers;
-use super::{definitions, engine};
+use super::runtime::{crds, engine};
 use crate::api::{Kind, names};
-use crate::authority::Lifetimes;
 use crate::cluster::client;
 use crate::cluster::events::Events;
 use crate::cluster::fence::Fence;
 use crate::cluster::lease::Election;
-use crate::credentials::Store;
+use crate::controller::certificates::plan::Lifetimes;
+use crate::controller::database::credentials::Store;
 use crate::process::exit::StartError;
 use crate::process::health::{self, Check, Checks};
 use crate::process::{listener, signals, telemetry};
@@ -200,9 +200,9 @@ impl Controller {
         let namespace = scope.map(String::as_str);
         let built_in = Watched::BUILT_IN.map(|watched| {
             let (check, references) = (self.check(watched.plural, scope), contracts.references.clone());
-            contract_triggers::built_in(watched, &self.client, namespace, check, references)
+            watches::built_in(watched, &self.client, namespace, check, references)
         });
-        let external_secrets = contract_triggers::external_secrets(
+        let external_secrets = watches::external_secrets(
             &installation.external_secret_api_versions,
             &self.client,
             namespace,
@@ -211,12 +211,12 @@ impl Controller {
         );
         let kind = Kind::SecretContract;
         let check = self.check(kind.plural(), scope);
-        let own = contract_triggers::contracts(contracts.clone(), namespace, check.clone());
+        let own = watches::contracts(contracts.clone(), namespace, check.clone());
         let woken = woken.map(engine::urgent).boxed();
         let due = stream::select_all(built_in.into_iter().chain([external_secrets, own, woken]));
         let (client, metrics, ending) = (self.client.clone(), self.metrics.clone(), ending.clone());
         async move {
-            if definitions::are_served(&client, kind, &[check], &ending).await {
+            if crds::are_served(&client, kind, &[check], &ending).await {
                 engine::run(kind, &*contracts, due, &metrics, &ending).await;
             }
         }

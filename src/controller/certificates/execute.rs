@@ -5,10 +5,10 @@ use serde_json::json;
 use super::observe::{CERTIFICATE, FORMER_UNTIL, KEY, NEXT_CERTIFICATE, NEXT_KEY, Stored, TRUSTED};
 use super::{Process, canary};
 use crate::api::{Kind, names};
-use crate::authority::{Former, Step, Validity};
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::controller::certificates::plan::{Former, Step, Validity};
 use crate::pki::{self, Authority, LeafRequest};
 use crate::rules::facts::ReadFailure;
 

@@ -9,7 +9,7 @@ use super::execute::Outcome;
 use super::observe::{self, Stored};
 use super::repairs::{self, Repairs};
 use crate::api::names;
-use crate::authority::{Entry, Memory, Mode, Observed, Step, plan};
+use crate::controller::certificates::plan::{Entry, Memory, Mode, Observed, Step, plan};
 use crate::controller::flags::{Certificates, signed};
 use crate::process::clock;
 

@@ -1,70 +1,21 @@
-//! Keeps the webhook's certificates and its configuration, as the leader: [`authority`](crate::authority) decides, here it is
-//! read and carried out.
+//! The controller of the webhook's certificates and its configuration: [`plan`] decides, the other modules read and write.
 //!
-//! A pass reads the configuration and, where the controller is its own authority, the two Secrets, and does one step. It
-//! comes when one of them changes, when the plan says so, and every 45 s, since what is due depends on the wall clock.
+//! A reconcile reads the configuration and, where the controller is the CA, the two Secrets, and takes one step. It runs when
+//! one of them changes, when the plan asks for it, and every 45 s, because what is due depends on the wall clock.
 
+#[cfg(feature = "controller")]
 mod canary;
+#[cfg(feature = "controller")]
 mod execute;
+#[cfg(feature = "controller")]
 mod keeper;
+#[cfg(feature = "controller")]
 mod observe;
+pub mod plan;
+#[cfg(feature = "controller")]
+mod process;
+#[cfg(feature = "controller")]
 mod repairs;
 
-use futures::StreamExt as _;
-use futures::stream::{self, BoxStream};
-use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
-use k8s_openapi::api::core::v1::Secret;
-use kube::api::ApiResource;
-use kube::{Api, Client};
-use prometheus_client::registry::Registry;
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
-
-use super::flags::Certificates;
-use super::metrics::Metrics;
-use crate::api::names;
-use crate::authority::Lifetimes;
-use crate::cluster::events::Events;
-use crate::cluster::watch;
-use keeper::Keeper;
-
-/// Everything that keeping the certificates stands on.
-pub struct Process {
-    pub(super) client: Client,
-    /// The controller's own namespace.
-    pub(super) namespace: String,
-    pub(super) certificates: Certificates,
-    pub(super) lifetimes: Lifetimes,
-    pub(super) metrics: Metrics,
-    pub(super) events: Events,
-}
-
-impl Process {
-    /// One with figures that nobody reads.
-    pub fn new(client: Client, namespace: &str, certificates: Certificates, lifetimes: Lifetimes) -> Self {
-        let metrics = Metrics::register(&mut Registry::default());
-        let events = Events::new(client.clone(), names::CONTROLLER, names::CONTROLLER);
-        Self { client, namespace: namespace.to_owned(), certificates, lifetimes, metrics, events }
-    }
-
-    /// Starts it; it works until `ending`.
-    pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
-        tasks.spawn(ending.clone().run_until_cancelled_owned(Keeper::default().run(self)));
-    }
-
-    /// Something each time that one of the objects may have changed.
-    fn changes(&self) -> BoxStream<'static, ()> {
-        let resource = ApiResource::erase::<ValidatingWebhookConfiguration>(&());
-        let api = Api::all_with(self.client.clone(), &resource);
-        let mut changes =
-            vec![watch::changes_of(api, names::WEBHOOK_CONFIGURATION, "validatingwebhookconfigurations")];
-        if self.certificates == Certificates::SelfManaged {
-            let resource = ApiResource::erase::<Secret>(&());
-            for name in [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET] {
-                let api = Api::namespaced_with(self.client.clone(), &self.namespace, &resource);
-                changes.push(watch::changes_of(api, name, "secrets"));
-            }
-        }
-        stream::select_all(changes).boxed()
-    }
-}
+#[cfg(feature = "controller")]
+pub use process::Process;

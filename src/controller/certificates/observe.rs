@@ -5,9 +5,11 @@ use kube::Client;
 use serde::Deserialize;
 
 use crate::api::names;
-use crate::authority::{AuthoritySecret, Certificate, Configuration, Entry, Leaf, Memory, Secrets};
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::controller::certificates::plan::{
+    AuthoritySecret, Certificate, Configuration, Entry, Leaf, Memory, Secrets,
+};
 use crate::pki::{self, Authority, Places, ServingPair};
 use crate::rules::facts::Lookup;
 

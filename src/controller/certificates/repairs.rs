@@ -6,8 +6,8 @@ use serde_json::json;
 
 use super::Process;
 use crate::api::names;
-use crate::authority::{Change, Configuration, describe};
 use crate::cluster::events::Importance;
+use crate::controller::certificates::plan::{Change, Configuration, describe};
 
 /// How many writes may follow each other without a pause: another controller may undo each of them.
 const REPAIRS: u32 = 100;

@@ -1,0 +1,134 @@
+//! The plan against worlds that are built by hand, and against one that lives.
+
+mod entries;
+mod memory;
+mod model;
+mod restoring;
+mod rotation;
+mod simulation;
+
+use std::sync::LazyLock;
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::ByteString;
+use serde_json::{Value, json};
+
+use super::*;
+use crate::api::names;
+
+fn noon() -> Timestamp {
+    "2026-06-01T12:00:00Z".parse().unwrap()
+}
+
+fn days(count: i64) -> SignedDuration {
+    SignedDuration::from_hours(24 * count)
+}
+
+fn version(number: u64) -> Version {
+    Version { uid: "uid".to_owned(), resource_version: number.to_string() }
+}
+
+/// An authority that was made at an instant for a year.
+fn authority(name: &str, made: Timestamp) -> Certificate {
+    Certificate {
+        pem: format!("{name};"),
+        not_before: made - SignedDuration::from_hours(1),
+        not_after: made + Lifetimes::default().authority,
+    }
+}
+
+fn leaf(issuer: &Certificate, made: Timestamp) -> Leaf {
+    let not_after = (made + Lifetimes::default().leaf).min(issuer.not_after);
+    Leaf { not_before: made - SignedDuration::from_hours(1), not_after, issuer: Some(issuer.clone()) }
+}
+
+/// The entries in the manifest.
+fn shipped() -> Vec<Entry> {
+    static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
+        let text = include_str!("../../../../../manifests/webhook/validating-webhook-configuration.yaml");
+        let manifest: Value = serde_saphyr::from_str(text).unwrap();
+        serde_json::from_value(manifest["webhooks"].clone()).unwrap()
+    });
+    ENTRIES.clone()
+}
+
+/// The shipped entries with this bundle and this policy of the judging ones.
+fn configuration(bundle: &str, judging: &str) -> Configuration {
+    let mut entries = shipped();
+    for entry in &mut entries {
+        entry.set_bundle(bundle);
+        if entry.name != names::PROTECT_ENTRY {
+            judging.clone_into(&mut entry.failure_policy);
+        }
+    }
+    Configuration { version: version(3), entries }
+}
+
+impl Entry {
+    fn pem(&self) -> String {
+        String::from_utf8(self.bundle().to_vec()).unwrap()
+    }
+
+    fn set_bundle(&mut self, bundle: &str) {
+        self.client_config.bundle = ByteString(bundle.into());
+    }
+}
+
+/// Everything is as it should be: `a` was made at noon, and so was its leaf.
+fn settled() -> Observed {
+    let a = authority("a", noon());
+    Observed {
+        now: noon() + days(1),
+        lifetimes: Lifetimes::default(),
+        shipped: shipped(),
+        configuration: Some(configuration(&a.pem, "Fail")),
+        mode: Mode::SelfManaged(Some(Box::new(Secrets {
+            leaf: Some(leaf(&a, noon())),
+            authority: AuthoritySecret {
+                trusted: vec![a.clone()],
+                signing: Some(a),
+                announced: None,
+                former_until: None,
+            },
+        }))),
+        memory: Memory {
+            held_for: days(1),
+            canary_after: Some(days(1)),
+            is_proven: true,
+            last_right: Some(configuration("a;", "Fail")),
+            ..Memory::default()
+        },
+    }
+}
+
+impl Observed {
+    fn secrets(&mut self) -> (&mut AuthoritySecret, &mut Option<Leaf>) {
+        let Mode::SelfManaged(Some(secrets)) = &mut self.mode else { panic!("both Secrets are there") };
+        (&mut secrets.authority, &mut secrets.leaf)
+    }
+
+    fn entries(&mut self) -> &mut Vec<Entry> {
+        &mut self.configuration.as_mut().unwrap().entries
+    }
+
+    fn with(mut self, change: impl FnOnce(&mut Self)) -> Self {
+        change(&mut self);
+        self
+    }
+
+    fn step(&self) -> Step {
+        plan(self).step
+    }
+
+    /// The step, which must be a write of the configuration: its entries, and what it puts back.
+    fn applied(&self) -> (Vec<Entry>, Vec<Change>) {
+        let Step::ApplyConfiguration(wanted, changes) = self.step() else { panic!("{:?}", self.step()) };
+        assert_eq!(wanted.version, version(3));
+        (wanted.entries, changes)
+    }
+
+    /// The name of the step.
+    fn name(&self) -> Option<&'static str> {
+        self.step().name()
+    }
+}

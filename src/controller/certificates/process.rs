@@ -1,0 +1,60 @@
+//! Starts the certificates controller, and watches the objects that it maintains.
+
+use futures::StreamExt as _;
+use futures::stream::{self, BoxStream};
+use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::ApiResource;
+use kube::{Api, Client};
+use prometheus_client::registry::Registry;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::keeper::Keeper;
+use crate::api::names;
+use crate::cluster::events::Events;
+use crate::cluster::watch;
+use crate::controller::certificates::plan::Lifetimes;
+use crate::controller::flags::Certificates;
+use crate::controller::metrics::Metrics;
+
+/// Everything that keeping the certificates stands on.
+pub struct Process {
+    pub(crate) client: Client,
+    /// The controller's own namespace.
+    pub(crate) namespace: String,
+    pub(crate) certificates: Certificates,
+    pub(crate) lifetimes: Lifetimes,
+    pub(crate) metrics: Metrics,
+    pub(crate) events: Events,
+}
+
+impl Process {
+    /// One with figures that nobody reads.
+    pub fn new(client: Client, namespace: &str, certificates: Certificates, lifetimes: Lifetimes) -> Self {
+        let metrics = Metrics::register(&mut Registry::default());
+        let events = Events::new(client.clone(), names::CONTROLLER, names::CONTROLLER);
+        Self { client, namespace: namespace.to_owned(), certificates, lifetimes, metrics, events }
+    }
+
+    /// Starts it; it works until `ending`.
+    pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
+        tasks.spawn(ending.clone().run_until_cancelled_owned(Keeper::default().run(self)));
+    }
+
+    /// Something each time that one of the objects may have changed.
+    pub(super) fn changes(&self) -> BoxStream<'static, ()> {
+        let resource = ApiResource::erase::<ValidatingWebhookConfiguration>(&());
+        let api = Api::all_with(self.client.clone(), &resource);
+        let mut changes =
+            vec![watch::changes_of(api, names::WEBHOOK_CONFIGURATION, "validatingwebhookconfigurations")];
+        if self.certificates == Certificates::SelfManaged {
+            let resource = ApiResource::erase::<Secret>(&());
+            for name in [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET] {
+                let api = Api::namespaced_with(self.client.clone(), &self.namespace, &resource);
+                changes.push(watch::changes_of(api, name, "secrets"));
+            }
+        }
+        stream::select_all(changes).boxed()
+    }
+}

@@ -1,0 +1,160 @@
+//! Which contracts refer to which object: built from the contracts, asked when the object changes.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::{PoisonError, RwLock};
+
+use crate::api::secret_contract::EffectiveContract;
+use crate::controller::runtime::engine::Key;
+
+/// The kind of a Secret, as [`Referent::kind`] names it.
+pub(crate) const SECRET: &str = "Secret";
+/// The kind of an ExternalSecret, likewise.
+pub(crate) const EXTERNAL_SECRET: &str = "ExternalSecret";
+
+/// An object that a contract refers to, in the contract's own namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct Referent {
+    /// `Secret`, `ExternalSecret`, or the kind of a workload.
+    pub(crate) kind: String,
+    pub(crate) name: String,
+}
+
+impl Referent {
+    pub(crate) fn new(kind: &str, name: &str) -> Self {
+        Self { kind: kind.to_owned(), name: name.to_owned() }
+    }
+
+    /// Everything that a contract refers to.
+    pub(crate) fn all_of(contract: &EffectiveContract<'_>) -> BTreeSet<Self> {
+        let secret = contract.secret_name.map(|name| Self::new(SECRET, name));
+        let producer = contract.external_secret.and_then(|reference| reference.name);
+        let workloads = contract
+            .workloads
+            .iter()
+            .filter_map(|workload| Some(Self::new(workload.kind?.as_str(), workload.name?)));
+        secret
+            .into_iter()
+            .chain(producer.map(|name| Self::new(EXTERNAL_SECRET, name)))
+            .chain(workloads)
+            .collect()
+    }
+}
+
+/// What each contract refers to, and which contracts refer to each object.
+#[derive(Debug, Default)]
+pub(crate) struct References(RwLock<Maps>);
+
+#[derive(Debug, Default)]
+struct Maps {
+    referents_of: HashMap<Key, BTreeSet<Referent>>,
+    contracts_of: HashMap<(String, Referent), BTreeSet<String>>,
+    following_status: HashSet<Key>,
+}
+
+impl References {
+    /// The contract refers to these objects; to none when it is gone.
+    pub(crate) fn set(&self, key: &Key, referents: BTreeSet<Referent>) {
+        let (namespace, contract) = key;
+        let mut maps = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let before = maps.referents_of.remove(key).unwrap_or_default();
+        for gone in before.difference(&referents) {
+            let old = (namespace.clone(), gone.clone());
+            if let Some(contracts) = maps.contracts_of.get_mut(&old) {
+                contracts.remove(contract);
+                if contracts.is_empty() {
+                    maps.contracts_of.remove(&old);
+                }
+            }
+        }
+        for new in referents.difference(&before) {
+            let contracts = maps.contracts_of.entry((namespace.clone(), new.clone())).or_default();
+            contracts.insert(contract.clone());
+        }
+        if !referents.is_empty() {
+            maps.referents_of.insert(key.clone(), referents);
+        }
+    }
+
+    /// Sets whether the status of its workloads matters to the contract, which it does while they have old Pods.
+    pub(crate) fn follow_status(&self, key: &Key, follows: bool) {
+        let following = &mut self.0.write().unwrap_or_else(PoisonError::into_inner).following_status;
+        if follows {
+            following.insert(key.clone());
+        } else {
+            following.remove(key);
+        }
+    }
+
+    pub(crate) fn follows_status(&self, key: &Key) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).following_status.contains(key)
+    }
+
+    /// The contracts in `namespace` that refer to the object.
+    pub(crate) fn contracts(&self, namespace: &str, referent: Referent) -> Vec<Key> {
+        let maps = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let names = maps.contracts_of.get(&(namespace.to_owned(), referent)).into_iter().flatten();
+        names.map(|name| (namespace.to_owned(), name.clone())).collect()
+    }
+
+    /// Every contract that refers to an object of this kind.
+    pub(crate) fn contracts_of_kind(&self, kind: &str) -> Vec<Key> {
+        let maps = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let referring = maps.referents_of.iter().filter(|(_, all)| all.iter().any(|one| one.kind == kind));
+        referring.map(|(contract, _)| contract.clone()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn secret(name: &str) -> Referent {
+        Referent::new(SECRET, name)
+    }
+
+    #[test]
+    fn follows_every_change_of_a_contract() {
+        let index = References::default();
+        let key = |namespace: &str, name: &str| (namespace.to_owned(), name.to_owned());
+        let set = |namespace, name, referents: &[Referent]| {
+            index.set(&key(namespace, name), referents.iter().cloned().collect());
+        };
+        let deployment = || Referent::new("Deployment", "s");
+        set("n", "b", &[secret("s")]);
+        set("n", "a", &[secret("s"), deployment()]);
+        set("m", "a", &[secret("s")]);
+        assert_eq!(index.contracts("n", secret("s")), [key("n", "a"), key("n", "b")]);
+        assert_eq!(index.contracts("n", deployment()), [key("n", "a")]);
+        set("n", "a", &[secret("t")]);
+        set("n", "a", &[secret("t")]);
+        assert_eq!(index.contracts("n", secret("s")), [key("n", "b")]);
+        assert_eq!(index.contracts("n", secret("t")), [key("n", "a")]);
+        assert!(index.contracts_of_kind("Deployment").is_empty());
+        set("n", "b", &[]);
+        set("n", "a", &[]);
+        set("n", "never", &[]);
+        assert!(index.contracts("n", secret("s")).is_empty() && index.contracts("n", secret("t")).is_empty());
+        assert_eq!(index.contracts("m", secret("s")), [key("m", "a")]);
+        assert_eq!(index.contracts_of_kind(SECRET), [key("m", "a")]);
+        let maps = index.0.read().unwrap();
+        assert_eq!((maps.referents_of.len(), maps.contracts_of.len()), (1, 1), "nothing is left behind");
+    }
+
+    #[test]
+    fn a_contract_refers_to_all_that_it_names() {
+        let contract = json!({"spec": {
+            "secretRef": {"name": "s"},
+            "externalSecretRef": {"name": "e", "apiVersion": "external-secrets.io/v1"},
+            "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "w"}, {"name": "no kind"}],
+        }});
+        let all = Referent::all_of(&EffectiveContract::of_object(&contract));
+        let expected = [
+            Referent::new("Deployment", "w"),
+            Referent::new(EXTERNAL_SECRET, "e"),
+            Referent::new(SECRET, "s"),
+        ];
+        assert_eq!(all, BTreeSet::from(expected));
+    }
+}

@@ -1,0 +1,87 @@
+//! Counts Pods, and lists them only if the last count can be wrong. Pods are not watched: most of them never matter.
+
+use jiff::Timestamp;
+use kube::Client;
+use serde_json::Value;
+
+use super::{Pass, kind_and_name};
+use crate::api::conditions::PodsReason;
+use crate::api::secret_contract::Content;
+use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::cluster::workloads;
+use crate::controller::contract::restart::count::{self, Count, Pod};
+use crate::rules::facts::{ReadFailure, WorkloadFacts};
+
+/// The last counts of those workloads of a contract that have old Pods. They belong to the stored status.
+#[derive(Debug, Default)]
+pub(crate) struct Counts(Vec<Counted>);
+
+#[derive(Debug)]
+struct Counted {
+    /// The place in `spec.workloadRefs`.
+    index: usize,
+    resource_version: String,
+    time: Timestamp,
+    count: Count,
+}
+
+impl Counts {
+    pub(crate) async fn get(
+        &mut self,
+        client: &Client,
+        pass: &Pass<'_>,
+        content: &Content,
+        reference: &EffectiveWorkload<'_>,
+        workload: &WorkloadFacts,
+    ) -> Result<Count, ReadFailure> {
+        if let Some(count) = self.last(pass, content, reference, workload) {
+            return Ok(count);
+        }
+        self.0.retain(|counted| counted.index != reference.index);
+        let mut count = Count::default();
+        let holders = count::holders(pass.contract, reference, &workload.pod);
+        if !holders.is_empty() {
+            let each = |pod: Pod| {
+                if pod.belongs_to(reference) {
+                    count.add(&pod, &holders, content, pass.now);
+                }
+            };
+            workloads::for_each_pod(client, &pass.key.0, &workload.rollout.selector, each).await?;
+        }
+        if count.expires.is_some() {
+            let resource_version = workload.rollout.resource_version.clone();
+            self.0.reserve_exact(1);
+            self.0.push(Counted { index: reference.index, resource_version, time: pass.now, count });
+        }
+        Ok(count)
+    }
+
+    /// The last count, if it is still good.
+    fn last(
+        &self,
+        pass: &Pass<'_>,
+        content: &Content,
+        reference: &EffectiveWorkload<'_>,
+        workload: &WorkloadFacts,
+    ) -> Option<Count> {
+        let (kind, name) = kind_and_name(reference);
+        let stored = pass.stored_workload(kind, name).filter(|stored| stored.outdated_pods.is_some())?;
+        let generation = pass.object.pointer("/metadata/generation").and_then(Value::as_i64);
+        if pass.stored.content.as_ref() != Some(content) || pass.stored.observed_generation != generation {
+            return None;
+        }
+        if stored.reason == PodsReason::AllPodsCurrent.as_str() {
+            return Some(Count::default());
+        }
+        let last = self.0.iter().find(|counted| counted.index == reference.index)?;
+        let mut count = last.count;
+        if last.resource_version != workload.rollout.resource_version {
+            // A count that is a few seconds old will do for a report, but not to decide on a restart.
+            if content.restarts && count.outdated > count.terminating && !workload.rollout.is_running {
+                return None;
+            }
+            count.expires = last.time.checked_add(count::SHORTEST).ok();
+        }
+        (Some(pass.now) < count.expires).then_some(count)
+    }
+}

@@ -1,0 +1,276 @@
+//! The part of a pass over a contract that is about Pods: gathers what [`crate::controller::contract::restart`] decides on, and restarts a workload.
+//!
+//! [`Pods::prepare`] comes before the status is written and [`Pods::finish`] after it, so every restart is recorded before
+//! it happens.
+
+mod counts;
+mod fingerprint;
+mod slots;
+
+use jiff::{SignedDuration, Timestamp};
+use kube::Client;
+use serde_json::Value;
+use tokio::sync::OnceCell;
+
+pub(crate) use self::counts::Counts;
+use self::fingerprint::FingerprintKey;
+use self::slots::Slots;
+pub(crate) use self::slots::Waker;
+use crate::api::conditions::{ConditionStatus, ContractCondition, PodsReason, WorkloadFindingReason};
+use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
+use crate::api::secret_contract::{
+    Content, EffectiveContract, RestartState, SecretContractStatus, WorkloadStatus,
+};
+use crate::cluster::events::{Events, Importance};
+use crate::cluster::request::{FailureClass, RequestError};
+use crate::cluster::workloads::RestartPatch;
+use crate::controller::contract::restart::content::Reading;
+use crate::controller::contract::restart::count::Count;
+use crate::controller::contract::restart::plan::{self, Plan, Settings, Verdict, Workload};
+use crate::controller::contract::restart::progress;
+use crate::controller::metrics::Metrics;
+use crate::controller::runtime::engine::Key;
+use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts, WorkloadFacts};
+use crate::rules::secret_contract::state::Report;
+
+/// When to try again after a refusal, and after a request that failed otherwise.
+const REFUSED: SignedDuration = SignedDuration::from_mins(2);
+const FAILED: SignedDuration = SignedDuration::from_secs(10);
+
+/// What the passes over all contracts share.
+pub(crate) struct Pods {
+    client: Client,
+    /// The controller's own namespace.
+    namespace: String,
+    settings: Settings,
+    events: Events,
+    metrics: Metrics,
+    fingerprint_key: OnceCell<FingerprintKey>,
+    pub(crate) slots: Slots,
+}
+
+/// What a pass has read and judged.
+pub(crate) struct Pass<'a> {
+    pub(crate) key: &'a Key,
+    pub(crate) object: &'a Value,
+    pub(crate) contract: &'a EffectiveContract<'a>,
+    pub(crate) stored: &'a SecretContractStatus,
+    pub(crate) report: &'a Report,
+    /// `None` for an invalid spec.
+    pub(crate) facts: Option<&'a ContractFacts>,
+    /// The Secret, if its content may be evaluated.
+    pub(crate) secret: Option<&'a SecretFacts>,
+    /// A time after the reads, in whole seconds like the times in objects.
+    pub(crate) now: Timestamp,
+}
+
+/// What is to be written.
+#[derive(Default)]
+pub(crate) struct Prepared {
+    pub(crate) content: Option<Content>,
+    pub(crate) plan: Plan,
+    patch: Option<RestartPatch>,
+    retry: Option<SignedDuration>,
+}
+
+impl Pods {
+    /// `lists` is the number of watches of contracts.
+    pub(crate) fn new(
+        client: Client,
+        namespace: String,
+        settings: Settings,
+        lists: usize,
+        events: Events,
+        metrics: Metrics,
+    ) -> Self {
+        let slots = Slots::new(settings.at_once, lists);
+        Self { client, namespace, settings, events, metrics, fingerprint_key: OnceCell::new(), slots }
+    }
+
+    /// Decides. What fails here is reported in `PodsCurrent`, and does not hold up the other conditions.
+    pub(crate) async fn prepare(&self, pass: &Pass<'_>, counts: &mut Counts, waker: &Waker) -> Prepared {
+        let mut prepared = Prepared::default();
+        if pass.contract.workloads.is_empty() {
+            return prepared;
+        }
+        let recorded = self.record(pass, &mut prepared).await;
+        let mut workloads = Vec::new();
+        for reference in &pass.contract.workloads {
+            let count = match (&recorded, pass.workload(reference.index)) {
+                (Err(verdict), _) => Err(verdict.clone()),
+                (Ok(content), _) if content.replaced_immutable => Err((
+                    PodsReason::ImmutableSecretReplaced,
+                    "its nodes may still have the old Secret".to_owned(),
+                )),
+                (Ok(content), Some(workload)) => {
+                    let count = counts.get(&self.client, pass, content, reference, workload).await;
+                    count.map_err(|failure| {
+                        prepared.failed(PodsReason::PodsUnreadable, "its Pods cannot be listed", failure)
+                    })
+                }
+                (Ok(_), None) => Ok(Count::default()),
+            };
+            workloads.push(pass.known(reference, count));
+        }
+        // The record outlasts a missing Secret: the next one is compared with it.
+        prepared.content = recorded.ok().or_else(|| pass.stored.content.clone());
+        prepared.plan =
+            plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, pass.now);
+        self.start(pass, &mut prepared, waker).await;
+        prepared
+    }
+
+    async fn record(&self, pass: &Pass<'_>, prepared: &mut Prepared) -> Result<Content, Verdict> {
+        let (Some(facts), Some(secret)) = (pass.facts, pass.secret) else {
+            return Err((PodsReason::NotEvaluated, "the Secret was not evaluated".to_owned()));
+        };
+        let key = self
+            .fingerprint_key
+            .get_or_try_init(|| FingerprintKey::load(&self.client, &self.namespace))
+            .await;
+        let key = key.map_err(|failure| {
+            prepared.failed(
+                PodsReason::FingerprintKeyUnavailable,
+                "the controller has no key for fingerprints",
+                failure,
+            )
+        })?;
+        let uid = pass.object.pointer("/metadata/uid").and_then(Value::as_str).unwrap_or_default();
+        let reading =
+            Reading { contract: pass.contract, uid, secret, written: facts.secret_written, now: pass.now };
+        Ok(reading.record(pass.stored, key))
+    }
+
+    /// Puts the restart that is due into the plan, if there is a slot and the API server would accept it.
+    async fn start(&self, pass: &Pass<'_>, prepared: &mut Prepared, waker: &Waker) {
+        let Some((index, restart)) = prepared.plan.due else { return };
+        let (Some(status), Some(workload)) = (prepared.plan.workloads.get(index), pass.workload(index))
+        else {
+            return;
+        };
+        let version = &workload.rollout.resource_version;
+        let patch = RestartPatch::new(&pass.key.0, &status.kind, &status.name, version, restart.for_change);
+        match patch.send(&self.client, true).await {
+            Ok(()) if self.slots.acquire(pass.key, waker) => {
+                prepared.plan.start();
+                prepared.patch = Some(patch);
+            }
+            Ok(()) => {}
+            Err(error) if error.class() == FailureClass::Conflict => prepared.retry_after(error.failure),
+            Err(error) => {
+                prepared.plan.refuse(&error.message, error.class() == FailureClass::AccessDenied);
+                prepared.retry_after(error.failure);
+            }
+        }
+    }
+
+    /// Acts on a status that is stored.
+    pub(crate) async fn finish(&self, pass: &Pass<'_>, prepared: &Prepared) -> Result<(), RequestError> {
+        let Plan { workloads, due, .. } = &prepared.plan;
+        if due.is_none() && progress::slot_until(workloads, pass.now).is_none() {
+            self.slots.release(pass.key);
+        }
+        for workload in workloads {
+            let before =
+                pass.stored_workload(&workload.kind, &workload.name).and_then(|stored| stored.restart);
+            let state =
+                workload.restart.map(|restart| restart.state).filter(|state| *state != RestartState::Running);
+            if let Some(state) = state.filter(|state| before.is_some_and(|before| before.state != *state)) {
+                self.announce(pass, workload, state);
+            }
+        }
+        if let (Some(patch), Some(workload)) =
+            (&prepared.patch, due.and_then(|(index, _)| workloads.get(index)))
+        {
+            patch.send(&self.client, false).await?;
+            self.announce(pass, workload, RestartState::Running);
+        }
+        Ok(())
+    }
+
+    fn announce(&self, pass: &Pass<'_>, workload: &WorkloadStatus, state: RestartState) {
+        let (importance, reason, what) = match state {
+            RestartState::Running => {
+                (Importance::Normal, "RestartStarted", "has started, because the Secret changed")
+            }
+            RestartState::Done => (Importance::Normal, "RestartFinished", "has finished"),
+            RestartState::Stuck => {
+                (Importance::Warning, PodsReason::RolloutStuck.as_str(), "makes no progress")
+            }
+            RestartState::Reverted => {
+                (Importance::Warning, PodsReason::RestartReverted.as_str(), "was undone")
+            }
+        };
+        let note = format!("The restart of {} \"{}\" {what}.", workload.kind, workload.name);
+        tracing::info!(namespace = pass.key.0, name = pass.key.1, "{note}");
+        self.events.record(pass.object, importance, "Restart", reason, &note);
+        self.metrics.restart(state);
+    }
+}
+
+impl Prepared {
+    fn retry_after(&mut self, failure: ReadFailure) {
+        self.retry =
+            Some(if matches!(failure, ReadFailure::Status(400..=404 | 422)) { REFUSED } else { FAILED });
+    }
+
+    fn failed(&mut self, reason: PodsReason, what: &str, failure: ReadFailure) -> Verdict {
+        self.retry_after(failure);
+        (reason, format!("{what}: {failure}"))
+    }
+
+    /// When the next pass is due if nothing changes.
+    pub(crate) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
+        self.retry
+            .and_then(|retry| now.checked_add(retry).ok())
+            .into_iter()
+            .chain(self.plan.next_change)
+            .min()
+    }
+
+    /// Whether a change in the status of a workload can change the outcome.
+    pub(crate) fn follows_status(&self) -> bool {
+        self.plan.workloads.iter().any(|workload| {
+            workload.outdated_pods.is_some() && workload.reason != PodsReason::AllPodsCurrent.as_str()
+        })
+    }
+}
+
+fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
+    (reference.kind.map(WorkloadKind::as_str).unwrap_or_default(), reference.name.unwrap_or_default())
+}
+
+impl<'a> Pass<'a> {
+    fn workload(&self, index: usize) -> Option<&'a WorkloadFacts> {
+        match self.facts?.workloads.get(index)? {
+            Lookup::Found(workload) if !workload.terminating => Some(workload),
+            _ => None,
+        }
+    }
+
+    fn stored_workload(&self, kind: &str, name: &str) -> Option<&'a WorkloadStatus> {
+        self.stored.workloads.iter().find(|stored| stored.kind == kind && stored.name == name)
+    }
+
+    fn known(&self, reference: &EffectiveWorkload<'a>, count: Result<Count, Verdict>) -> Workload<'a> {
+        let (kind, name) = kind_and_name(reference);
+        let is_gone =
+            matches!(self.facts.and_then(|facts| facts.workloads.get(reference.index)), Some(Lookup::Absent));
+        let keys = self.report.verdict(ContractCondition::KeysValid).map(|verdict| verdict.status);
+        let lacks_key = self.report.workload_findings.iter().any(|finding| {
+            finding.reason == WorkloadFindingReason::KeyNotInSecret
+                && finding.kind == kind
+                && finding.name == name
+        });
+        Workload {
+            kind,
+            name,
+            rollout: self.workload(reference.index).map(|workload| &workload.rollout),
+            count,
+            is_secret_usable: keys == Some(ConditionStatus::True)
+                && !lacks_key
+                && self.secret.is_some_and(|secret| !secret.terminating),
+            restart: self.stored_workload(kind, name).and_then(|stored| stored.restart).filter(|_| !is_gone),
+        }
+    }
+}

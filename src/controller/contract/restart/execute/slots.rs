@@ -1,0 +1,117 @@
+//! Limits how many contracts restart a workload at a time. Those that wait are served in order, and woken when it is their turn.
+//!
+//! The status of a contract says whether it has a slot. So after a start none is given out until every contract was read.
+
+use std::collections::{HashSet, VecDeque};
+use std::sync::{Mutex, PoisonError};
+
+use futures::channel::mpsc::UnboundedSender;
+
+use crate::controller::runtime::engine::Key;
+
+/// Makes a pass over a contract due.
+pub(crate) type Waker = UnboundedSender<Key>;
+
+pub(crate) struct Slots {
+    limit: usize,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// How many of the first lists of contracts are not complete.
+    unlisted: usize,
+    unread: HashSet<Key>,
+    holders: HashSet<Key>,
+    waiting: VecDeque<(Key, Waker)>,
+}
+
+impl Slots {
+    /// Slots for the contracts of so many `lists`: one for each watched namespace, or one for the cluster.
+    pub(crate) fn new(limit: usize, lists: usize) -> Self {
+        Self { limit, state: Mutex::new(State { unlisted: lists, ..State::default() }) }
+    }
+
+    /// A first list has this contract.
+    pub(crate) fn expect(&self, contract: &Key) {
+        self.change(|state| {
+            state.unread.insert(contract.clone());
+        });
+    }
+
+    /// A first list is complete.
+    pub(crate) fn listed(&self) {
+        self.change(|state| state.unlisted = state.unlisted.saturating_sub(1));
+    }
+
+    /// The contract was read, and its status says whether it has a slot.
+    pub(crate) fn read(&self, contract: &Key, has_slot: bool) {
+        self.change(|state| {
+            state.unread.remove(contract);
+            if has_slot {
+                state.holders.insert(contract.clone());
+            }
+        });
+    }
+
+    /// Whether the contract has a slot now. If not, it is woken when it has one.
+    pub(crate) fn acquire(&self, contract: &Key, waker: &Waker) -> bool {
+        self.change(|state| {
+            if !state.holders.contains(contract)
+                && state.waiting.iter().all(|(waiting, _)| waiting != contract)
+            {
+                state.waiting.push_back((contract.clone(), waker.clone()));
+            }
+        });
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).holders.contains(contract)
+    }
+
+    /// The contract neither has a slot nor wants one.
+    pub(crate) fn release(&self, contract: &Key) {
+        self.change(|state| {
+            state.unread.remove(contract);
+            state.holders.remove(contract);
+            state.waiting.retain(|(waiting, _)| waiting != contract);
+        });
+    }
+
+    fn change(&self, change: impl FnOnce(&mut State)) {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        change(&mut state);
+        while state.unlisted == 0
+            && state.unread.is_empty()
+            && state.holders.len() < self.limit
+            && let Some((contract, waker)) = state.waiting.pop_front()
+        {
+            state.holders.insert(contract.clone());
+            // Nobody receives it when the process is ending.
+            let _ = waker.unbounded_send(contract);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::{FutureExt as _, StreamExt as _};
+
+    use super::*;
+
+    #[test]
+    fn slots_of_an_earlier_process_count_and_the_rest_is_served_in_order() {
+        let [old, first, second, third] = ["old", "1", "2", "3"].map(|name| (String::new(), name.to_owned()));
+        let (waker, mut due) = futures::channel::mpsc::unbounded();
+        let mut woken = || due.next().now_or_never().flatten();
+        let slots = Slots::new(2, 1);
+        assert!(!slots.acquire(&first, &waker), "the list is not complete");
+        slots.expect(&old);
+        slots.listed();
+        for contract in [&second, &third, &first] {
+            assert!(!slots.acquire(contract, &waker), "one contract was not read");
+        }
+        slots.read(&old, true);
+        assert_eq!((woken(), woken()), (Some(first.clone()), None));
+        assert!(slots.acquire(&first, &waker) && !slots.acquire(&third, &waker));
+        slots.release(&old);
+        assert_eq!((woken(), woken()), (Some(second), None));
+    }
+}

@@ -1,0 +1,267 @@
+//! What to report of each workload of a contract, and which one to restart now.
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::count::Count;
+use super::{after, progress};
+use crate::api::Message;
+use crate::api::conditions::{MAX_MESSAGE_BYTES, PodsCondition, PodsReason};
+use crate::api::secret_contract::{Content, Restart, RestartState, WorkloadStatus};
+use crate::rules::conditions::Wanted;
+use crate::rules::facts::{Obstacle, Rollout};
+use crate::rules::text;
+
+/// What an installation sets for restarts.
+#[derive(Clone, Copy, Debug)]
+pub struct Settings {
+    /// How many workloads of the cluster restart at a time.
+    pub at_once: usize,
+    /// How long the content must stay the same before a restart.
+    pub delay: SignedDuration,
+    /// The shortest time between two restarts of a workload by one contract.
+    pub interval: SignedDuration,
+}
+
+/// A reason with what there is to say about it.
+pub type Verdict = (PodsReason, String);
+
+/// What is known of one workload.
+#[derive(Clone, Debug)]
+pub struct Workload<'a> {
+    /// Its kind.
+    pub kind: &'a str,
+    /// Its name.
+    pub name: &'a str,
+    /// `None` if it was not read.
+    pub rollout: Option<&'a Rollout>,
+    /// Its Pods, or why they were not counted.
+    pub count: Result<Count, Verdict>,
+    /// Whether the Secret satisfies the contract and has every key that the Pods need to start.
+    pub is_secret_usable: bool,
+    /// Its last restart, as it is recorded.
+    pub restart: Option<Restart>,
+}
+
+/// The outcome for one contract.
+#[derive(Debug, Default)]
+pub struct Plan {
+    /// `status.workloads`.
+    pub workloads: Vec<WorkloadStatus>,
+    /// The index of the workload that waits for nothing but a slot, and the record of its restart.
+    pub due: Option<(usize, Restart)>,
+    /// When the outcome changes although nothing else does.
+    pub next_change: Option<Timestamp>,
+}
+
+const REPLACING: &str = "its Pods are being replaced";
+/// Unlike the other kinds, a StatefulSet waits for such a Pod for ever, also with a new template.
+const REPLACING_IN_ORDER: &str = "its Pods are being replaced; if an old one never becomes ready, delete it";
+
+/// Decides for all workloads of a contract. They restart one after the other, in their order.
+pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Settings, now: Timestamp) -> Plan {
+    for workload in &mut workloads {
+        if let Some(rollout) = workload.rollout {
+            workload.restart = workload.restart.and_then(|recorded| progress::follow(recorded, rollout, now));
+        }
+    }
+    let is_under_way = |restart: Restart| match restart.state {
+        RestartState::Running => true,
+        // The content may be the cause.
+        RestartState::Stuck => Some(restart.for_change) == content.changed_time,
+        RestartState::Done | RestartState::Reverted => false,
+    };
+    let busy = workloads.iter().position(|workload| workload.restart.is_some_and(is_under_way));
+    let mut planner = Planner { content, settings, now, busy, plan: Plan::default() };
+    for workload in &workloads {
+        let (reason, message) = planner.judge(workload);
+        planner.plan.workloads.push(WorkloadStatus {
+            kind: workload.kind.to_owned(),
+            name: workload.name.to_owned(),
+            outdated_pods: workload.rollout.and(workload.count.as_ref().ok()).map(|count| count.outdated),
+            reason: reason.as_str().to_owned(),
+            message: text::cut(message, MAX_MESSAGE_BYTES),
+            restart: workload.restart,
+        });
+    }
+    planner.wake_at(progress::slot_until(&planner.plan.workloads, now));
+    planner.plan
+}
+
+struct Planner<'a> {
+    content: &'a Content,
+    settings: Settings,
+    now: Timestamp,
+    /// The index of the workload whose restart is under way.
+    busy: Option<usize>,
+    plan: Plan,
+}
+
+impl Planner<'_> {
+    fn wake_at(&mut self, time: Option<Timestamp>) {
+        self.plan.next_change = self.plan.next_change.into_iter().chain(time).min();
+    }
+
+    fn judge(&mut self, workload: &Workload<'_>) -> Verdict {
+        let (count, rollout) = match (&workload.count, workload.rollout) {
+            (Ok(count), Some(rollout)) => (count, rollout),
+            (Err(verdict), _) => return verdict.clone(),
+            (_, None) => return (PodsReason::NotEvaluated, "it is missing or cannot be read".to_owned()),
+        };
+        self.wake_at(count.expires);
+        let running = workload.restart.filter(|restart| restart.state == RestartState::Running);
+        self.wake_at(running.map(|restart| progress::deadline(rollout, restart.progress_time)));
+        let Count { pods, outdated, unknown, .. } = *count;
+        if let Some(changed) = self.content.changed_time.filter(|_| outdated > 0) {
+            let (reason, more) = self.judge_outdated(workload, rollout, count, changed);
+            let found = format!("{outdated} of {pods} Pods started before the Secret changed at {changed}");
+            return (reason, Message { summary: found.into(), remedy: more.into() }.to_string());
+        }
+        match workload.restart {
+            Some(restart) if restart.state == RestartState::Stuck => stuck(restart),
+            _ if running.is_some() => {
+                (PodsReason::RestartRunning, "the new Pods are not all available yet".to_owned())
+            }
+            _ if unknown > 0 => {
+                let since = self.content.known_since;
+                (
+                    PodsReason::NoRecord,
+                    format!("{unknown} of {pods} Pods started before the Secret was written at {since}"),
+                )
+            }
+            _ => (PodsReason::AllPodsCurrent, "no Pod runs with replaced content".to_owned()),
+        }
+    }
+
+    fn judge_outdated(
+        &mut self,
+        workload: &Workload<'_>,
+        rollout: &Rollout,
+        count: &Count,
+        changed: Timestamp,
+    ) -> Verdict {
+        use PodsReason as R;
+        let of_change = workload.restart.filter(|restart| restart.for_change == changed);
+        let restarts = self.content.restarts
+            && self.settings.at_once > 0
+            && of_change.is_none()
+            && rollout.restarted_for < Some(changed);
+        let (reason, message) = match (of_change, rollout.obstacle) {
+            (Some(restart), _) if restart.state == RestartState::Stuck => return stuck(restart),
+            _ if count.outdated == count.terminating => (R::RestartRunning, "they are shutting down"),
+            _ if !workload.is_secret_usable => {
+                (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first")
+            }
+            (_, Some(obstacle)) => (R::RestartBlocked, advice(obstacle)),
+            _ if restarts => return self.schedule(workload, rollout, changed),
+            _ if rollout.is_running && workload.kind == "StatefulSet" => {
+                (R::RestartRunning, REPLACING_IN_ORDER)
+            }
+            _ if rollout.is_running => (R::RestartRunning, REPLACING),
+            (Some(restart), _) if restart.state == RestartState::Reverted => {
+                (R::RestartReverted, "somebody undid the restart")
+            }
+            _ => (R::PodsOutdated, ""),
+        };
+        (reason, message.to_owned())
+    }
+
+    fn schedule(&mut self, workload: &Workload<'_>, rollout: &Rollout, changed: Timestamp) -> Verdict {
+        let index = self.plan.workloads.len();
+        // Our own rollout is of replaced content, and may hang on that.
+        let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
+        let waits = [
+            Some((after(changed, self.settings.delay), "for further changes")),
+            workload.restart.map(|last| {
+                (after(last.start_time, self.settings.interval), "because the last one was recent")
+            }),
+            // The Pods of that rollout may be enough. But it may also hang for want of the new content.
+            (rollout.is_running && !is_superseded)
+                .then(|| (progress::deadline(rollout, changed), "for a rollout to end")),
+        ];
+        let message = match waits.into_iter().flatten().max().filter(|(until, _)| self.now < *until) {
+            Some((until, why)) => {
+                self.wake_at(Some(until));
+                format!("the restart waits until {until} {why}")
+            }
+            None if self.busy.is_some_and(|busy| busy != index) || self.plan.due.is_some() => {
+                "the restart waits for an earlier one of this contract".to_owned()
+            }
+            None => {
+                let restart = Restart {
+                    state: RestartState::Running,
+                    for_change: changed,
+                    generation: rollout.generation,
+                    start_time: self.now,
+                    updated_pods: 0,
+                    progress_time: self.now,
+                };
+                self.plan.due = Some((index, restart));
+                format!(
+                    "the restart waits for its turn: {} run at a time in the cluster",
+                    self.settings.at_once
+                )
+            }
+        };
+        (PodsReason::RestartPending, message)
+    }
+}
+
+fn stuck(restart: Restart) -> Verdict {
+    (PodsReason::RolloutStuck, format!("the rollout has made no progress since {}", restart.progress_time))
+}
+
+const fn advice(obstacle: Obstacle) -> &'static str {
+    match obstacle {
+        Obstacle::Owned => "another controller owns the workload: restart it through its owner",
+        Obstacle::Paused => "the workload is paused: resume it",
+        Obstacle::OnDelete => "the update strategy is OnDelete: delete the Pods one by one",
+        Obstacle::Partition => {
+            "the update strategy has a partition: set it to 0, or delete the Pods one by one"
+        }
+    }
+}
+
+impl Plan {
+    /// Records that the restart that is due starts.
+    pub fn start(&mut self) {
+        let Some((index, restart)) = self.due else { return };
+        let Some(workload) = self.workloads.get_mut(index) else { return };
+        workload.restart = Some(restart);
+        PodsReason::RestartRunning.as_str().clone_into(&mut workload.reason);
+        REPLACING.clone_into(&mut workload.message);
+    }
+
+    /// Records that the API server would not accept the restart that is due. It then needs no slot.
+    pub fn refuse(&mut self, answer: &str, is_forbidden: bool) {
+        let Some(workload) = self.due.take().and_then(|(index, _)| self.workloads.get_mut(index)) else {
+            return;
+        };
+        let advice = if is_forbidden {
+            "; an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled"
+        } else {
+            ""
+        };
+        PodsReason::RestartBlocked.as_str().clone_into(&mut workload.reason);
+        workload.message =
+            text::cut(format!("the restart was not accepted: {answer}{advice}"), MAX_MESSAGE_BYTES);
+    }
+}
+
+/// The condition `PodsCurrent`, which speaks of the workload that most needs attention. `None` without workloads.
+pub fn condition(workloads: &[WorkloadStatus]) -> Option<Wanted<'static>> {
+    let reasons =
+        workloads.iter().filter_map(|workload| Some((PodsReason::from_word(&workload.reason)?, workload)));
+    let (reason, workload) = reasons.min_by_key(|(reason, _)| *reason)?;
+    let summary = match reason {
+        PodsReason::AllPodsCurrent => {
+            "No Pod of the declared workloads runs with replaced content".to_owned()
+        }
+        _ => workload.to_string(),
+    };
+    Some(Wanted {
+        type_: PodsCondition::PodsCurrent.as_str(),
+        status: reason.status(),
+        reason: reason.as_str(),
+        message: Message { summary: summary.into(), remedy: reason.next_step().into() }.sentence(),
+    })
+}

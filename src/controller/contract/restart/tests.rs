@@ -1,0 +1,287 @@
+//! The decisions, with times in seconds from 0.
+
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use jiff::{SignedDuration, Timestamp};
+use serde_json::{Value, json};
+
+use super::content::{Mac, Reading};
+use super::count::{self, Count, Pod};
+use super::plan::{self, Plan, Settings, Workload};
+use super::progress::slot_until;
+use crate::api::names::SECRET_CHANGED_ANNOTATION;
+use crate::api::secret_contract::{Content, EffectiveContract, Restart, RestartState, SecretContractStatus};
+use crate::rules::facts::{Obstacle, Rollout, SecretBytes, SecretFacts, WorkloadFacts};
+
+fn at(second: i64) -> Timestamp {
+    Timestamp::from_second(second).unwrap()
+}
+
+struct FakeMac(u8);
+
+impl Mac for FakeMac {
+    fn of(&self, parts: &[&[u8]]) -> String {
+        let mut hasher = DefaultHasher::new();
+        (self.0, parts).hash(&mut hasher);
+        format!("{:016x}", hasher.finish())
+    }
+}
+
+/// Readings of one contract's Secret, 100 seconds apart.
+#[derive(Default)]
+struct Readings {
+    status: SecretContractStatus,
+    now: i64,
+    key: u8,
+    restart_on_change: bool,
+    immutable: bool,
+    /// How long before a reading the last write was noted.
+    age: i64,
+}
+
+impl Readings {
+    fn read(&mut self, keys: &[&str], data: &[(&str, &str)]) -> Content {
+        self.now += 100;
+        let keys: Vec<_> = keys.iter().map(|key| json!({"name": key})).collect();
+        let spec = json!({"requiredKeys": keys, "rotation": {"restartOnChange": self.restart_on_change}});
+        let secret = SecretFacts {
+            name: "web".into(),
+            uid: self.now.to_string(),
+            resource_version: self.now.to_string(),
+            type_: "Opaque".into(),
+            annotations: [].into(),
+            terminating: false,
+            immutable: self.immutable,
+            owner_references: Vec::new(),
+            data: data.iter().map(|&(key, value)| (key.into(), SecretBytes::new(value.into()))).collect(),
+        };
+        let (contract, now) = (&EffectiveContract::of_spec(Some(&spec)), at(self.now));
+        let reading =
+            Reading { contract, uid: "u", secret: &secret, written: Some(at(self.now - self.age)), now };
+        let content = reading.record(&self.status, &FakeMac(self.key));
+        self.status.content = Some(content.clone());
+        self.status.last_checked_time = Some(now.to_string());
+        content
+    }
+}
+
+#[test]
+fn only_two_readings_of_declared_keys_that_differ_are_a_change() {
+    let mut readings = Readings::default();
+    let first = readings.read(&["a"], &[("a", "1")]);
+    assert_eq!((first.changed_time, first.known_since), (None, at(100)));
+    assert_eq!(readings.read(&["a"], &[("a", "1"), ("b", "1")]), first);
+    let wider = readings.read(&["b", "a"], &[("a", "1"), ("b", "2")]);
+    assert_eq!((wider.changed_time, wider.known_since), (None, at(300)), "nothing is known of b before");
+    assert_eq!(
+        readings.read(&["a"], &[("a", "2"), ("b", "2")]).changed_time,
+        Some(at(400)),
+        "keys and value at once"
+    );
+    assert_ne!(
+        readings.read(&["a"], &[("a", "1")]).fingerprint,
+        first.fingerprint,
+        "a value is not recognised again"
+    );
+    readings.key = 1;
+    assert_eq!(readings.read(&[], &[("a", "3")]).changed_time, None, "the key was lost");
+    assert_eq!(
+        readings.read(&[], &[("a", "3"), ("z", "")]).changed_time,
+        Some(at(700)),
+        "no keys means all keys"
+    );
+}
+
+#[test]
+fn a_change_has_the_time_of_its_write_unless_that_was_seen_before() {
+    let mut readings = Readings { age: 40, ..Readings::default() };
+    readings.read(&["a"], &[("a", "1")]);
+    assert_eq!(readings.read(&["a"], &[("a", "2")]).changed_time, Some(at(160)));
+    readings.age = 140;
+    assert_eq!(readings.read(&["a"], &[]).changed_time, Some(at(300)));
+}
+
+#[test]
+fn a_change_remembers_what_held_when_it_was_made() {
+    let mut readings = Readings::default();
+    readings.read(&["a"], &[("a", "1")]);
+    readings.read(&["a"], &[("a", "2")]);
+    (readings.restart_on_change, readings.immutable) = (true, true);
+    assert!(!readings.read(&["a"], &[("a", "2")]).restarts, "turning it on restarts nothing");
+    let replaced = readings.read(&["a"], &[("a", "3")]);
+    assert!(replaced.restarts && replaced.replaced_immutable);
+    readings.restart_on_change = false;
+    assert!(!readings.read(&["a"], &[("a", "3")]).restarts);
+}
+
+fn changed_at(second: i64) -> Content {
+    Content { known_since: at(second), changed_time: Some(at(second)), restarts: true, ..Content::default() }
+}
+
+#[test]
+fn a_pod_is_outdated_while_a_container_from_before_the_change_runs() {
+    let counted = |metadata: Value, list: &str, state: &Value, now| {
+        let pod = json!({"metadata": metadata, "status": {list: [{"name": "app", "state": state}]}});
+        let mut count = Count::default();
+        count.add(&serde_json::from_value(pod).unwrap(), &["app"], &changed_at(100), at(now));
+        (count.outdated, count.expires.map(|time| time.as_second() - now))
+    };
+    let running = |second| json!({"running": {"startedAt": at(second)}});
+    let (ended, waiting) = (json!({"terminated": {"startedAt": at(1)}}), json!({"waiting": {}}));
+    let regular = |metadata, state: &Value, now| counted(metadata, "containerStatuses", state, now);
+    assert_eq!(regular(json!({}), &running(100), 200), (1, Some(3600)));
+    assert_eq!(regular(json!({}), &running(101), 200), (0, None));
+    assert_eq!(regular(json!({}), &ended, 200), (0, None));
+    assert_eq!(counted(json!({}), "initContainerStatuses", &ended, 200).0, 1);
+    assert_eq!(regular(json!({}), &waiting, 101), (1, Some(5)), "its start may not be reported yet");
+    assert_eq!(regular(json!({}), &waiting, 200), (0, None));
+    assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 200), (1, Some(5)));
+    assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 830), (1, Some(600)));
+    for (annotated, outdated) in [(99, 1), (100, 0), (999, 1)] {
+        let metadata = json!({"annotations": {SECRET_CHANGED_ANNOTATION: at(annotated)}});
+        assert_eq!(regular(metadata, &running(1), 200).0, outdated, "{annotated}");
+    }
+}
+
+#[test]
+fn only_the_workloads_own_pods_and_the_containers_that_keep_content_count() {
+    let workload = WorkloadFacts::of_object(&json!({"spec": {"template": {"spec": {
+        "volumes": [{"name": "v", "secret": {"secretName": "web"}}],
+        "containers": [
+            {"name": "env", "envFrom": [{"secretRef": {"name": "web"}}]},
+            {"name": "file", "volumeMounts": [{"name": "v"}]},
+            {"name": "part", "volumeMounts": [{"name": "v", "subPath": "a"}]},
+            {"name": "other"}]}}}}));
+    for (restarts, containers, expected) in [
+        (false, json!([]), &["env", "part"][..]),
+        (true, json!([]), &["env", "file", "part"]),
+        (false, json!(["file"]), &[]),
+        (false, json!(["other"]), &["other"]),
+        (false, json!(["misspelt"]), &["env", "part"]),
+    ] {
+        let spec = json!({"secretRef": {"name": "web"}, "rotation": {"restartOnChange": restarts},
+            "workloadRefs": [{"containers": containers}]});
+        let contract = EffectiveContract::of_spec(Some(&spec));
+        assert_eq!(count::holders(&contract, &contract.workloads[0], &workload.pod), expected);
+    }
+    let spec = json!({"workloadRefs": [{"kind": "Deployment", "name": "web"}]});
+    for (kind, name, expected) in
+        [("ReplicaSet", "web-5d", true), ("ReplicaSet", "web-canary-5d", false), ("Job", "web-1", false)]
+    {
+        let pod: Pod =
+            serde_json::from_value(json!({"metadata": {"ownerReferences": [{"kind": kind, "name": name}]}}))
+                .unwrap();
+        assert_eq!(pod.belongs_to(&EffectiveContract::of_spec(Some(&spec)).workloads[0]), expected, "{name}");
+    }
+}
+
+const SETTINGS: Settings =
+    Settings { at_once: 5, delay: SignedDuration::from_secs(30), interval: SignedDuration::from_mins(10) };
+
+fn idle(generation: i64) -> Rollout {
+    Rollout { generation, is_complete: true, ..Rollout::default() }
+}
+
+fn restarted() -> Rollout {
+    Rollout { generation: 2, restarted_for: Some(at(100)), is_running: true, ..Rollout::default() }
+}
+
+fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
+    let count = Ok(Count { pods: 2, outdated: 1, ..Count::default() });
+    Workload {
+        kind: "Deployment",
+        name: "web",
+        rollout: Some(rollout),
+        count,
+        is_secret_usable: true,
+        restart,
+    }
+}
+
+fn planned(workloads: &[Workload<'_>], changed: i64, now: i64) -> Plan {
+    plan::plan(workloads.to_vec(), &changed_at(changed), SETTINGS, at(now))
+}
+
+/// The reason of the condition, and which workload is due.
+fn outcome(plan: &Plan) -> (&'static str, Option<usize>) {
+    (plan::condition(&plan.workloads).unwrap().reason, plan.due.map(|(index, _)| index))
+}
+
+/// The record of a restart at 130 for the change at 100.
+fn recorded() -> Option<Restart> {
+    let mut plan = planned(&[outdated(&idle(1), None)], 100, 130);
+    plan.start();
+    plan.workloads[0].restart
+}
+
+#[test]
+fn a_restart_waits_for_the_delay_the_interval_and_a_rollout() {
+    let done = recorded().map(|restart| Restart { state: RestartState::Done, ..restart });
+    for (rollout, last, due) in [(idle(1), None, 230), (idle(2), done, 730), (restarted(), None, 800)] {
+        let early = planned(&[outdated(&rollout, last)], 200, due - 1);
+        assert_eq!((outcome(&early), early.next_change), (("RestartPending", None), Some(at(due))));
+        assert!(planned(&[outdated(&rollout, last)], 200, due).due.is_some());
+    }
+}
+
+#[test]
+fn a_recorded_restart_is_repeated_only_if_it_cannot_have_happened() {
+    let after_crash = |rollout| outcome(&planned(&[outdated(&rollout, recorded())], 100, 140));
+    assert_eq!(after_crash(idle(1)), ("RestartPending", Some(0)));
+    assert_eq!(after_crash(idle(2)), ("RestartPending", Some(0)), "it was scaled meanwhile");
+    assert_eq!(after_crash(restarted()), ("RestartRunning", None));
+    assert_eq!(after_crash(idle(3)), ("RestartReverted", None));
+    assert_eq!(outcome(&planned(&[outdated(&restarted(), None)], 100, 9999)).1, None, "by another contract");
+}
+
+#[test]
+fn a_stuck_rollout_holds_up_its_contract_until_the_content_changes_and_a_slot_for_an_hour() {
+    let (first, second) = (restarted(), idle(1));
+    let both = [outdated(&first, recorded()), outdated(&second, None)];
+    assert_eq!(outcome(&planned(&both, 100, 729)), ("RestartRunning", None));
+    let stuck = planned(&both, 100, 730);
+    assert_eq!(outcome(&stuck), ("RolloutStuck", None));
+    assert_eq!([3729, 3730].map(|now| slot_until(&stuck.workloads, at(now)).is_some()), [true, false]);
+    assert_eq!(outcome(&planned(&both, 800, 830)).1, Some(0));
+    let slow = Rollout { updated: 1, ..restarted() };
+    assert_eq!(outcome(&planned(&[outdated(&slow, recorded())], 100, 730)).0, "RestartRunning");
+}
+
+#[test]
+fn a_correction_replaces_our_own_unfinished_rollout_after_the_interval() {
+    let (first, second) = (idle(1), restarted());
+    let settings = Settings { interval: SignedDuration::from_mins(2), ..SETTINGS };
+    let due = |now| {
+        let both = vec![outdated(&first, None), outdated(&second, recorded())];
+        outcome(&plan::plan(both, &changed_at(200), settings, at(now))).1
+    };
+    assert_eq!([249, 250].map(due), [None, Some(1)]);
+
+    let set = Workload { kind: "StatefulSet", ..outdated(&second, recorded()) };
+    assert!(planned(&[set], 100, 140).workloads[0].message.ends_with("delete it"));
+}
+
+#[test]
+fn nothing_restarts_into_a_faulty_secret_past_an_obstacle_or_when_turned_off() {
+    let rollout = idle(1);
+    let faulty = Workload { is_secret_usable: false, ..outdated(&rollout, None) };
+    assert_eq!(outcome(&planned(&[faulty], 100, 200)), ("RestartBlocked", None));
+    let off = plan::plan(
+        vec![outdated(&rollout, None)],
+        &changed_at(100),
+        Settings { at_once: 0, ..SETTINGS },
+        at(200),
+    );
+    assert_eq!(outcome(&off), ("PodsOutdated", None));
+    for (object, obstacle) in [
+        (json!({"metadata": {"ownerReferences": [{"controller": true}]}}), Obstacle::Owned),
+        (json!({"spec": {"paused": true}}), Obstacle::Paused),
+        (json!({"spec": {"updateStrategy": {"type": "OnDelete"}}}), Obstacle::OnDelete),
+        (json!({"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}}), Obstacle::Partition),
+    ] {
+        let blocked = WorkloadFacts::of_object(&object).rollout;
+        assert_eq!(blocked.obstacle, Some(obstacle));
+        let plan = planned(&[outdated(&blocked, None), outdated(&rollout, None)], 100, 200);
+        assert_eq!(outcome(&plan), ("RestartBlocked", Some(1)), "the next workload goes on");
+    }
+}

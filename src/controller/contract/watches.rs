@@ -1,0 +1,236 @@
+//! The contracts that are due because they, or something that they refer to, were made, changed or removed. Only metadata is
+//! watched, and none of it is kept but the versions of contracts and of workloads that they name.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use futures::stream::{self, BoxStream};
+use futures::{Stream, StreamExt as _};
+use kube::api::DynamicObject;
+use kube::core::{ApiResource, GroupVersionKind, PartialObjectMeta};
+use kube::runtime::watcher::{self, Event};
+use kube::{Api, Client, ResourceExt as _};
+
+use super::reconcile::Contracts;
+use super::references::{EXTERNAL_SECRET, References, Referent, SECRET};
+use crate::api::Kind;
+use crate::cluster::watch;
+use crate::controller::runtime::engine::{Key, Trigger};
+use crate::controller::runtime::queue::Priority;
+use crate::process::health::Check;
+
+pub(crate) type Metadata = PartialObjectMeta<DynamicObject>;
+
+/// A kind that contracts refer to.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Watched {
+    group: &'static str,
+    kind: &'static str,
+    pub(crate) plural: &'static str,
+    /// Whether, as a rule, only another generation matters: the status of a workload changes with every pod.
+    by_generation: bool,
+}
+
+impl Watched {
+    /// The kinds that every API server serves.
+    pub(crate) const BUILT_IN: [Self; 4] = [
+        Self { group: "", kind: SECRET, plural: "secrets", by_generation: false },
+        Self { group: "apps", kind: "Deployment", plural: "deployments", by_generation: true },
+        Self { group: "apps", kind: "StatefulSet", plural: "statefulsets", by_generation: true },
+        Self { group: "apps", kind: "DaemonSet", plural: "daemonsets", by_generation: true },
+    ];
+
+    /// The kind that comes with the External Secrets Operator. Its status counts, and so does the time in it.
+    const EXTERNAL_SECRET: Self = Self {
+        group: "external-secrets.io",
+        kind: EXTERNAL_SECRET,
+        plural: "externalsecrets",
+        by_generation: false,
+    };
+
+    /// The objects of the kind, in one namespace or everywhere.
+    fn api(self, client: &Client, version: &str, namespace: Option<&str>) -> Api<Metadata> {
+        let gvk = GroupVersionKind::gvk(self.group, version, self.kind);
+        let resource = ApiResource::from_gvk_with_plural(&gvk, self.plural);
+        match namespace {
+            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
+            None => Api::all_with(client.clone(), &resource),
+        }
+    }
+}
+
+/// The contracts that are due because they are new or have another spec.
+pub(crate) fn contracts(
+    contracts: Arc<Contracts>,
+    namespace: Option<&str>,
+    check: Check,
+) -> BoxStream<'static, Trigger> {
+    let kind = Kind::SecretContract;
+    let watched =
+        Watched { group: kind.group(), kind: kind.as_str(), plural: kind.plural(), by_generation: true };
+    let api = watched.api(&contracts.client, kind.version(), namespace);
+    let events = watch::events(api, watcher::Config::default(), watched.plural, check);
+    let mut listed = HashSet::new();
+    let mut is_first_list = true;
+    let due = events.filter_map(move |event| {
+        let due = contracts.follow(&event, &mut listed);
+        match (&event, &due) {
+            (_, Some(contract)) if is_first_list => contracts.pods.slots.expect(contract),
+            (Event::InitDone, _) if std::mem::take(&mut is_first_list) => contracts.pods.slots.listed(),
+            _ => {}
+        }
+        let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
+        std::future::ready(due.map(|contract| (contract, priority)))
+    });
+    due.boxed()
+}
+
+/// The contracts that are due because of a change of a kind that every API server serves.
+pub(crate) fn built_in(
+    watched: Watched,
+    client: &Client,
+    namespace: Option<&str>,
+    check: Check,
+    references: Arc<References>,
+) -> BoxStream<'static, Trigger> {
+    let api = watched.api(client, "v1", namespace);
+    let events = watch::events(api, watcher::Config::default(), watched.plural, check);
+    due(watched, events, references).boxed()
+}
+
+/// The contracts that are due because of a change of an ExternalSecret, or because the API server has begun or ceased to
+/// serve that kind in one of `versions` (`external-secrets.io/v1`).
+pub(crate) fn external_secrets(
+    versions: &[String],
+    client: &Client,
+    namespace: Option<&str>,
+    check: Check,
+    references: Arc<References>,
+) -> BoxStream<'static, Trigger> {
+    let watched = Watched::EXTERNAL_SECRET;
+    let apis = versions.iter().filter_map(|version| {
+        // The flag takes no other group.
+        let (_, short) = version.split_once('/')?;
+        Some((format!("{} of {version}", watched.plural), watched.api(client, short, namespace)))
+    });
+    due(watched, watch::optional(apis.collect(), check), references).boxed()
+}
+
+/// From what a watch tells of a kind to the contracts that are due.
+fn due(
+    watched: Watched,
+    events: impl Stream<Item = Event<Metadata>> + Send,
+    references: Arc<References>,
+) -> impl Stream<Item = Trigger> + Send {
+    let mut follower = Follower { watched, references, versions: HashMap::new() };
+    events.flat_map(move |event| {
+        let priority = if matches!(event, Event::InitDone) { Priority::Routine } else { Priority::Urgent };
+        stream::iter(follower.follow(&event)).map(move |contract| (contract, priority))
+    })
+}
+
+/// What makes a version of a contract or a workload worth a pass: its UID, its generation, and whether it is being deleted.
+pub(crate) type Version = (Option<String>, Option<i64>, bool);
+
+pub(crate) fn version(object: &Metadata) -> Version {
+    let metadata = &object.metadata;
+    (metadata.uid.clone(), metadata.generation, metadata.deletion_timestamp.is_some())
+}
+
+pub(crate) fn key(object: &Metadata) -> Key {
+    (object.namespace().unwrap_or_default(), object.name_any())
+}
+
+struct Follower {
+    watched: Watched,
+    references: Arc<References>,
+    /// Of the workloads that contracts refer to, by namespace and name.
+    versions: HashMap<Key, Version>,
+}
+
+impl Follower {
+    fn follow(&mut self, event: &Event<Metadata>) -> Vec<Key> {
+        match event {
+            Event::Apply(object) | Event::Delete(object) => {
+                self.changed(object, matches!(event, Event::Delete(_)))
+            }
+            // What happened before the list was made is not told one by one.
+            Event::InitDone => {
+                self.versions.clear();
+                self.references.contracts_of_kind(self.watched.kind)
+            }
+            Event::Init | Event::InitApply(_) => Vec::new(),
+        }
+    }
+
+    fn changed(&mut self, object: &Metadata, gone: bool) -> Vec<Key> {
+        let key = key(object);
+        let mut contracts = self.references.contracts(&key.0, Referent::new(self.watched.kind, &key.1));
+        if self.watched.by_generation {
+            if gone || contracts.is_empty() {
+                self.versions.remove(&key);
+            } else {
+                let version = version(object);
+                if self.versions.insert(key, version.clone()).as_ref() == Some(&version) {
+                    contracts.retain(|contract| self.references.follows_status(contract));
+                }
+            }
+        }
+        contracts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use serde_json::json;
+
+    use super::*;
+
+    fn object(namespace: &str, name: &str, generation: i64) -> Metadata {
+        let metadata = json!({"namespace": namespace, "name": name, "uid": "u", "generation": generation});
+        serde_json::from_value(
+            json!({"apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata", "metadata": metadata}),
+        )
+        .unwrap()
+    }
+
+    fn follower(watched: Watched) -> Follower {
+        let references = Arc::new(References::default());
+        let both = BTreeSet::from([Referent::new(SECRET, "web"), Referent::new("Deployment", "web")]);
+        references.set(&("n".to_owned(), "a".to_owned()), both);
+        references.set(&("n".to_owned(), "b".to_owned()), BTreeSet::from([Referent::new(SECRET, "web")]));
+        Follower { watched, references, versions: HashMap::new() }
+    }
+
+    fn names(due: &[Key]) -> Vec<&str> {
+        due.iter().map(|(_, name)| name.as_str()).collect()
+    }
+
+    #[test]
+    fn every_change_of_a_secret_counts_for_those_who_name_it() {
+        let [secret, ..] = Watched::BUILT_IN;
+        let mut follower = follower(secret);
+        for _ in 0..2 {
+            assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 0)))), ["a", "b"]);
+        }
+        assert!(follower.follow(&Event::Apply(object("m", "web", 0))).is_empty());
+        assert_eq!(names(&follower.follow(&Event::Delete(object("n", "web", 0)))), ["a", "b"]);
+        assert!(follower.versions.is_empty());
+        assert_eq!(follower.follow(&Event::InitDone).len(), 2);
+    }
+
+    #[test]
+    fn of_a_workload_only_another_generation_counts() {
+        let [_, deployment, ..] = Watched::BUILT_IN;
+        let mut follower = follower(deployment);
+        assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 1)))), ["a"]);
+        assert!(follower.follow(&Event::Apply(object("n", "web", 1))).is_empty());
+        assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 2)))), ["a"]);
+        assert_eq!(names(&follower.follow(&Event::Delete(object("n", "web", 2)))), ["a"]);
+        assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 2)))), ["a"], "made anew");
+        assert!(follower.follow(&Event::Apply(object("n", "other", 1))).is_empty());
+        assert_eq!(follower.versions.len(), 1, "what nobody refers to is not kept");
+    }
+}

@@ -1,0 +1,90 @@
+//! How a server is reached and managed: the endpoint of an Instance, with what the administrator's Secret holds.
+
+use kube::Client;
+
+use crate::api::conditions::InstanceReason;
+use crate::api::postgresql_instance::effective::{DEFAULT_CA_KEY, SslMode};
+use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::controller::database::binding::Instance;
+use crate::controller::database::credentials::Password;
+use crate::controller::database::postgres::Login;
+use crate::controller::database::provision::Endpoint;
+use crate::rules::facts::Lookup;
+
+/// Everything that a connection needs.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Access {
+    pub(super) endpoint: Endpoint,
+    pub(super) user: String,
+    password: Password,
+    /// The database that management connects to.
+    pub(super) database: String,
+}
+
+/// Why an Instance cannot be used: the reason of its condition, and the text.
+pub(super) type Refused = (InstanceReason, String);
+
+impl Access {
+    /// Reads it afresh. A Secret that was changed has its effect at the next look.
+    pub(super) async fn read(client: &Client, namespace: &str, instance: &Instance) -> Result<Self, Refused> {
+        let name = &instance.spec.admin_credential_ref.name;
+        let place = format!("Secret {namespace}/{name}, which spec.adminCredentialRef names,");
+        match stored_secret::read(client, namespace, name).await {
+            Lookup::Found(secret) => Self::of(instance, &secret, &place),
+            Lookup::Absent => {
+                let keys = &instance.spec.admin_credential_ref;
+                let text = format!(
+                    "{place} does not exist: create it with the administrator's name in {} and its password in {}",
+                    keys.username_key, keys.password_key
+                );
+                Err((InstanceReason::CredentialNotFound, text))
+            }
+            _ => Err((InstanceReason::CredentialNotFound, format!("{place} cannot be read now"))),
+        }
+    }
+
+    fn of(instance: &Instance, secret: &StoredSecret, place: &str) -> Result<Self, Refused> {
+        let (endpoint, keys) = (&instance.spec.endpoint, &instance.spec.admin_credential_ref);
+        let refused = |text: String| (InstanceReason::CredentialNotFound, text);
+        let mut missing = Vec::new();
+        let mut text = |key: &str| {
+            let value = secret.value(key).and_then(|value| std::str::from_utf8(value).ok());
+            let value = value.filter(|value| !value.is_empty());
+            if value.is_none() {
+                missing.push(key.to_owned());
+            }
+            value.unwrap_or_default().to_owned()
+        };
+        let (user, password) = (text(&keys.username_key), Password::new(text(&keys.password_key)));
+        let authorities = match &keys.ca_key {
+            Some(key) => Some(text(key)),
+            None => secret.value(DEFAULT_CA_KEY).map(|value| String::from_utf8_lossy(value).into_owned()),
+        };
+        if !missing.is_empty() {
+            return Err(refused(format!("{place} has no text in {}", missing.join(" and "))));
+        }
+        let address = endpoint.hostaddr.parse().map_err(|_| {
+            refused(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
+        })?;
+        // A word that this version does not know gets the strictest mode.
+        let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
+        let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);
+        Ok(Self {
+            endpoint: Endpoint {
+                host: endpoint.host.clone(),
+                address,
+                port: u16::try_from(endpoint.port).unwrap_or_default(),
+                ssl_mode,
+                authorities,
+            },
+            user,
+            password,
+            database: endpoint.database.clone(),
+        })
+    }
+
+    /// The administrator's login to this database.
+    pub(super) fn administrator<'a>(&'a self, database: &'a str) -> Login<'a> {
+        Login { user: &self.user, password: self.password.expose(), database }
+    }
+}

@@ -1,0 +1,100 @@
+//! Why work on a server ended early, and what that means for the database.
+
+use crate::api::conditions::DatabaseReason;
+use crate::api::names;
+use crate::controller::database::binding::Database;
+use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreFault};
+use crate::controller::database::postgres::{Fault, FaultKind};
+use crate::controller::database::provision::Obstacle;
+
+/// Why work ended early.
+#[derive(Debug)]
+pub(super) enum Stop {
+    /// The server cannot be used now. What is known of the database stays.
+    Away(String),
+    /// The database is not as it should be, or could not be made so.
+    Failed(DatabaseReason, String),
+}
+
+impl From<Fault> for Stop {
+    /// A fault of the administrator's session.
+    fn from(fault: Fault) -> Self {
+        match fault.kind {
+            FaultKind::NotPermitted
+            | FaultKind::Exists
+            | FaultKind::Missing
+            | FaultKind::InUse
+            | FaultKind::DependedOn
+            | FaultKind::NotAvailable
+            | FaultKind::Other => Self::Failed(DatabaseReason::Provisioning, fault.message),
+            _ => Self::Away(fault.message),
+        }
+    }
+}
+
+impl From<StoreFault> for Stop {
+    fn from(fault: StoreFault) -> Self {
+        match fault {
+            StoreFault::Overtaken => Self::Failed(DatabaseReason::Provisioning, fault.to_string()),
+            StoreFault::Refused(text) | StoreFault::Unavailable(text) => {
+                Self::Failed(DatabaseReason::CredentialStoreFailed, text)
+            }
+        }
+    }
+}
+
+impl Stop {
+    /// What keeps a database from being made or proved.
+    pub(super) fn obstacle(obstacle: Obstacle, database: &Database) -> Self {
+        match obstacle {
+            Obstacle::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
+            Obstacle::Lost(text) => Self::Failed(DatabaseReason::DatabaseLost, text),
+            Obstacle::CredentialLost => {
+                let last_seen = database.status.credential_url.as_ref().map(|url| {
+                    format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that lead there.")
+                });
+                let (last_seen, remedy) =
+                    (last_seen.unwrap_or_default(), set_a_new_one(&database.metadata.name));
+                let text = format!("The stored password of the role is gone.{last_seen} {remedy}");
+                Self::Failed(DatabaseReason::CredentialLost, text)
+            }
+        }
+    }
+
+    /// A login with the stored credential failed. Where the password was accepted, the database is what refuses.
+    pub(super) fn login(fault: Fault, database: &Database) -> Self {
+        let text = fault.message;
+        match fault.kind {
+            FaultKind::PasswordRefused => {
+                let remedy = match &database.credential {
+                    // Of an imported database the password is not ours to set.
+                    Some(place) if place.mount != CLUSTER_MOUNT => format!(
+                        "Put the right one into {}/{} in OpenBao; it is tried again by itself",
+                        place.mount, place.path
+                    ),
+                    Some(place) => format!(
+                        "Put the right one into Secret {}/{}; it is tried again by itself",
+                        names::CREDENTIALS_NAMESPACE,
+                        place.path
+                    ),
+                    None => set_a_new_one(&database.metadata.name),
+                };
+                let text =
+                    format!("{text}. Somebody has changed the role's password, or it has expired. {remedy}");
+                Self::Failed(DatabaseReason::CredentialRefused, text)
+            }
+            FaultKind::LoginNotAllowed | FaultKind::NotPermitted | FaultKind::DatabaseClosed => {
+                Self::Failed(DatabaseReason::CredentialRefused, text)
+            }
+            FaultKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),
+            _ => Self::Away(text),
+        }
+    }
+}
+
+fn set_a_new_one(name: &str) -> String {
+    format!(
+        "To set a new one: kubectl annotate --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} \
+         database.ayatori.ddupan.top/rotate=\"$(date +%s)\""
+    )
+}

@@ -1,0 +1,126 @@
+//! A Tenant whose status names a Database: do both sides still agree? `status.databaseRef` is never changed here; where
+//! it was written by somebody else, the way out is to delete the Tenant.
+
+use super::bind::{bound_fields, trusted_instance};
+use super::{Pass, differences};
+use crate::api::conditions::{DatabaseReason, TenantReason};
+use crate::api::phases::TenantPhase;
+use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
+use crate::controller::database::binding::observed::Database;
+use crate::controller::database::binding::report::Ready;
+use crate::controller::database::binding::servers::{Delivery, Observation};
+use crate::controller::database::binding::step::{Act, Step, StepName};
+use crate::controller::database::binding::texts;
+
+pub(super) fn plan(pass: &Pass<'_>, recorded: &str) -> Result<Step, Step> {
+    let on_record = pass.carrying.iter().find(|database| pass.tenant.records(database));
+    match (on_record, pass.carrying.as_slice()) {
+        (Some(database), [_]) => agreed(pass, database),
+        // Its data is there, whatever the record names.
+        (None, [_, ..]) => Err(pass.contradiction(pass.phase_when_bound())),
+        // A UID does not come back.
+        (None, []) if pass.recorded().is_none() => {
+            Err(pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, texts::lost(recorded)))
+        }
+        _ => Err(pass.contradiction(Some(TenantPhase::Bound))),
+    }
+}
+
+/// Both sides name each other. A claim that was lost takes nothing away from the Tenant, but is said.
+fn agreed(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
+    let name = &database.metadata.name;
+    let fields = differences(pass.tenant, database);
+    if !fields.is_empty() {
+        // Only where the target was not frozen for a while. Pending lets it be put back; the record stays.
+        return Err(pass.stay(TenantPhase::Pending, TenantReason::Conflict, texts::differs(name, &fields)));
+    }
+    if database.metadata.is_deleting {
+        let message = texts::database_deleting(name);
+        return Err(pass.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
+    }
+    pass.protected()?;
+    trusted_instance(pass, database, TenantPhase::Bound)?;
+    // What is free is the Database's own pass to take again; what somebody else has is a conflict on both sides.
+    if let Some(claim) = pass.taken_claim() {
+        let message = texts::claim_lost_when_bound(claim, database);
+        return Err(pass.stay(TenantPhase::Bound, TenantReason::Conflict, message));
+    }
+    Ok(served(pass, database))
+}
+
+/// What a Tenant shows that both sides agree on: how far its database and its Secret are.
+///
+/// What was delivered and tried stays Ready while the server is away, or was not asked since this process began; a condition of
+/// its own says so. What was lost stays lost as long.
+fn served(pass: &Pass<'_>, database: &Database) -> Step {
+    let context = pass.context;
+    let fields = bound_fields(pass, database);
+    let bound = |reason, message: String| {
+        pass.report(StepName::ReportStatus, TenantPhase::Bound, fields.clone(), Ready::no(reason, message))
+    };
+    let was_delivered = pass.tenant.status.binding.is_some();
+    if let Observation::Failed { reason, message } = &context.observation
+        && (!was_delivered || ends_service(*reason))
+    {
+        return bound(reason_for_the_team(*reason), texts::from_server(message));
+    }
+    if let (Observation::NotYet | Observation::Away { .. }, Some(TenantPhase::Bound)) =
+        (&context.observation, pass.tenant.phase())
+        && let Some(reason @ (TenantReason::DatabaseLost | TenantReason::CredentialRefused)) =
+            pass.tenant.reason()
+    {
+        return bound(reason, pass.tenant.message().unwrap_or_default().to_owned());
+    }
+    let (secret, credential_url, rotation) = match &context.delivery {
+        Delivery::Due => return Step::Act(Act::Deliver),
+        Delivery::Unknown => return Step::Wait,
+        Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
+        Delivery::NotYet => {
+            let message = match &context.observation {
+                Observation::Away { message } => texts::waits_for_server(message),
+                _ => texts::binding_complete(&database.metadata.name),
+            };
+            return bound(TenantReason::BindingComplete, message);
+        }
+        Delivery::Delivered { secret, credential_url, rotation } => (secret, credential_url, rotation),
+    };
+    let (extensions, missing) = match &context.observation {
+        Observation::Verified { proof, .. } => (&proof.extensions, proof.missing_extensions.as_ref()),
+        _ => (&pass.tenant.status.installed_extensions, None),
+    };
+    let delivered = PostgreSQLTenantStatus {
+        secret_name: Some(secret.clone()),
+        binding: Some(DeliveredSecret { name: secret.clone() }),
+        credential_url: credential_url.clone(),
+        rotation: rotation.clone(),
+        installed_extensions: extensions.clone(),
+        ..fields.clone()
+    };
+    let is_missing = |wanted: &&String| !extensions.contains(wanted);
+    let mut ready = match (missing, pass.tenant.extensions.iter().find(is_missing)) {
+        (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
+        (None, Some(name)) => Ready::no(TenantReason::ExtensionNotAvailable, texts::extension_to_come(name)),
+        (None, None) => Ready::yes(TenantReason::Ready, texts::delivered(secret)),
+    };
+    // The webhook is not asked about annotations, so it cannot warn.
+    if pass.tenant.asks_for_rotation {
+        ready.message = texts::rotation_misplaced(&ready.message, &database.metadata.name);
+    }
+    let phase =
+        if ready.reason == TenantReason::Ready { TenantPhase::Ready } else { TenantPhase::Provisioning };
+    pass.report(StepName::ReportStatus, phase, delivered, ready)
+}
+
+/// Whether the delivered credential is of no use any more. Every other fault leaves a Tenant alone that has one.
+const fn ends_service(reason: DatabaseReason) -> bool {
+    matches!(reason, DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused)
+}
+
+/// What a fault of the database on its server means for the team that has it.
+const fn reason_for_the_team(reason: DatabaseReason) -> TenantReason {
+    match reason {
+        DatabaseReason::DatabaseLost => TenantReason::DatabaseLost,
+        DatabaseReason::CredentialRefused => TenantReason::CredentialRefused,
+        _ => TenantReason::ProvisioningFailed,
+    }
+}

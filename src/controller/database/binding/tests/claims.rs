@@ -1,0 +1,155 @@
+//! What a claim is to somebody who needs it, and what is said of one that cannot be had.
+
+use super::build::*;
+use super::databases::{self, complete};
+use super::tenants;
+use super::world::*;
+use crate::controller::database::binding::claims::{ClaimKind, Holder, Standing, hold, lease_name};
+use crate::controller::database::binding::{Database, Graph, Lease, Object, Resource};
+
+/// A Database that exists, and has other names on the server.
+fn stranger() -> Database {
+    let mut database = with_uid(legacy(), "d5");
+    database.database = "goods".to_owned();
+    database.login_role = "goods".to_owned();
+    database
+}
+
+/// A graph with `made()`, in which the Lease of its name has this holder, and names a Database that is there or not.
+fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Graph {
+    let mut graph = Graph::default();
+    graph.put(Object::Instance(instance().into()));
+    graph.put(Object::Database(made().into()));
+    for other in others {
+        graph.put(Object::Database(other.into()));
+    }
+    let lease = Lease {
+        metadata: metadata(Resource::Lease, &lease_name(ClaimKind::Database, "i1", "orders"), "l1"),
+        holder: holder.to_owned(),
+        database: database.map(str::to_owned),
+    };
+    graph.put(Object::Lease(lease.into()));
+    graph
+}
+
+fn renamed(name: &str, database: Database) -> Database {
+    let mut database = with_uid(database, "d5");
+    name.clone_into(&mut database.metadata.name);
+    database
+}
+
+#[test]
+fn a_holder_is_gone_only_where_it_is_named() {
+    let held_up = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
+        Ok(None) => "both".to_owned(),
+        Err(step) => shown(&step),
+        Ok(Some((_, holder))) => format!("{holder:?}"),
+    };
+    let mut both = by_lease("d1", Some("tenant-t1"), vec![]);
+    let metadata = metadata(Resource::Lease, &lease_name(ClaimKind::Role, "i1", "orders"), "l2");
+    both.put(Object::Lease(Lease { metadata, holder: "d1".to_owned(), database: None }.into()));
+    assert_eq!(held_up(both), "both");
+    assert_eq!(held_up(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
+    assert_eq!(held_up(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
+    assert_eq!(held_up(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
+    // Whoever exists keeps what it has.
+    assert_eq!(held_up(by_lease("d5", Some("other"), vec![renamed("other", made())])), r#"Rival("other")"#);
+    assert_eq!(held_up(by_lease("d5", Some("legacy"), vec![stranger()])), r#"Stranger("legacy")"#);
+    let elsewhere = Database { instance: "second".to_owned(), ..renamed("other", made()) };
+    assert_eq!(held_up(by_lease("d5", Some("other"), vec![elsewhere])), r#"Stranger("other")"#);
+    assert_eq!(held_up(by_lease("d5", None, vec![])), "Nameless");
+}
+
+/// A cluster is restored without its Leases.
+#[test]
+fn claims_that_were_lost_are_not_free_to_newcomers() {
+    let mut graph = Graph::default();
+    graph.put(Object::Instance(instance().into()));
+    graph.put(Object::Database(made().on_record("t1").into()));
+    let mut newcomer = tenant();
+    newcomer.metadata.uid = "t2".to_owned();
+    newcomer.metadata.name = "other".to_owned();
+    let claims = graph.tenant_claims(&newcomer).unwrap();
+    assert!(
+        claims.iter().all(|claim| claim.standing == Standing::Taken(Holder::Rival("tenant-t1".to_owned())))
+    );
+    let claims = graph.database_claims(graph.database("tenant-t1").unwrap()).unwrap();
+    assert!(claims.iter().all(|claim| claim.standing == Standing::Free), "to whose they were, they are");
+}
+
+/// What the Database says that lost its claims so.
+fn told(holder: Holder) -> String {
+    let claims = [Standing::Taken(holder), Standing::Free];
+    let world = DatabaseWorld { claims, ..databases::with(made(), complete()) };
+    let text = message(&plan_database(&world, now()));
+    let lease = lease_name(ClaimKind::Database, "i1", "orders");
+    for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: ", &lease] {
+        assert!(text.contains(part), "{text}");
+    }
+    assert!(text.len() < 1024, "an Event holds all of it: {text}");
+    text
+}
+
+#[test]
+fn c05_the_advice_fits_the_holder() {
+    let rival = told(Holder::Rival("other".to_owned()));
+    assert!(rival.contains("delete the PostgreSQLDatabase that is wrong"), "{rival}");
+    // A Lease that somebody has written costs nobody a Database.
+    let stranger = told(Holder::Stranger("legacy".to_owned()));
+    assert!(
+        stranger.contains("its holder is PostgreSQLDatabase \"legacy\", which has another database"),
+        "{stranger}"
+    );
+    for text in [stranger, told(Holder::Nameless)] {
+        assert!(
+            text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn c05_a_tenant_can_tell_the_administrators_which_claim_it_is() {
+    let world = tenants::role_taken(tenants::alone(tenant()), Standing::Free);
+    let text = message(&plan_tenant(&world, now()));
+    let lease = lease_name(ClaimKind::Role, "i1", "orders");
+    assert!(text.contains(&format!("Lease \"{lease}\"")) && !text.contains("rival"), "{text}");
+}
+
+#[test]
+fn c05_who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
+    let strange = "covenant-claim-0000";
+    let world = DatabaseWorld {
+        strange_claims: vec![strange],
+        ..databases::observed(databases::unclaimed(databases::alone(available())))
+    };
+    let mut unverified = world.clone();
+    unverified.seen.database.status.instance_uid = None;
+    let step = plan_database(&unverified, now());
+    assert_eq!(shown(&step), "ReportStatus Pending/InstanceIdentityChanged");
+    let text = message(&step);
+    assert!(text.contains(strange) && text.contains("delete these Leases"), "{text}");
+    assert!(text.len() < 1024, "{text}");
+    assert_eq!(
+        shown(&plan_database(&world, now())),
+        "TakeClaim",
+        "one that has its Instance on record is not confused"
+    );
+}
+
+/// The answer to a write may come after the watch has shown that the object is gone.
+#[test]
+fn what_is_gone_does_not_come_back_by_a_late_answer() {
+    let mut graph = Graph::default();
+    let object = || Object::Tenant(tenant().into());
+    let key = object().metadata().key();
+    graph.put(object());
+    graph.remove(&key, "t1");
+    graph.put(object());
+    assert_eq!(graph.get(&key), None);
+    let mut successor = tenant();
+    successor.metadata.uid = "t2".to_owned();
+    graph.put(Object::Tenant(successor.into()));
+    graph.remove(&key, "t1");
+    assert!(graph.get(&key).is_some(), "another one of that name stays");
+}

@@ -1,0 +1,136 @@
+//! What the writes of a Database's plan carry, and that each is made once.
+
+use super::build::*;
+use super::databases::{alone, another, complete, done, observed, seen, status, unbound, unclaimed, with};
+use super::world::*;
+use crate::api::conditions::DatabaseReason;
+use crate::api::names;
+use crate::controller::database::binding::claims::{ClaimKind, lease_name};
+use crate::controller::database::binding::{Observation, Operation, Resource, Step};
+
+#[test]
+fn the_record_holds_the_whole_identity() {
+    let step = plan_database(&with(made(), tenant().binding()), now());
+    let status = status(&step);
+    assert_eq!(status.instance_uid.as_deref(), Some("i1"));
+    assert_eq!(status.tenant.as_deref(), Some("team/orders"));
+    assert_eq!(status.tenant_ref.unwrap().uid, "t1");
+}
+
+#[test]
+fn the_release_by_the_tenant_is_what_the_database_would_show() {
+    let world = with(made().on_record("t1"), complete().deleting());
+    let tenants = super::world::world(complete().deleting(), vec![made().on_record("t1").seen()]);
+    let step = plan_tenant(&tenants, now());
+    assert_eq!(plan_database(&done(world, &step), now()), Step::Idle);
+}
+
+#[test]
+fn e06_e07_what_a_tenant_leaves_is_what_the_database_would_show() {
+    for database in [unbound(made()), made().carrying("t2")] {
+        let tenants = super::world::world(complete().deleting(), vec![database.clone().seen()]);
+        let step = plan_tenant(&tenants, now());
+        let status = status(&step);
+        assert_eq!(status.tenant_ref.as_ref().unwrap().uid, "t1");
+        assert_eq!(status.tenant.as_deref(), Some("team/orders"));
+        assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Conflict");
+        for tenant in [Some(complete().deleting()), None, Some(another())] {
+            let world = done(observed(seen(database.clone().seen(), tenant)), &step);
+            assert_eq!(plan_database(&world, now()), Step::Idle, "and it stays so");
+        }
+    }
+}
+
+#[test]
+fn e07_the_text_names_what_the_webhook_lets_through() {
+    let text = |world| message(&plan_database(&world, now()));
+    let recorded = text(with(made().carrying("t2").on_record("t1"), another()));
+    let claimed = text(seen(made().seen_with(&["t2"]), Some(tenant())));
+    for part in [
+        "If spec.tenantRef is wrong, remove it (needs the verb reopen), then put the right tenant's namespace, name and UID there",
+        "Delete the tenants that are wrong",
+    ] {
+        assert!(recorded.contains(part) && claimed.contains(part), "{recorded} {claimed}");
+    }
+    for part in [
+        "\"team/orders\" (UID t2); status.tenantRef",
+        "status.tenantRef names PostgreSQLTenant \"team/orders\" (UID t1)",
+    ] {
+        assert!(recorded.contains(part), "{recorded}");
+    }
+    assert!(
+        claimed.contains("status.databaseRef of PostgreSQLTenant \"other/tenantt2\" (UID t2) names this"),
+        "{claimed}"
+    );
+    assert!(recorded.len() < 1024 && claimed.len() < 1024);
+}
+
+#[test]
+fn d22_nothing_is_dropped_where_two_name_one_tenant() {
+    let mut database = made();
+    database.reclaim_policy = "Delete".to_owned();
+    let captured = |siblings| {
+        let world = DatabaseWorld { siblings, ..alone(database.clone()) };
+        let step = plan_database(&world, now());
+        step.as_write().map(|_| status(&step).release.unwrap().policy.unwrap())
+    };
+    assert_eq!(captured(vec![]).as_deref(), Some("Delete"));
+    assert_eq!(captured(vec!["legacy"]).as_deref(), Some("Retain"));
+}
+
+#[test]
+fn f02_the_record_is_archived_and_the_instance_remembered() {
+    let world = alone(unbound(made().released("Retain", true)));
+    let step = plan_database(&world, now());
+    assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Reopened");
+    let status = status(&step);
+    assert_eq!(status.release, None);
+    assert_eq!(status.last_release.unwrap().tenant_ref.unwrap().uid, "t1");
+    assert_eq!((status.tenant_ref, status.tenant), (None, None));
+    assert_eq!(status.instance_uid.as_deref(), Some("i1"));
+}
+
+#[test]
+fn the_released_text_prints_the_command_and_fits() {
+    let mut database = made().released("Retain", true);
+    database.metadata.name = format!("tenant-{}", "0".repeat(36));
+    let step = plan_database(&alone(database), now());
+    assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Released");
+    let text = message(&step);
+    assert!(text.contains(r#"'[{"op":"test","path":"/spec/tenantRef/uid","value":"t1"},{"op":"remove","path":"/spec/tenantRef"}]'"#));
+    assert!(text.contains("the server rejected our request") && text.len() < 1024);
+}
+
+#[test]
+fn h09_text_from_a_server_is_plain() {
+    let world = DatabaseWorld {
+        observation: Observation::Failed {
+            reason: DatabaseReason::Provisioning,
+            message: format!("a\u{1b}[31m\nb{}", "x".repeat(3000)),
+        },
+        ..alone(unbound(made()))
+    };
+    let text = message(&plan_database(&world, now()));
+    assert!(!text.contains(char::is_control) && text.len() <= 1024, "{text}");
+}
+
+#[test]
+fn e09_an_import_that_goes_is_said_to_be_kept() {
+    let step = plan_database(&alone(available().deleting()), now());
+    assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "DatabaseRetained");
+    let step = plan_database(&alone(unbound(made()).deleting()), now());
+    assert_eq!(write(&step).event, None, "nothing outside exists");
+}
+
+#[test]
+fn a_claim_belongs_to_the_database_and_goes_with_it() {
+    let step = plan_database(&unclaimed(with(made(), complete())), now());
+    let Operation::Create { resource: Resource::Lease, body } = &write(&step).operation else { panic!() };
+    let metadata = &body["metadata"];
+    assert_eq!(metadata["name"], lease_name(ClaimKind::Database, "i1", "orders"));
+    assert_eq!(metadata["labels"][names::CLAIM_LABEL], "database");
+    assert_eq!(metadata["annotations"][names::DATABASE_NAME_ANNOTATION], "tenant-t1");
+    assert_eq!(metadata["ownerReferences"][0]["uid"], "d1");
+    assert_eq!(metadata["ownerReferences"][0]["kind"], "PostgreSQLDatabase");
+    assert_eq!(body["spec"]["holderIdentity"], "d1");
+}

@@ -1,0 +1,294 @@
+//! Passes of two controllers over the model of an API server, cut into each other at every read and every write, with
+//! users, faults and lost replies in between; and the invariants, checked at every write of ours.
+
+use std::collections::BTreeMap;
+
+use super::build::now;
+use super::model::Server;
+use crate::controller::database::binding::{
+    Context, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation, Operation,
+    Outcome, Proof, Read, Resource, Step, StepName, Tried, Withdrawal, Write, plan_database, plan_instance,
+    plan_tenant,
+};
+
+/// A small generator, so that a failure is repeated by its seed.
+pub(super) struct Random(u64);
+
+impl Random {
+    pub(super) fn new(seed: u64) -> Self {
+        Self(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1)
+    }
+
+    fn next(&mut self) -> u64 {
+        self.0 ^= self.0 << 13;
+        self.0 ^= self.0 >> 7;
+        self.0 ^= self.0 << 17;
+        self.0 >> 11
+    }
+
+    pub(super) fn below(&mut self, limit: u64) -> u64 {
+        self.next() % limit
+    }
+
+    pub(super) fn chance(&mut self, percent: u64) -> bool {
+        self.below(100) < percent
+    }
+
+    pub(super) fn pick<T: Clone>(&mut self, items: &[T]) -> Option<T> {
+        let at = usize::try_from(self.below(items.len().max(1) as u64)).unwrap();
+        items.get(at).cloned()
+    }
+}
+
+/// What may happen in a schedule.
+#[derive(Clone, Copy)]
+pub(super) struct Weather {
+    /// Percent of reads that fail, writes whose reply is lost, and writes that are refused.
+    pub(super) faults: u64,
+    /// Percent of points at which something else happens before it goes on.
+    pub(super) interruptions: u64,
+    /// Whether users write past the rules: status and `spec.tenantRef`.
+    pub(super) tampering: bool,
+    /// Whether Databases are verified by a server.
+    pub(super) verified: bool,
+    /// Whether the watches lag behind.
+    pub(super) lagging: bool,
+}
+
+pub(super) struct Simulation {
+    pub(super) server: Server,
+    /// What each of the two controllers knows.
+    graphs: [Graph; 2],
+    pub(super) random: Random,
+    pub(super) weather: Weather,
+    pub(super) writes: u64,
+    pub(super) log: Vec<String>,
+    pub(super) steps: Vec<StepName>,
+    /// The records that users have forged: they may break what rests on them.
+    pub(super) forged: Vec<String>,
+    /// The UIDs of Databases whose finalizers somebody took away.
+    pub(super) forced: Vec<String>,
+    /// The Databases that a Tenant was bound to and was not released from, both by UID: nobody else may have them, whatever
+    /// records are lost meanwhile.
+    pub(super) owed: BTreeMap<String, String>,
+    /// The Tenants whose passes are under way.
+    passing: Vec<String>,
+    /// After so many writes a pass is killed.
+    pub(super) longest_pass: usize,
+    depth: u32,
+}
+
+impl Simulation {
+    pub(super) fn new(seed: u64, weather: Weather) -> Self {
+        let mut server = Server::default();
+        server.create_instance();
+        Self {
+            server,
+            graphs: [Graph::default(), Graph::default()],
+            random: Random::new(seed),
+            weather,
+            writes: 0,
+            log: Vec::new(),
+            steps: Vec::new(),
+            forged: Vec::new(),
+            forced: Vec::new(),
+            owed: BTreeMap::new(),
+            passing: Vec::new(),
+            longest_pass: 16,
+            depth: 0,
+        }
+    }
+
+    fn interrupt(&mut self) {
+        if self.depth < 3 && self.random.chance(self.weather.interruptions) {
+            self.depth += 1;
+            // A request may be held up for long, and much is done meanwhile.
+            let things = if self.random.chance(2) { 30 } else { 1 };
+            (0..things).for_each(|_| self.anything());
+            self.depth -= 1;
+        }
+    }
+
+    /// One thing that may happen at any time.
+    pub(super) fn anything(&mut self) {
+        if self.weather.lagging && self.random.chance(25) {
+            let controller = usize::from(self.random.chance(50));
+            self.watch(controller);
+        }
+        match self.random.below(10) {
+            0 | 1 => self.user(),
+            2 if self.weather.tampering => self.tamper(),
+            3 => self.server.collect_garbage(),
+            _ => self.any_pass(),
+        }
+    }
+
+    /// The watches show a controller everything.
+    pub(super) fn watch(&mut self, controller: usize) {
+        self.graphs[controller] = self.server.graph();
+    }
+
+    fn any_pass(&mut self) {
+        let keys: Vec<ObjectKey> = self.server.graph().keys().into_iter().collect();
+        if let Some(key) = self.random.pick(&keys) {
+            self.pass(&key);
+        }
+    }
+
+    /// Every object once. Whether anything was written.
+    pub(super) fn round(&mut self) -> bool {
+        let before = self.writes;
+        self.server.collect_garbage();
+        for key in self.server.graph().keys() {
+            self.pass(&key);
+        }
+        before != self.writes
+    }
+
+    fn fails(&mut self) -> bool {
+        self.interrupt();
+        self.random.chance(self.weather.faults)
+    }
+
+    fn observation(&self, generation: i64) -> Observation {
+        match self.server.instances.get("main").filter(|_| self.weather.verified) {
+            Some(instance) => Observation::Verified {
+                generation,
+                instance_uid: instance.metadata.uid.clone(),
+                proof: Proof::default(),
+            },
+            None => Observation::NotObserved,
+        }
+    }
+
+    fn plan(&self, graph: &Graph, key: &ObjectKey, tried: Option<Tried>) -> Step {
+        let context = |database: Option<&Database>| Context {
+            observation: self.observation(database.map_or(0, |database| database.metadata.generation)),
+            withdrawal: Withdrawal::Done,
+            tried,
+            ..Context::default()
+        };
+        match graph.get(key) {
+            Some(Object::Tenant(tenant)) => {
+                plan_tenant(tenant, graph, &context(graph.database_of(tenant)), now())
+            }
+            Some(Object::Database(database)) => {
+                plan_database(database, graph, &context(Some(database)), now())
+            }
+            Some(Object::Instance(instance)) => {
+                plan_instance(instance, graph, &InstanceObservation::NotObserved, now())
+            }
+            Some(Object::Lease(_)) | None => Step::Idle,
+        }
+    }
+
+    pub(super) fn pass_tenant(&mut self, key: &str) -> Step {
+        let (namespace, name) = key.split_once('/').unwrap();
+        self.pass(&(Resource::Tenant, (namespace.to_owned(), name.to_owned())))
+    }
+
+    pub(super) fn pass_database(&mut self, name: &str) -> Step {
+        self.pass(&(Resource::Database, (String::new(), name.to_owned())))
+    }
+
+    /// One pass of one of the controllers, as the real one makes it; its last step.
+    fn pass(&mut self, key: &ObjectKey) -> Step {
+        let place = format!("{}/{}", key.1.0, key.1.1);
+        self.passing.push(place);
+        let controller = usize::from(self.random.chance(50));
+        let step = self.steps_of(controller, key);
+        self.passing.pop();
+        step
+    }
+
+    fn steps_of(&mut self, controller: usize, key: &ObjectKey) -> Step {
+        let (mut reads, mut tried, mut refused) = (LiveReads::new(key.clone()), None, None);
+        let mut writes = 0;
+        while writes < self.longest_pass {
+            if !self.weather.lagging {
+                self.watch(controller);
+            }
+            let step = self.plan(&self.graphs[controller], key, tried.clone());
+            let Some(write) = step.as_write().cloned() else { return step };
+            if refused == Some(write.name) {
+                return Step::Wait;
+            }
+            while let Some(read) = reads.next(&self.graphs[controller]) {
+                if self.fails() {
+                    return Step::Wait;
+                }
+                self.server.answer(&read, &mut self.graphs[controller]);
+                reads.done(read, &self.graphs[controller]);
+            }
+            if self.plan(&self.graphs[controller], key, tried.clone()) != step {
+                continue;
+            }
+            writes += 1;
+            match self.execute(&write) {
+                None => {
+                    self.take_in(controller, &write);
+                    reads.written(&write, &self.graphs[controller]);
+                    (tried, refused) = (None, None);
+                }
+                Some(outcome) => {
+                    reads.doubt();
+                    if outcome != Outcome::Changed {
+                        refused = (outcome != Outcome::Admitted).then_some(write.name);
+                        tried = Some(Tried { step: write.name, outcome });
+                    }
+                }
+            }
+        }
+        Step::Wait
+    }
+
+    /// The answer to a write goes into the graph of the controller that has made it.
+    fn take_in(&mut self, controller: usize, write: &Write) {
+        let key = match &write.operation {
+            Operation::Update { object, .. } | Operation::ReplaceStatus { object, .. } => object.key(),
+            Operation::Create { resource, body } => resource.key(body["metadata"]["name"].as_str().unwrap()),
+            Operation::Delete { .. } => return,
+        };
+        self.server.answer(&Read::Object(key), &mut self.graphs[controller]);
+    }
+
+    /// Whether a Tenant will still see what happens to its Database now: it is there, and no pass of it has looked already.
+    pub(super) fn will_look(&self, uid: &str) -> bool {
+        let mut tenants = self.server.tenants.iter();
+        tenants.any(|(key, tenant)| tenant.metadata.uid == uid && !self.passing.contains(key))
+    }
+
+    /// Does a step, or loses it, or loses the reply. Says what came of a write that was not done, as far as it is known.
+    fn execute(&mut self, write: &Write) -> Option<Outcome> {
+        self.interrupt();
+        if self.random.chance(self.weather.faults) {
+            return Some(Outcome::Unavailable);
+        }
+        if self.random.chance(self.weather.faults) {
+            return Some(Outcome::Refused { message: "quota".to_owned() });
+        }
+        if write.is_dry_run {
+            return Some(Outcome::Admitted);
+        }
+        if let Err(outcome) = self.server.admit(&write.operation) {
+            return Some(outcome);
+        }
+        self.writes += 1;
+        self.steps.push(write.name);
+        let step = Step::Write(Box::new(write.clone()));
+        self.log.push(format!("{} {}", super::build::shown(&step), target(&write.operation)));
+        self.check(&self.server, write.name, &write.operation);
+        self.note(write.name, &write.operation);
+        self.server.apply(&write.operation);
+        self.random.chance(self.weather.faults).then_some(Outcome::Unavailable)
+    }
+}
+
+fn target(operation: &Operation) -> String {
+    match operation {
+        Operation::Update { object, .. }
+        | Operation::ReplaceStatus { object, .. }
+        | Operation::Delete { object } => format!("{}/{}", object.name, object.uid),
+        Operation::Create { body, .. } => body["metadata"]["name"].to_string(),
+    }
+}

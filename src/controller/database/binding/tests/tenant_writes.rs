@@ -1,0 +1,280 @@
+//! What the writes of a Tenant's plan carry, and that each is made once.
+
+use super::build::*;
+use super::tenants::{after, alone, bound, claimed, other, refused, role_taken, wanting_legacy, with};
+use super::world::*;
+use crate::api::refs::DatabaseIdentity;
+use crate::api::{Kind, names};
+use crate::controller::database::binding::claims::Standing;
+use crate::controller::database::binding::{
+    Database, Delivery, Observation, Operation, Outcome, Resource, Status, Step, StepName, Withdrawal,
+};
+use crate::rules::Installation;
+
+/// The status that the step writes, put into the Tenant of the world.
+fn done(mut world: TenantWorld, step: &Step) -> TenantWorld {
+    let Operation::ReplaceStatus { status, .. } = &write(step).operation else { panic!("{step:?}") };
+    let Status::Tenant(status) = status else { panic!("{step:?}") };
+    world.tenant.status = status.as_ref().clone();
+    world
+}
+
+#[test]
+fn p02_the_finalizer_is_in_the_list_once_and_others_stay() {
+    let mut tenant = tenant();
+    tenant.metadata.finalizers.push("foreign/one".to_owned());
+    let step = plan_tenant(&alone(tenant), now());
+    let Operation::Update { object, finalizers, tenant_ref: None } = &write(&step).operation else {
+        panic!()
+    };
+    assert_eq!(*finalizers, ["foreign/one", names::TENANT_FINALIZER]);
+    assert_eq!((object.uid.as_str(), object.resource_version.as_str()), ("t1", "7"));
+}
+
+#[test]
+fn p04_the_names_that_are_fixed_are_those_of_the_spec_that_was_read() {
+    let mut tenant = tenant().binding();
+    tenant.status.database = Some("before".to_owned());
+    let world = alone(tenant);
+    let step = plan_tenant(&world, now());
+    assert_eq!(shown(&step), "BeginBinding Binding/Binding");
+    let tenant = done(world, &step).tenant;
+    assert_eq!(tenant.status.database.as_deref(), Some("orders"));
+}
+
+#[test]
+fn p09_p21_after_the_completion_nothing_more_is_written() {
+    let world = claimed(with(tenant().binding(), made()));
+    let step = plan_tenant(&world, now());
+    let event = write(&step).event.as_ref().unwrap();
+    assert_eq!((event.reason.as_str(), event.reason.is_warning()), ("Bound", false));
+    let world = done(world, &step);
+    assert_eq!(tenant_step(&world), "Idle");
+    let later = "2027-01-01T00:00:00Z".parse().unwrap();
+    assert_eq!(plan_tenant(&world, later), Step::Idle, "time alone writes nothing");
+    let tenant = world.tenant;
+    let record = DatabaseIdentity { name: "tenant-t1".to_owned(), uid: "d1".to_owned() };
+    assert_eq!(tenant.status.database_ref, Some(record));
+}
+
+#[test]
+fn p10_after_a_409_the_newer_version_is_written() {
+    let mut tenant = tenant().binding();
+    tenant.metadata.resource_version = "8".to_owned();
+    let step = plan_tenant(&claimed(with(tenant, made())), now());
+    let Operation::ReplaceStatus { object, .. } = &write(&step).operation else { panic!() };
+    assert_eq!((object.uid.as_str(), object.resource_version.as_str()), ("t1", "8"));
+}
+
+#[test]
+fn p14_the_text_names_the_fields_and_nothing_is_written_to_the_squatter() {
+    let squatter = Database { login_role: "x".to_owned(), tenant_ref: None, ..made() };
+    let text = message(&plan_tenant(&with(tenant(), squatter), now()));
+    assert!(text.contains("differs in spec.tenantRef, spec.loginRole"), "{text}");
+}
+
+#[test]
+fn p16_a_refusal_that_was_said_is_not_written_again() {
+    let world = after(StepName::CreateDatabase, refused(), alone(tenant().binding()));
+    let step = plan_tenant(&world, now());
+    assert!(message(&step).contains("exceeded quota"));
+    let world = done(world, &step);
+    let pending = &world.tenant;
+    assert_eq!(pending.status.database, None, "the names are free again");
+    assert_eq!(tenant_step(&world), "Wait");
+}
+
+#[test]
+fn r08_r09_the_binding_is_guarded_by_the_version_that_was_judged() {
+    let step = plan_tenant(&wanting_legacy(tenant_for_legacy().binding(), available()), now());
+    let Operation::Update { object, tenant_ref: Some(bound), finalizers } = &write(&step).operation else {
+        panic!()
+    };
+    assert_eq!((object.uid.as_str(), object.resource_version.as_str()), ("d9", "7"));
+    assert_eq!(*bound, tenant_ref("t1"));
+    assert_eq!(*finalizers, [names::DATABASE_FINALIZER]);
+}
+
+#[test]
+fn the_binding_for_a_new_database_carries_everything_in_its_first_write() {
+    let step = plan_tenant(&alone(tenant().binding()), now());
+    let Operation::Create { resource: Resource::Database, body } = &write(&step).operation else { panic!() };
+    assert_eq!(body["metadata"]["name"], "tenant-t1");
+    assert_eq!(body["metadata"]["finalizers"][0], names::DATABASE_FINALIZER);
+    assert_eq!(body["metadata"].get("ownerReferences"), None);
+    assert_eq!(body["metadata"]["labels"][names::TENANT_UID_LABEL], "t1");
+    assert_eq!(
+        body["spec"]["tenantRef"],
+        serde_json::json!({"namespace": "team", "name": "orders", "uid": "t1"})
+    );
+    assert_eq!(body["spec"]["source"], "Provision");
+    assert_eq!(body["spec"]["reclaimPolicy"], "Retain");
+    let findings = crate::rules::shape(Kind::PostgreSQLDatabase, body, &Installation::default());
+    assert!(findings.is_empty(), "{findings:?}");
+}
+
+#[test]
+fn r16_the_conflict_is_said_once_and_names_nobody() {
+    let world = role_taken(with(tenant().binding(), made().deleting()), Standing::Free);
+    let step = plan_tenant(&world, now());
+    let text = message(&step);
+    for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: "] {
+        assert!(text.contains(part), "{text}");
+    }
+    assert!(!text.contains("d5") && text.contains("spec.provision.loginRole"), "{text}");
+    let existing = with(tenant().binding().asking_for_legacy(), legacy().carrying("t1").deleting());
+    let text = message(&plan_tenant(&role_taken(existing, Standing::Free), now()));
+    assert!(!text.contains("spec.provision") && text.contains("ask the platform's administrators"), "{text}");
+    let pending = done(world, &step).tenant;
+    assert_eq!(tenant_step(&role_taken(alone(pending), Standing::Free)), "Idle", "once the Database is gone");
+}
+
+/// The release that the step records: policy and whether the binding was complete, where that is known.
+fn release(step: &Step) -> (String, Option<bool>) {
+    let Operation::ReplaceStatus { object, status } = &write(step).operation else { panic!("{step:?}") };
+    let Status::Database(status) = status else { panic!("{step:?}") };
+    assert_eq!(object.resource_version, "7");
+    let release = status.release.clone().unwrap();
+    assert_eq!(release.tenant_ref.unwrap().uid, "t1");
+    assert_eq!(release.released_at.as_deref(), Some("2026-10-10T08:30:00Z"));
+    (release.policy.unwrap(), release.completed)
+}
+
+#[test]
+fn d04_d06_d12_what_the_release_captures() {
+    let policy =
+        |policy: &str, database: Database| Database { reclaim_policy: policy.to_owned(), ..database };
+    let complete = tenant().bound_to("tenant-t1", "d1").deleting();
+    let half = tenant().binding().deleting();
+    let half_of_legacy = tenant_for_legacy().binding().deleting();
+    for (tenant, database, expected) in [
+        (&complete, policy("Delete", made().on_record("t1")), ("Delete", Some(true))),
+        (&complete, policy("Retain", made().on_record("t1")), ("Retain", Some(true))),
+        (&half, policy("Delete", made()), ("Delete", Some(false))),
+        // The Database's own record keeps it where the Tenant's status says that the binding had not got that far.
+        (&half, policy("Retain", made().on_record("t1")), ("Retain", None)),
+        // Rule 10: what existed before is released, whatever its policy, where the Tenant never had it.
+        (&half_of_legacy, policy("Delete", legacy().carrying("t1")), ("Retain", Some(false))),
+        // The record names another Database: nothing of this one was clearly the Tenant's.
+        (&tenant().bound_to("tenant-t1", "d0").deleting(), policy("Delete", made()), ("Retain", None)),
+    ] {
+        let step = plan_tenant(&with(tenant.clone(), database), now());
+        assert_eq!(release(&step), (expected.0.to_owned(), expected.1));
+    }
+}
+
+#[test]
+fn d22_only_the_database_on_record_is_ever_deleted() {
+    let delete = |database: Database| Database { reclaim_policy: "Delete".to_owned(), ..database };
+    let tenant = tenant().bound_to("tenant-t1", "d1").deleting();
+    let (other, own) = (delete(legacy().carrying("t1")), delete(made()));
+    let step = plan_tenant(&world(tenant.clone(), vec![own.clone().seen(), other.clone().seen()]), now());
+    assert_eq!(release(&step), ("Retain".to_owned(), None), "legacy comes first by name");
+    let other = other.released("Retain", true);
+    let step = plan_tenant(&world(tenant.clone(), vec![own.clone().seen(), other.clone().seen()]), now());
+    assert_eq!(release(&step), ("Delete".to_owned(), Some(true)));
+    let own = own.released("Delete", true);
+    assert_eq!(tenant_step(&world(tenant, vec![own.seen(), other.seen()])), "RemoveTenantFinalizer");
+}
+
+#[test]
+fn d20_d23_other_finalizers_stay_in_the_list() {
+    let mut tenant = tenant().binding().deleting();
+    tenant.metadata.finalizers.push("foregroundDeletion".to_owned());
+    let step = plan_tenant(&alone(tenant), now());
+    let Operation::Update { finalizers, .. } = &write(&step).operation else { panic!() };
+    assert_eq!(*finalizers, ["foregroundDeletion"]);
+}
+
+#[test]
+fn removing_a_delivery_leaves_a_half_made_binding_half_made() {
+    let world =
+        TenantWorld { withdrawal: Withdrawal::Unknown, ..with(tenant().binding().deleting(), made()) };
+    let mut world = done(world.clone(), &plan_tenant(&world, now()));
+    assert_eq!(tenant_step(&world), "Wait", "that it cannot be removed is said once");
+    world.withdrawal = Withdrawal::Done;
+    assert_eq!(release(&plan_tenant(&world, now())), ("Retain".to_owned(), Some(false)));
+}
+
+#[test]
+fn a_refused_step_of_the_release_is_said_once() {
+    let going = || tenant().bound_to("tenant-t1", "d1").phase("Releasing", "Releasing").deleting();
+    let world = || with(going(), made().released("Retain", true));
+    assert_eq!(tenant_step(&after(StepName::RemoveTenantFinalizer, Outcome::Unavailable, world())), "Wait");
+    let refused = after(StepName::RemoveTenantFinalizer, refused(), world());
+    let step = plan_tenant(&refused, now());
+    assert!(message(&step).contains("a step of that was refused: exceeded quota"), "{}", message(&step));
+    assert_eq!(tenant_step(&done(refused, &step)), "Wait", "it is said once");
+}
+
+#[test]
+fn what_was_delivered_goes_before_the_release() {
+    let world = with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"));
+    let step = |withdrawal| tenant_step(&TenantWorld { withdrawal, ..world.clone() });
+    assert_eq!(step(Withdrawal::Due), "Act(Withdraw)");
+    assert_eq!(step(Withdrawal::Unknown), "ReportStatus Releasing/Releasing");
+    assert_eq!(step(Withdrawal::Done), "RecordRelease Releasing/Releasing");
+}
+
+#[test]
+fn f01_h05_h06_one_text_whatever_the_cause() {
+    let text = |world: &TenantWorld| message(&plan_tenant(world, now()));
+    let missing = text(&alone(tenant_for_legacy()));
+    assert!(missing.starts_with(
+        "PostgreSQLDatabase \"legacy\" cannot be bound now: it does not exist, is not verified, or is not free"
+    ));
+    for database in [legacy(), other(), other().phase("Released", "Released"), legacy().deleting()] {
+        assert_eq!(text(&wanting_legacy(tenant_for_legacy(), database)), missing);
+    }
+    assert_eq!(text(&world(tenant_for_legacy(), vec![available().seen_with(&["t2"])])), missing);
+}
+
+#[test]
+fn c05_e03_who_is_bound_is_told_what_can_be_done() {
+    let taken = role_taken(bound(), Standing::Held);
+    let lost = message(&plan_tenant(&taken, now()));
+    // The target is fixed, so that no other name can be chosen.
+    assert!(lost.contains("role \"orders\"") && !lost.contains("choose another name"), "{lost}");
+    assert!(lost.contains("stays bound") && !lost.contains("d5"), "{lost}");
+    let emptied =
+        message(&plan_tenant(&alone(tenant().protected().phase("Bound", "BindingComplete")), now()));
+    assert!(emptied.contains("delete this tenant and make a new one"), "{emptied}");
+    assert!(emptied.contains("put the tenant back into its spec.tenantRef"), "{emptied}");
+    for text in [lost, emptied] {
+        for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: "] {
+            assert!(text.contains(part), "{text}");
+        }
+    }
+}
+
+#[test]
+fn what_was_lost_stays_lost_while_nobody_can_look() {
+    for reason in ["DatabaseLost", "CredentialRefused"] {
+        for observation in [Observation::NotYet, Observation::Away { message: "no answer".to_owned() }] {
+            let tenant = tenant().bound_to("tenant-t1", "d1").phase("Bound", reason);
+            let delivery =
+                Delivery::Delivered { secret: "orders".to_owned(), credential_url: None, rotation: None };
+            let world = claimed(with(tenant, made().on_record("t1")));
+            let world = TenantWorld { observation, delivery, ..world };
+            assert_eq!(tenant_step(&world), format!("ReportStatus Bound/{reason}"));
+        }
+    }
+}
+
+#[test]
+fn the_settled_states_are_idle() {
+    for world in vec![
+        alone(tenant().protected().phase("Bound", "BindingComplete")),
+        alone(tenant().protected().phase("Lost", "DatabaseLost")),
+        role_taken(bound(), Standing::Held),
+        claimed(with(tenant().protected().phase("Pending", "Conflict"), made().on_record("t1").deleting())),
+        alone(tenant_for_legacy()),
+        wanting_legacy(tenant_for_legacy(), other()),
+        alone(tenant().bound_to("tenant-t1", "d1")),
+        with(tenant().bound_to("tenant-t1", "d1"), made().carrying("t2")),
+        bound(),
+    ] {
+        let step = plan_tenant(&world, now());
+        assert_eq!(tenant_step(&done(world, &step)), "Idle");
+    }
+}

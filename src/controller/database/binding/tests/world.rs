@@ -1,0 +1,164 @@
+//! What a scenario says about one Tenant or one Database, and the graph that has the objects for it.
+
+use jiff::Timestamp;
+
+use super::build::{DatabaseExt as _, TenantExt as _, instance, legacy, metadata, tenant};
+use crate::controller::database::binding::claims::{ClaimKind, Holder, Standing, lease_name};
+use crate::controller::database::binding::{
+    self, Context, Database, Delivery, Graph, Instance, Lease, Object, Observation, Resource, Step, Tenant,
+    Tried, Withdrawal,
+};
+
+/// How the claims on the database and the role `orders` of the Instance i1 stand.
+pub(super) type Claims = [Standing; 2];
+
+/// A Database, and the UIDs of further Tenants that have it on record.
+#[derive(Clone)]
+pub(super) struct Referred {
+    pub(super) database: Database,
+    pub(super) referrers: Vec<&'static str>,
+}
+
+#[derive(Clone)]
+pub(super) struct TenantWorld {
+    pub(super) tenant: Tenant,
+    pub(super) databases: Vec<Referred>,
+    pub(super) instance: Option<Instance>,
+    pub(super) claims: Claims,
+    pub(super) is_terminating: bool,
+    pub(super) observation: Observation,
+    pub(super) delivery: Delivery,
+    pub(super) withdrawal: Withdrawal,
+    pub(super) tried: Option<Tried>,
+}
+
+#[derive(Clone)]
+pub(super) struct DatabaseWorld {
+    pub(super) seen: Referred,
+    pub(super) tenant: Option<Tenant>,
+    /// The names of other Databases that carry the Tenant t1.
+    pub(super) siblings: Vec<&'static str>,
+    pub(super) instance: Option<Instance>,
+    pub(super) claims: Claims,
+    /// The names of further Leases that the Database holds.
+    pub(super) strange_claims: Vec<&'static str>,
+    pub(super) observation: Observation,
+}
+
+pub(super) fn held() -> Claims {
+    [Standing::Held, Standing::Held]
+}
+
+pub(super) fn free() -> Claims {
+    [Standing::Free, Standing::Free]
+}
+
+/// Another Database that needs it has a claim.
+pub(super) fn rival() -> Standing {
+    Standing::Taken(Holder::Rival("rival".to_owned()))
+}
+
+/// The holder of a claim is gone.
+pub(super) fn stale() -> Standing {
+    Standing::Stale(metadata(Resource::Lease, "x", "lease-x"))
+}
+
+pub(super) fn world(tenant: Tenant, databases: Vec<Referred>) -> TenantWorld {
+    TenantWorld {
+        tenant,
+        databases,
+        instance: Some(instance()),
+        claims: free(),
+        is_terminating: false,
+        observation: Observation::NotObserved,
+        delivery: Delivery::NotYet,
+        withdrawal: Withdrawal::Done,
+        tried: None,
+    }
+}
+
+pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
+    let TenantWorld {
+        tenant,
+        databases,
+        instance,
+        claims,
+        is_terminating,
+        observation,
+        delivery,
+        withdrawal,
+        tried,
+    } = world.clone();
+    let mut graph = graph_of(instance, Some(tenant.clone()), databases);
+    let own = graph.database_of(&tenant).cloned();
+    put_claims(&mut graph, claims, own.as_ref());
+    let context = Context { observation, delivery, withdrawal, is_terminating, tried };
+    binding::plan_tenant(&tenant, &graph, &context, now)
+}
+
+pub(super) fn plan_database(world: &DatabaseWorld, now: Timestamp) -> Step {
+    let DatabaseWorld { seen, tenant, siblings, instance, claims, strange_claims, observation } =
+        world.clone();
+    let database = seen.database.clone();
+    let mut graph = graph_of(instance, tenant, vec![seen]);
+    put_claims(&mut graph, claims, Some(&database));
+    for name in siblings {
+        graph.put(Object::Database(other(name, "orders").carrying("t1").into()));
+    }
+    for name in strange_claims {
+        put_lease(&mut graph, name, Some(&database));
+    }
+    binding::plan_database(&database, &graph, &Context { observation, ..Context::default() }, now)
+}
+
+fn graph_of(instance: Option<Instance>, own: Option<Tenant>, databases: Vec<Referred>) -> Graph {
+    let mut objects: Vec<_> =
+        instance.map(|instance| Object::Instance(instance.into())).into_iter().collect();
+    objects.extend(own.map(|tenant| Object::Tenant(tenant.into())));
+    for Referred { database, referrers } in databases {
+        for uid in referrers {
+            let mut referrer = tenant().bound_to(&database.metadata.name, &database.metadata.uid);
+            referrer.metadata = metadata(Resource::Tenant, &format!("tenant{uid}"), uid);
+            "other".clone_into(&mut referrer.metadata.namespace);
+            objects.push(Object::Tenant(referrer.into()));
+        }
+        objects.push(Object::Database(database.into()));
+    }
+    let mut graph = Graph::default();
+    for object in objects {
+        graph.put(object);
+    }
+    graph
+}
+
+/// The Database d5, whose database and role on the server are called `on_server`.
+fn other(name: &str, on_server: &str) -> Database {
+    let (database, login_role) = (on_server.to_owned(), on_server.to_owned());
+    Database { metadata: metadata(Resource::Database, name, "d5"), database, login_role, ..legacy() }
+}
+
+fn put_claims(graph: &mut Graph, claims: Claims, own: Option<&Database>) {
+    for (kind, standing) in [ClaimKind::Database, ClaimKind::Role].into_iter().zip(claims) {
+        let holder = match &standing {
+            Standing::Free => continue,
+            Standing::Held => Some(own.expect("a Database holds the claim").clone()),
+            Standing::Stale(_) => Some(other("gone", "orders")),
+            Standing::Taken(Holder::Rival(name)) => Some(other(name, "orders")),
+            Standing::Taken(Holder::Stranger(name)) => Some(other(name, "goods")),
+            Standing::Taken(Holder::Nameless) => None,
+        };
+        put_lease(graph, &lease_name(kind, "i1", "orders"), holder.as_ref());
+        if let (Standing::Taken(_), Some(holder)) = (standing, holder) {
+            graph.put(Object::Database(holder.into()));
+        }
+    }
+}
+
+fn put_lease(graph: &mut Graph, name: &str, holder: Option<&Database>) {
+    let lease = Lease {
+        metadata: metadata(Resource::Lease, name, name),
+        holder: holder.map(|holder| holder.metadata.uid.clone()).unwrap_or_default(),
+        database: holder.map(|holder| holder.metadata.name.clone()),
+    };
+    graph.put(Object::Lease(lease.into()));
+}

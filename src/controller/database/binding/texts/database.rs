@@ -1,0 +1,236 @@
+//! What an administrator reads at a Database. These texts may name Tenants.
+
+use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, tenant};
+use crate::api::conditions::MAX_MESSAGE_BYTES;
+use crate::api::names;
+use crate::api::refs::{TenantIdentity, TenantRef};
+use crate::controller::database::binding::claims::{Claim, Holder};
+use crate::controller::database::binding::graph::Graph;
+use crate::controller::database::binding::observed::{Database, Tenant};
+use crate::rules::text;
+
+pub(crate) fn instance_missing(name: &str) -> String {
+    format!(
+        "PostgreSQLInstance \"{name}\" does not exist. Create it; spec.instanceRef cannot be changed afterwards."
+    )
+}
+
+pub(crate) fn another_server(instance: &str) -> String {
+    format!(
+        "Another server than the one on record answers at the endpoint of PostgreSQLInstance \"{instance}\". Nothing on it is \
+         trusted or changed until an administrator has decided; the message of the Instance says how."
+    )
+}
+
+/// `uid` is that of the Instance that exists now.
+pub(crate) fn instance_made_anew(name: &str, instance: &str, uid: &str) -> String {
+    format!(
+        "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and made anew. Nothing on it \
+         is trusted or changed. If it stands for the same server: kubectl annotate --overwrite \
+         postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
+        names::CONFIRMED_INSTANCE_ANNOTATION
+    )
+}
+
+/// It holds claims that are not on its own names on the Instance as it is now, and has no Instance on record.
+pub(crate) fn strange_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
+    format!(
+        "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
+         controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was deleted and made \
+         anew, or somebody has written them. Nothing is trusted or changed. If the names were corrected, or somebody has written \
+         the claims, delete these Leases; if the Instance stands for the same server: kubectl annotate \
+         --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
+        text::listed(leases.into_iter(), NAMES),
+        names::CONFIRMED_INSTANCE_ANNOTATION
+    )
+}
+
+pub(crate) const UNVERIFIED: &str =
+    "The database has not been verified and cannot be bound: no server has been asked about it.";
+pub(crate) const BOUND_UNVERIFIED: &str =
+    "The binding is recorded. The database has not been verified: no server has been asked about it.";
+pub(crate) const AVAILABLE: &str = "The database was verified and is free to be bound.";
+pub(crate) const BOUND: &str = "The database is bound and was verified.";
+
+pub(crate) const IMPORT_IS_NOT_ROTATED: &str = "the annotation database.ayatori.ddupan.top/rotate has no effect on an \
+    imported database: set the password on the server and where spec.credentialRef points, and remove the annotation";
+
+pub(crate) fn rotation_waits(cause: &str) -> String {
+    format!("the new password is not set yet, and is tried again: {}", foreign(cause).trim_end_matches('.'))
+}
+
+pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being made.";
+pub(crate) const DROP_BEGINS: &str = "The server has not been looked at yet.";
+
+/// A text that was made with words of a server.
+pub(crate) fn from_server(message: &str) -> String {
+    foreign_within(message, MAX_MESSAGE_BYTES)
+}
+
+/// `name` is the object's, `database` that on the server.
+pub(crate) fn drop_waits(message: &str, name: &str, database: &str) -> String {
+    format!(
+        "The database \"{database}\" is still to be dropped: {}. If its PostgreSQL server will not come back, leave it there: \
+         kubectl annotate postgresqldatabases.database.ayatori.ddupan.top {name} {}={database} (needs the verb reopen).",
+        foreign(message).trim_end_matches('.'),
+        names::ABANDON_ANNOTATION
+    )
+}
+
+pub(crate) fn role_kept(role: &str, instance: &str) -> String {
+    format!(
+        "The database was dropped. Its role \"{role}\" on PostgreSQLInstance \"{instance}\" was imported and stays there."
+    )
+}
+
+pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
+    let (what, lease) = (claim.kind.as_str(), &claim.lease);
+    let (holder, check) = match holder {
+        Holder::Rival(holder) => {
+            let check = "which of the two stands for what is on the server; delete the PostgreSQLDatabase that is wrong, and its \
+                         tenant before it";
+            (database(holder), check)
+        }
+        Holder::Stranger(holder) => (
+            format!("{}, which has another {what}", database(holder)),
+            "who has written it; delete that Lease",
+        ),
+        Holder::Nameless => ("not named there".to_owned(), "who has written it; delete that Lease"),
+    };
+    Conflict {
+        target: &claimed(claim),
+        step: &format!("claiming the name of the {what}"),
+        sure: &format!(
+            "the claim is Lease \"{lease}\" in the controller's namespace, and its holder is {holder}; this one may neither make \
+             nor drop anything on the server"
+        ),
+        unsure: "whether the Lease is right",
+        check: &format!("{check}. The claim is taken by itself once it is free"),
+    }
+    .text()
+}
+
+/// The records of whose a Database is, side by side, where they do not agree.
+pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String {
+    let (spec, status) = (&contested.tenant_ref, &contested.status);
+    let (found, siblings) = (graph.tenant_of(contested), graph.siblings(contested));
+    let identity = |record: &TenantIdentity| tenant(&record.into());
+    let or_none = |record: Option<String>| record.unwrap_or_else(|| "no tenant".to_owned());
+    let mut records = vec![
+        format!("spec.tenantRef names {}", or_none(spec.as_ref().map(tenant))),
+        format!("status.tenantRef names {}", or_none(status.tenant_ref.as_ref().map(identity))),
+    ];
+    if let Some(release) = &status.release {
+        let released = or_none(release.tenant_ref.as_ref().map(identity));
+        let uid = release.tenant_ref.as_ref().map(|tenant| &tenant.uid);
+        let still = match found.filter(|found| Some(&found.metadata.uid) == uid) {
+            Some(found) if found.metadata.is_deleting => ", which is still being deleted",
+            Some(_) => ", which exists",
+            None => "",
+        };
+        records.push(format!("status.release names {released}{still}"));
+    }
+    if let Some(other) = found.filter(|found| !found.records(contested)).and_then(Tenant::recorded_database) {
+        records.push(format!("status.databaseRef of that tenant names {} instead", database(other)));
+    }
+    let is_said = |other: &TenantRef| spec.as_ref() == Some(other) || status.tenant_ref == Some(other.into());
+    let others = graph.referrers(contested).map(Tenant::identity).filter(|other| !is_said(other));
+    let others: Vec<String> = others.map(|other| tenant(&other)).collect();
+    if !others.is_empty() {
+        records.push(format!("status.databaseRef of {} names this database", others.join(" and of ")));
+    }
+    if !siblings.is_empty() {
+        let names = text::listed(siblings.into_iter(), NAMES);
+        records.push(format!("spec.tenantRef of PostgreSQLDatabase {names} names the same tenant"));
+    }
+    Conflict {
+        target: &database(&contested.metadata.name),
+        step: "comparing the records of whose it is",
+        sure: &format!("{}; it is given to nobody, and nothing is dropped", records.join("; ")),
+        unsure: "which record is right",
+        check: "which tenant uses the database. Delete the tenants that are wrong. If spec.tenantRef is wrong, remove it (needs the \
+                verb reopen), then put the right tenant's namespace, name and UID there, also if it is gone (needs the verb bind): \
+                its end releases the database",
+    }
+    .text()
+}
+
+pub(crate) fn claim_refused(name: &str, message: &str) -> String {
+    Conflict {
+        target: &database(name),
+        step: "claiming its names on the server, each by a Lease in the controller's namespace",
+        sure: &format!("the API server refuses the Lease: {}", foreign(message)),
+        unsure: "whether that passes by itself; it is tried again",
+        check: "the quotas and admission policies of that namespace",
+    }
+    .text()
+}
+
+pub(crate) fn deletion_refused(bound: &TenantRef, message: &str) -> String {
+    format!(
+        "{} is gone, and this PostgreSQLDatabase is to be deleted by its policy, which was refused: {}. It is tried again; \
+         whoever may delete it can do so too.",
+        tenant(bound),
+        foreign(message)
+    )
+}
+
+pub(crate) fn releasing(bound: &TenantRef) -> String {
+    format!("{} is going; the release is recorded and ends when the tenant is gone.", tenant(bound))
+}
+
+/// `rotation` is the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
+pub(crate) fn released(database: &Database, bound: &TenantRef, rotation: Option<&str>) -> String {
+    let kept = if database.is_import() {
+        "the database was kept. Its password still works until it is changed on the server".to_owned()
+    } else if let Some(request) = rotation {
+        format!(
+            "the database was kept. Passwords from before the rotation \"{}\" no longer work. If the tenant still existed then, \
+             give the annotation {} a new value to lock it out",
+            foreign_within(request, 40),
+            names::ROTATE_ANNOTATION
+        )
+    } else if database.status.attempt.is_some() {
+        format!(
+            "the database was kept. Its password still works until the annotation {} asks for a new one",
+            names::ROTATE_ANNOTATION
+        )
+    } else {
+        "no database was made on the server".to_owned()
+    };
+    format!(
+        "{} is gone, and {kept}. To re-open it: kubectl patch postgresqldatabases.database.ayatori.ddupan.top {} --type=json -p \
+         '[{{\"op\":\"test\",\"path\":\"/spec/tenantRef/uid\",\"value\":\"{}\"}},{{\"op\":\"remove\",\"path\":\"/spec/tenantRef\"}}]' \
+         (needs the verb reopen; \"the server rejected our request\" means that the UID has changed).",
+        tenant(bound),
+        database.metadata.name,
+        bound.uid
+    )
+}
+
+pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
+    let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
+    format!(
+        "The database is to be deleted, but {} has it or may have it. Delete the tenant first; nothing is cut off before.",
+        tenants.join(" and ")
+    )
+}
+
+pub(crate) fn cannot_drop(name: &str) -> String {
+    Conflict {
+        target: &database(name),
+        step: "dropping what was made on the server",
+        sure: "work outside Kubernetes was begun, and the policy is Delete; nothing was dropped",
+        unsure: "what exists on the server and in the credential store: nothing has looked",
+        check: "the server; with reclaim policy Retain from the start the object goes without a drop. To keep the data and \
+                let the object go, remove its finalizer by hand once you have noted what is kept",
+    }
+    .text()
+}
+
+pub(crate) fn retained(database: &str, login_role: &str, instance: &str) -> String {
+    format!(
+        "The object is gone. Database \"{database}\" and role \"{login_role}\" on PostgreSQLInstance \"{instance}\" were \
+         left as they are, with their credential."
+    )
+}

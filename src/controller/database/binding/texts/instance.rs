@@ -1,0 +1,41 @@
+//! What an administrator reads at an Instance.
+
+use super::NAMES;
+use crate::api::names;
+use crate::rules::text;
+
+pub(crate) const SERVER_UNOBSERVED: &str = "The server has not been contacted.";
+
+pub(crate) fn server_ready(note: Option<&str>) -> String {
+    with_note("The server was reached, identified, and grants the rights that are needed.", note)
+}
+
+pub(crate) fn with_note(message: &str, note: Option<&str>) -> String {
+    note.map_or_else(|| message.to_owned(), |note| format!("{message} Note: {note}."))
+}
+
+pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> String {
+    let part = |kind: &str, names: &[String]| {
+        let listed = text::listed(names.iter().map(String::as_str), NAMES);
+        (!names.is_empty()).then(|| format!("{} ({listed})", text::counted(names.len(), kind)))
+    };
+    let parts: Vec<String> =
+        [part("PostgreSQLDatabase", databases), part("unbound PostgreSQLTenant", tenants)]
+            .into_iter()
+            .flatten()
+            .collect();
+    format!(
+        "The Instance is to be deleted, but is still referred to by {}. Delete these first; a released database counts too.",
+        parts.join(" and ")
+    )
+}
+
+/// Another server answers than the one on record; both identities are bounded and plain.
+pub(crate) fn another_server(name: &str, known: &str, found: &str) -> String {
+    format!(
+        "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as on record: it is another server, \
+         or its data went through pg_upgrade or was restored. Nothing on it is trusted or changed. If it is the right one: kubectl annotate \
+         --overwrite postgresqlinstances.database.ayatori.ddupan.top {name} {}={found}",
+        names::CONFIRMED_SERVER_ANNOTATION
+    )
+}

@@ -1,0 +1,14 @@
+//! Stores the credential of each PostgreSQLDatabase: in a Secret in the namespace `covenant-credentials`, or in [`OpenBao`].
+
+mod credential;
+mod import;
+pub(super) mod metadata;
+mod openbao;
+mod record;
+pub(super) mod secrets;
+mod store;
+
+pub use credential::{Credential, Password};
+pub use import::CLUSTER_MOUNT;
+pub use openbao::{Entry, OpenBao, OpenBaoFlags};
+pub use store::{Backend, Owner, Store, StoreFault, Stored};

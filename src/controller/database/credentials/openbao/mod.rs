@@ -1,0 +1,143 @@
+//! Credentials in the KV secrets engine, version 2, of OpenBao or Vault: one entry for each PostgreSQLDatabase, named by its
+//! UID. Every write is a check-and-set.
+
+mod flags;
+mod record;
+mod session;
+
+use std::sync::Arc;
+
+use http::Method;
+use serde_json::{Value, json};
+
+use super::{Credential, Owner, StoreFault};
+use crate::format::uri::escape;
+use crate::process::exit::StartError;
+pub use flags::OpenBaoFlags;
+use session::{Reply, Session};
+
+/// An OpenBao or Vault server.
+#[derive(Clone)]
+pub struct OpenBao(Arc<Session>);
+
+/// One version of an entry.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// Where the entry is read.
+    pub url: String,
+    /// `MOUNT/data/PATH`, as an ExternalSecret names it.
+    pub(crate) key: String,
+    /// 0 before the first write.
+    pub(crate) version: u64,
+    /// Name and UID of the PostgreSQLDatabase that Covenant has written it for.
+    owner: Option<(String, String)>,
+}
+
+impl Entry {
+    pub(super) fn owner(&self) -> Option<Owner<'_>> {
+        self.owner.as_ref().map(|(name, uid)| Owner { name, uid })
+    }
+}
+
+impl OpenBao {
+    /// The server that the flags name, if they name one.
+    pub fn new(flags: &OpenBaoFlags) -> Result<Option<Self>, StartError> {
+        flags.address.as_ref().map(|address| Ok(Self(Arc::new(Session::new(address, flags)?)))).transpose()
+    }
+
+    /// The entry of the PostgreSQLDatabase with this UID, and its credential unless that is deleted or not written yet.
+    pub(super) async fn read(&self, uid: &str) -> Result<(Entry, Option<Credential>), StoreFault> {
+        let (entry, secret) = self.get(self.own("data", uid)).await?;
+        let credential = secret.map(|secret| match entry.owner() {
+            Some(owner) if owner.uid == uid => record::read(&secret),
+            _ => Err("was not written by Covenant for this database".to_owned()),
+        });
+        let credential = credential.transpose().map_err(|wrong| {
+            let remedy = "roll it back to a version that Covenant wrote, or delete it";
+            StoreFault::Refused(format!("{} {wrong}: {remedy}", entry.url))
+        })?;
+        Ok((entry, credential))
+    }
+
+    /// The login in any entry.
+    pub(super) async fn read_login(
+        &self,
+        mount: &str,
+        path: &str,
+    ) -> Result<(Entry, Credential), StoreFault> {
+        let (entry, secret) = self.get(format!("{mount}/data/{path}")).await?;
+        let secret = secret.ok_or_else(|| "does not exist, or its latest version is deleted".to_owned());
+        match secret.and_then(|secret| record::login(&secret)) {
+            Ok(credential) => Ok((entry, credential)),
+            Err(wrong) => Err(super::import::no_login(&entry.url, &wrong)),
+        }
+    }
+
+    /// Writes the version that follows `entry`.
+    pub(super) async fn write(
+        &self,
+        entry: &Entry,
+        owner: &Owner<'_>,
+        credential: &Credential,
+    ) -> Result<Entry, StoreFault> {
+        let body = json!({"options": {"cas": entry.version}, "data": record::data(owner, credential)});
+        let reply = self.0.request(Method::POST, &escaped(&entry.key), Some(&body)).await?;
+        // A mount of version 1 takes the write too, but ignores `cas` and gives no version.
+        match (reply.status, reply.body.pointer("/data/version").and_then(Value::as_u64)) {
+            (200, Some(version)) => Ok(Entry {
+                version,
+                owner: Some((owner.name.to_owned(), owner.uid.to_owned())),
+                ..entry.clone()
+            }),
+            (400, _) if reply.summary().contains("check-and-set parameter did not match") => {
+                Err(StoreFault::Overtaken)
+            }
+            _ => Err(self.fault(&reply, "create and update", &entry.key)),
+        }
+    }
+
+    /// Deletes all versions of the entry of the PostgreSQLDatabase with this UID.
+    pub(super) async fn remove(&self, uid: &str) -> Result<(), StoreFault> {
+        // The read refuses an entry that is not ours.
+        if self.read(uid).await?.0.version == 0 {
+            return Ok(());
+        }
+        let key = self.own("metadata", uid);
+        let reply = self.0.request(Method::DELETE, &escaped(&key), None).await?;
+        if reply.status == 204 { Ok(()) } else { Err(self.fault(&reply, "delete", &key)) }
+    }
+
+    fn own(&self, part: &str, uid: &str) -> String {
+        format!("{}/{part}/{}/{uid}", self.0.flags.mount, self.0.flags.prefix)
+    }
+
+    /// The latest version of an entry, with `data` and `metadata` if it is there.
+    async fn get(&self, key: String) -> Result<(Entry, Option<Value>), StoreFault> {
+        let path = escaped(&key);
+        let mut reply = self.0.request(Method::GET, &path, None).await?;
+        let version = reply.body.pointer("/data/metadata/version").and_then(Value::as_u64);
+        let (version, secret) = match (reply.status, version) {
+            (200, Some(version)) => (version, reply.body.get_mut("data").map(Value::take)),
+            // Deleted or destroyed.
+            (404, Some(version)) => (version, None),
+            // Any other 404 comes from a wrong mount or a proxy, and says nothing about the entry.
+            (404, None) if reply.body == json!({"errors": []}) => (0, None),
+            _ => return Err(self.fault(&reply, "read", &key)),
+        };
+        let owner = secret.as_ref().and_then(record::owner);
+        Ok((Entry { url: self.0.url(&path), key, version, owner }, secret))
+    }
+
+    fn fault(&self, reply: &Reply, capability: &str, key: &str) -> StoreFault {
+        let remedy = if reply.status == 403 {
+            format!("a policy of the role {} must allow that on {key}", self.0.flags.role)
+        } else {
+            "the mount must be a KV secrets engine of version 2".to_owned()
+        };
+        reply.fault(&format!("the controller cannot {capability} {}", self.0.url(&escaped(key))), &remedy)
+    }
+}
+
+fn escaped(key: &str) -> String {
+    escape(key).replace("%2F", "/")
+}

@@ -1,0 +1,89 @@
+//! How a credential is written down in its entry. All of it is in the data, so that one check-and-set covers it.
+//!
+//! An error says what is wrong with the entry, and nothing of its content.
+
+use std::collections::BTreeMap;
+use std::str::FromStr;
+
+use serde_json::Value;
+
+use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::credentials::{Credential, Owner, Password};
+
+pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'static str, String> {
+    let mut data = BTreeMap::from([
+        ("username", credential.username.clone()),
+        ("password", credential.password.expose().to_owned()),
+        ("rotated-at", credential.changed_at.to_string()),
+        ("database-name", owner.name.to_owned()),
+        ("database-uid", owner.uid.to_owned()),
+    ]);
+    data.extend(credential.next.as_ref().map(|next| ("next-password", next.expose().to_owned())));
+    data.extend(credential.rotation.clone().map(|request| ("rotation-request", request)));
+    if let Some(evidence) = &credential.evidence {
+        data.extend([
+            ("system-identifier", evidence.system_identifier.clone()),
+            ("database-oid", evidence.database_oid.to_string()),
+            ("role-oid", evidence.role_oid.to_string()),
+        ]);
+    }
+    data
+}
+
+/// Name and UID of the PostgreSQLDatabase that Covenant has written an entry for.
+pub(super) fn owner(secret: &Value) -> Option<(String, String)> {
+    required(secret, "database-name").ok().zip(required(secret, "database-uid").ok())
+}
+
+/// Name and password of an entry that anybody may have written.
+pub(super) fn login(secret: &Value) -> Result<Credential, String> {
+    let text = |key| {
+        let text: String = required(secret, key)?;
+        if text.is_empty() { Err(format!("has an empty key {key}")) } else { Ok(text) }
+    };
+    let created = secret.pointer("/metadata/created_time").and_then(|time| time.as_str()?.parse().ok());
+    Ok(Credential {
+        username: text("username")?,
+        password: Password::new(text("password")?),
+        next: None,
+        rotation: None,
+        evidence: None,
+        changed_at: optional(secret, "rotated-at")
+            .ok()
+            .flatten()
+            .or(created)
+            .ok_or("has no time of creation")?,
+    })
+}
+
+/// Reads back what [`data`] has written.
+pub(super) fn read(secret: &Value) -> Result<Credential, String> {
+    let server = optional(secret, "system-identifier")?;
+    let evidence = match (server, optional(secret, "database-oid")?, optional(secret, "role-oid")?) {
+        (Some(system_identifier), Some(database_oid), Some(role_oid)) => {
+            Some(ServerIdentity { system_identifier, database_oid, role_oid })
+        }
+        (None, None, None) => None,
+        _ => {
+            return Err(
+                "must have all or none of the keys system-identifier, database-oid and role-oid".to_owned()
+            );
+        }
+    };
+    Ok(Credential {
+        next: optional(secret, "next-password")?.map(Password::new),
+        rotation: optional(secret, "rotation-request")?,
+        evidence,
+        ..login(secret)?
+    })
+}
+
+fn optional<T: FromStr>(secret: &Value, key: &str) -> Result<Option<T>, String> {
+    let Some(value) = secret.get("data").and_then(|data| data.get(key)) else { return Ok(None) };
+    let text = value.as_str().ok_or_else(|| format!("has a key {key} that is not a string"))?;
+    text.parse().map(Some).map_err(|_| format!("has a malformed key {key}"))
+}
+
+fn required(secret: &Value, key: &str) -> Result<String, String> {
+    optional(secret, key)?.ok_or_else(|| format!("has no key {key}"))
+}

@@ -1,0 +1,219 @@
+//! Requests to OpenBao: TLS, the login by Kubernetes auth, and the renewal of its token.
+
+use std::error::Error;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use http::{Method, Request};
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::body::Bytes;
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioExecutor;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::{ClientConfig, RootCertStore};
+use serde_json::{Value, json};
+use tokio::sync::{Mutex, Semaphore};
+
+use super::OpenBaoFlags;
+use crate::api::raw;
+use crate::controller::database::credentials::{Password, StoreFault};
+use crate::process::exit::StartError;
+use crate::rules::text;
+
+/// The time for one request, with its wait for a connection and for a login.
+const TIMEOUT: Duration = Duration::from_secs(15);
+const CONNECTIONS: usize = 8;
+const REPLY_BYTES: usize = 1 << 20;
+/// A token that is refused at this age lacks a right. Without this limit each refusal would cost the server a new token.
+const FRESH: Duration = Duration::from_secs(5);
+
+type AnyError = Box<dyn Error + Send + Sync>;
+
+/// The connections to one server, and the token for it.
+pub(super) struct Session {
+    address: String,
+    pub(super) flags: OpenBaoFlags,
+    http: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    connections: Semaphore,
+    token: Mutex<Option<Token>>,
+}
+
+struct Token {
+    secret: Password,
+    since: Instant,
+    lease: Duration,
+}
+
+/// What the server answered. The body is null where it is not JSON.
+pub(super) struct Reply {
+    pub(super) status: u16,
+    pub(super) body: Value,
+}
+
+impl Session {
+    /// Asks the server nothing yet: the controller must start while it is down.
+    pub(super) fn new(address: &str, flags: &OpenBaoFlags) -> Result<Self, StartError> {
+        let tls = tls(flags.ca_file.as_deref()).map_err(|error| {
+            let remedy = "name a file with the authority that signed the server's certificate, in PEM";
+            StartError::configuration(format!("--openbao-ca-file: {error}"), remedy)
+        })?;
+        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1();
+        Ok(Self {
+            address: address.to_owned(),
+            flags: flags.clone(),
+            http: Client::builder(TokioExecutor::new()).build(connector.build()),
+            connections: Semaphore::new(CONNECTIONS),
+            token: Mutex::default(),
+        })
+    }
+
+    /// Sends a request to `/v1/PATH`. A token that has expired or was revoked is replaced on the way.
+    pub(super) async fn request(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Reply, StoreFault> {
+        let request = async {
+            let _connection = self.connections.acquire().await;
+            let token = self.token().await?;
+            let reply = self.send(&method, path, Some(&token), body).await?;
+            if reply.status != 403 {
+                return Ok(reply);
+            }
+            self.token.lock().await.take_if(|held| held.secret == token && held.since.elapsed() > FRESH);
+            let next = self.token().await?;
+            if next == token { Ok(reply) } else { self.send(&method, path, Some(&next), body).await }
+        };
+        let reply = tokio::time::timeout(TIMEOUT, Box::pin(request)).await;
+        reply.map_err(|_| self.unreachable(&format!("no answer within {} s", TIMEOUT.as_secs())))?
+    }
+
+    /// The token, renewed if half of its lease is over. One that cannot be renewed is replaced by a login.
+    async fn token(&self) -> Result<Password, StoreFault> {
+        let mut held = self.token.lock().await;
+        if let Some(old) = held.take_if(|token| token.since.elapsed() >= token.lease / 2) {
+            *held = self.send(&Method::POST, "auth/token/renew-self", Some(&old.secret), None).await?.token();
+        }
+        let token = match held.take() {
+            Some(token) => token,
+            None => self.log_in().await?,
+        };
+        Ok(held.insert(token).secret.clone())
+    }
+
+    async fn log_in(&self) -> Result<Token, StoreFault> {
+        let OpenBaoFlags { auth_mount, role, token_file, .. } = &self.flags;
+        let jwt = tokio::fs::read_to_string(token_file).await.map(Password::new).map_err(|error| {
+            let file = token_file.display();
+            StoreFault::Refused(format!(
+                "the controller cannot read its --openbao-token-file {file}: {error}"
+            ))
+        })?;
+        let path = format!("auth/{auth_mount}/login");
+        let login = json!({"role": role, "jwt": jwt.expose().trim()});
+        let reply = self.send(&Method::POST, &path, None, Some(&login)).await?;
+        reply.token().ok_or_else(|| {
+            let remedy = format!(
+                "that auth method must be able to review tokens, and its role {role} must admit the controller's service \
+                 account and the audience of its token"
+            );
+            reply.fault(&format!("the login at {} failed", self.url(&path)), &remedy)
+        })
+    }
+
+    pub(super) fn url(&self, path: &str) -> String {
+        format!("{}/v1/{path}", self.address)
+    }
+
+    async fn send(
+        &self,
+        method: &Method,
+        path: &str,
+        token: Option<&Password>,
+        body: Option<&Value>,
+    ) -> Result<Reply, StoreFault> {
+        let exchange = async {
+            let mut request = Request::builder().method(method).uri(self.url(path));
+            if let Some(token) = token {
+                request = request.header("x-vault-token", token.expose());
+            }
+            let body = Full::from(body.map(Value::to_string).unwrap_or_default());
+            let response = self.http.request(request.body(body)?).await?;
+            let status = response.status().as_u16();
+            let body = Limited::new(response.into_body(), REPLY_BYTES).collect().await?.to_bytes();
+            Ok::<_, AnyError>(Reply { status, body: serde_json::from_slice(&body).unwrap_or_default() })
+        };
+        exchange.await.map_err(|error| {
+            let mut cause: &dyn Error = &*error;
+            while let Some(source) = cause.source() {
+                cause = source;
+            }
+            self.unreachable(&cause.to_string())
+        })
+    }
+
+    fn unreachable(&self, cause: &str) -> StoreFault {
+        StoreFault::Unavailable(format!(
+            "OpenBao at {} cannot be reached ({cause}): check the server, and the controller's --openbao-address, \
+             --openbao-ca-file and NetworkPolicy",
+            self.address
+        ))
+    }
+}
+
+impl Reply {
+    fn token(&self) -> Option<Token> {
+        let auth = self.body.get("auth")?;
+        Some(Token {
+            secret: Password::new(auth.get("client_token")?.as_str()?.to_owned()),
+            since: Instant::now(),
+            lease: Duration::from_secs(auth.get("lease_duration")?.as_u64()?),
+        })
+    }
+
+    /// The status with the server's errors, on one short line.
+    pub(super) fn summary(&self) -> String {
+        let errors = raw::texts(Some(&self.body), "errors").map(|error| error.value);
+        let words = errors.flat_map(|error| error.split(|letter: char| letter == ' ' || letter.is_control()));
+        let words = words.filter(|word| !word.is_empty());
+        text::cut(words.fold(self.status.to_string(), |line, word| line + " " + word), 256)
+    }
+
+    /// The fault for an unwanted reply. `remedy` is for one that does not pass by itself.
+    pub(super) fn fault(&self, what: &str, remedy: &str) -> StoreFault {
+        let text = format!("{what} ({})", self.summary());
+        let is_upgrading = text.contains("Upgrading from non-versioned");
+        if is_upgrading || matches!(self.status, 412 | 429 | 500..) {
+            StoreFault::Unavailable(format!("{text}; it is tried again"))
+        } else if self.status == 307 {
+            // Tokens and passwords go to no other address than the configured one.
+            StoreFault::Unavailable(format!(
+                "{text}: this standby does not forward requests; set --openbao-address to the active server"
+            ))
+        } else {
+            StoreFault::Refused(format!("{text}: {remedy}"))
+        }
+    }
+}
+
+fn tls(ca_file: Option<&Path>) -> Result<ClientConfig, AnyError> {
+    let mut roots = RootCertStore::empty();
+    if let Some(file) = ca_file {
+        for certificate in CertificateDer::pem_file_iter(file)? {
+            roots.add(certificate?)?;
+        }
+        if roots.is_empty() {
+            return Err(format!("{} holds no certificate", file.display()).into());
+        }
+    } else {
+        roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+    }
+    let builder =
+        ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+    Ok(builder.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth())
+}

@@ -1,0 +1,137 @@
+//! Credentials in the cluster: one Secret for each PostgreSQLDatabase, named by its UID, in a namespace of their own.
+//!
+//! Nothing there has an owner, for the password of a database that is kept must outlive everything else.
+
+use kube::Client;
+use serde_json::json;
+
+use super::store::Origin;
+use super::{Credential, Owner, StoreFault, Stored, record};
+use crate::api::names;
+use crate::cluster::objects;
+use crate::cluster::request::RequestError;
+use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::rules::facts::{Lookup, ReadFailure};
+
+/// Keeps the first credential of a PostgreSQLDatabase.
+pub(super) async fn create(
+    client: &Client,
+    database: &Owner<'_>,
+    credential: &Credential,
+) -> Result<Stored, StoreFault> {
+    let create = async || {
+        let name = (names::CREDENTIALS_NAMESPACE, database.uid);
+        let data: Vec<_> =
+            record::data(credential).into_iter().filter(|(_, value)| value.is_some()).collect();
+        let metadata = record::metadata(database, credential);
+        stored_secret::create(client, name, metadata, record::TYPE, &data).await
+    };
+    let secret = match create().await {
+        // The namespace is not there yet.
+        Err(RequestError { failure: ReadFailure::Status(404), .. }) => {
+            make_namespace(client).await?;
+            create().await
+        }
+        answer => answer,
+    };
+    stored(secret.map_err(|refusal| fault(database.uid, "created", &refusal))?)
+}
+
+/// Puts `credential` in place of exactly the one that was read.
+pub(super) async fn replace(
+    client: &Client,
+    secret: &StoredSecret,
+    credential: &Credential,
+) -> Result<Stored, StoreFault> {
+    let metadata = json!({"annotations": record::annotations(credential)});
+    let changed = stored_secret::merge(client, secret, metadata, &record::data(credential)).await;
+    let changed = changed.map_err(|refusal| fault(secret.name(), "changed", &refusal))?;
+    stored(changed)
+}
+
+/// Forgets exactly the credential that was read.
+pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(), StoreFault> {
+    let path = format!("/api/v1/namespaces/{}/secrets", names::CREDENTIALS_NAMESPACE);
+    match objects::delete(client, &path, secret.name(), &secret.uid, &secret.resource_version).await {
+        Ok(()) | Err(RequestError { failure: ReadFailure::Status(404), .. }) => Ok(()),
+        Err(refusal) => Err(fault(secret.name(), "deleted", &refusal)),
+    }
+}
+
+/// The Secret `name` among the credentials.
+pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecret>, StoreFault> {
+    let namespace = names::CREDENTIALS_NAMESPACE;
+    match stored_secret::read(client, namespace, name).await {
+        Lookup::Found(secret) => Ok(Some(secret)),
+        Lookup::Absent => Ok(None),
+        Lookup::Failed(failure) => {
+            Err(StoreFault::Unavailable(format!("Secret {namespace}/{name} cannot be read: {failure}")))
+        }
+        Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
+            // The right can be granted only in a namespace that exists.
+            make_namespace(client).await?;
+            let remedy = binding_is_missing(namespace);
+            Err(StoreFault::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
+        }
+    }
+}
+
+async fn make_namespace(client: &Client) -> Result<(), StoreFault> {
+    let namespace = json!({
+        "apiVersion": "v1",
+        "kind": "Namespace",
+        "metadata": {
+            "name": names::CREDENTIALS_NAMESPACE,
+            "labels": {"app.kubernetes.io/name": "covenant", names::MANAGED_BY_LABEL: names::MANAGED_BY},
+            "annotations": {"kubernetes.io/description":
+                "Logins of the databases that Covenant manages. Deleting it loses the passwords of all of them."},
+        },
+    });
+    match objects::create(client, "/api/v1/namespaces", &namespace, false).await {
+        Ok(_) | Err(RequestError { failure: ReadFailure::Status(409), .. }) => Ok(()),
+        Err(refusal) => {
+            let what = format!("namespace {} cannot be created", names::CREDENTIALS_NAMESPACE);
+            Err(of_refusal(&what, &refusal))
+        }
+    }
+}
+
+/// The credential in a Secret that Covenant has written.
+pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreFault> {
+    let uid = secret.name();
+    let credential = record::read(&secret).map_err(|wrong| {
+        StoreFault::Refused(format!(
+            "Secret {}/{uid} {wrong}; restore it from a backup",
+            names::CREDENTIALS_NAMESPACE
+        ))
+    })?;
+    Ok(Stored { credential, origin: Origin::Secret(secret) })
+}
+
+fn fault(uid: &str, done: &str, refusal: &RequestError) -> StoreFault {
+    match refusal.code() {
+        Some(404 | 409) => StoreFault::Overtaken,
+        _ => of_refusal(&format!("Secret {}/{uid} cannot be {done}", names::CREDENTIALS_NAMESPACE), refusal),
+    }
+}
+
+fn of_refusal(what: &str, refusal: &RequestError) -> StoreFault {
+    let text = format!("{what}: {}", refusal.message);
+    if is_passing(refusal) { StoreFault::Unavailable(text) } else { StoreFault::Refused(text) }
+}
+
+/// Whether the same request may succeed a moment later, without anybody doing something.
+pub(crate) fn is_passing(refusal: &RequestError) -> bool {
+    matches!(refusal.code(), None | Some(429 | 500..))
+}
+
+/// What to do where the controller may not reach a namespace's Secrets.
+pub(crate) fn binding_is_missing(namespace: &str) -> String {
+    format!(
+        "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding \
+         covenant-controller-delivery --namespace {namespace} --clusterrole covenant-controller-delivery \
+         --serviceaccount {}:{}",
+        names::NAMESPACE,
+        names::CONTROLLER
+    )
+}

@@ -1,0 +1,200 @@
+//! Where credentials are kept: in Secrets of the cluster, or in OpenBao.
+//!
+//! A credential that is being moved is in both places for a moment, and then the Secret counts. So one write to the API server
+//! decides each move, and a credential in the cluster can be read while OpenBao is down.
+
+use kube::Client;
+
+use super::{Credential, Entry, OpenBao, import, secrets};
+use crate::cluster::objects;
+use crate::cluster::stored_secret::StoredSecret;
+
+/// Where new passwords are kept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Backend {
+    /// In Secrets in the namespace covenant-credentials; the controller delivers them.
+    Cluster,
+    /// In OpenBao or Vault; the External Secrets Operator delivers them.
+    #[value(name = "openbao", alias = "vault")]
+    OpenBao,
+}
+
+/// The PostgreSQLDatabase that a credential is for.
+#[derive(Clone, Copy, Debug)]
+pub struct Owner<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// Its UID.
+    pub uid: &'a str,
+}
+
+/// A credential as one read gave it. A change names it, so that nobody else's change is overwritten.
+#[derive(Debug)]
+pub struct Stored {
+    /// The credential.
+    pub credential: Credential,
+    pub(super) origin: Origin,
+}
+
+#[derive(Debug)]
+pub(super) enum Origin {
+    Secret(StoredSecret),
+    Entry(Entry),
+}
+
+impl Stored {
+    /// Its entry, if it is in OpenBao.
+    pub const fn entry(&self) -> Option<&Entry> {
+        match &self.origin {
+            Origin::Secret(_) => None,
+            Origin::Entry(entry) => Some(entry),
+        }
+    }
+
+    /// The URL of that entry.
+    pub fn url(&self) -> Option<String> {
+        self.entry().map(|entry| entry.url.clone())
+    }
+}
+
+/// Why something was not read or not written. The texts name the object and say what to do.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum StoreFault {
+    /// Somebody else has written it meanwhile: read it again.
+    #[error("the credential was changed meanwhile")]
+    Overtaken,
+    /// It stays so until a person does something.
+    #[error("{0}")]
+    Refused(String),
+    /// It may work a moment later. A write may have been done.
+    #[error("{0}")]
+    Unavailable(String),
+}
+
+/// The credentials of all databases.
+#[derive(Clone)]
+pub struct Store {
+    pub(super) client: Client,
+    pub(super) openbao: Option<OpenBao>,
+    place: Backend,
+}
+
+impl Store {
+    /// The store in the cluster that `client` reaches.
+    pub const fn new(client: Client) -> Self {
+        Self { client, openbao: None, place: Backend::Cluster }
+    }
+
+    /// A store that reads both places, and keeps new passwords in `place`.
+    pub const fn with_openbao(client: Client, openbao: OpenBao, place: Backend) -> Self {
+        Self { client, openbao: Some(openbao), place }
+    }
+
+    /// Whether credentials can be in OpenBao.
+    pub const fn has_openbao(&self) -> bool {
+        self.openbao.is_some()
+    }
+
+    fn openbao(&self) -> Result<&OpenBao, StoreFault> {
+        self.openbao
+            .as_ref()
+            .ok_or_else(|| StoreFault::Refused("the controller has no --openbao-address".to_owned()))
+    }
+
+    /// Fails if a new password could not be delivered now: a rotation would lock the application out.
+    pub async fn check_delivery(&self) -> Result<(), StoreFault> {
+        match self.place {
+            Backend::Cluster => Ok(()),
+            Backend::OpenBao => crate::controller::database::delivery::check_store(&self.client).await,
+        }
+    }
+
+    /// The credential of the PostgreSQLDatabase with this UID.
+    pub async fn read(&self, uid: &str) -> Result<Option<Stored>, StoreFault> {
+        if let Some(secret) = secrets::get(&self.client, uid).await? {
+            return secrets::stored(secret).map(Some);
+        }
+        // A former UID is whatever somebody has written into an annotation.
+        let Some(openbao) = self.openbao.as_ref().filter(|_| objects::is_segment(uid)) else {
+            return Ok(None);
+        };
+        let (entry, credential) = openbao.read(uid).await?;
+        Ok(credential.map(|credential| Stored { credential, origin: Origin::Entry(entry) }))
+    }
+
+    /// Keeps the first credential of a PostgreSQLDatabase, or the first after it was lost.
+    pub async fn create(&self, owner: &Owner<'_>, credential: &Credential) -> Result<Stored, StoreFault> {
+        match self.place {
+            Backend::Cluster => secrets::create(&self.client, owner, credential).await,
+            Backend::OpenBao => match self.openbao()?.read(owner.uid).await? {
+                (entry, None) => self.write(&entry, owner, credential).await,
+                (_, Some(_)) => Err(StoreFault::Overtaken),
+            },
+        }
+    }
+
+    /// Puts `credential` in place of exactly the one that was read.
+    pub async fn replace(
+        &self,
+        owner: &Owner<'_>,
+        stored: &Stored,
+        credential: &Credential,
+    ) -> Result<Stored, StoreFault> {
+        match &stored.origin {
+            Origin::Secret(secret) => secrets::replace(&self.client, secret, credential).await,
+            Origin::Entry(entry) => self.write(entry, owner, credential).await,
+        }
+    }
+
+    async fn write(
+        &self,
+        entry: &Entry,
+        owner: &Owner<'_>,
+        credential: &Credential,
+    ) -> Result<Stored, StoreFault> {
+        let entry = self.openbao()?.write(entry, owner, credential).await?;
+        Ok(Stored { credential: credential.clone(), origin: Origin::Entry(entry) })
+    }
+
+    /// Moves a credential to the place for new passwords, and leaves nothing in the other. Called again, it completes a move that
+    /// was interrupted. Gives the credential in its new place, if it has one.
+    pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreFault> {
+        let Some(openbao) = &self.openbao else { return Ok(None) };
+        match (self.place, &stored.origin) {
+            (Backend::OpenBao, Origin::Entry(_)) => Ok(None),
+            (Backend::OpenBao, Origin::Secret(secret)) => {
+                let (entry, _) = openbao.read(owner.uid).await?;
+                let moved = self.write(&entry, owner, &stored.credential).await?;
+                secrets::remove(&self.client, secret).await.map(|()| Some(moved))
+            }
+            (Backend::Cluster, Origin::Entry(_)) => {
+                let moved = secrets::create(&self.client, owner, &stored.credential).await?;
+                openbao.remove(owner.uid).await.map(|()| Some(moved))
+            }
+            (Backend::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
+        }
+    }
+
+    /// Forgets the credential of the PostgreSQLDatabase with this UID, in both places.
+    pub async fn remove(&self, uid: &str) -> Result<(), StoreFault> {
+        if let Some(openbao) = &self.openbao {
+            openbao.remove(uid).await?;
+        }
+        match secrets::get(&self.client, uid).await? {
+            Some(secret) => secrets::remove(&self.client, &secret).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Forgets the credential that was kept under a former UID, once its `successor` was proved: where both are for the same database
+    /// on the server, and no PostgreSQLDatabase has that UID any more.
+    pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreFault> {
+        let Some(former) = self.read(uid).await? else { return Ok(()) };
+        let is_same = former.credential.username == successor.username
+            && former.credential.evidence == successor.evidence;
+        if is_same && import::user_of(&self.client, &former).await?.is_none() {
+            self.remove(uid).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,237 @@
+//! Delivery through the External Secrets Operator: the controller writes an ExternalSecret, and the operator the Secret.
+//!
+//! A credential counts as delivered when the Secret holds it, whatever the ExternalSecret's status says.
+
+use kube::Client;
+use serde_json::{Map, Value, json};
+
+use super::guard::check_policy;
+use super::secret::{Step, TYPE, is_owned};
+use super::write::{fault, read_secret};
+use super::{Delivery, DeliveryFault};
+use crate::api::{names, raw};
+use crate::cluster::objects;
+use crate::controller::database::credentials::{Entry, StoreFault};
+use crate::rules::facts::{ExternalSecretFacts, Lookup};
+
+const API_VERSION: &str = "external-secrets.io/v1";
+/// The ClusterSecretStore, and the admission policy that keeps teams from using it.
+const STORE: &str = "covenant";
+const POLICY: &str = "covenant-deliver";
+
+/// Fails unless the operator says that it can log in to OpenBao.
+pub(crate) async fn check_store(client: &Client) -> Result<(), StoreFault> {
+    let is_ready = |condition: &Value| condition["type"] == "Ready" && condition["status"] == "True";
+    let state = match objects::get(client, &format!("/apis/{API_VERSION}/clustersecretstores"), STORE).await {
+        Ok(store) => match store.pointer("/status/conditions").and_then(Value::as_array) {
+            Some(conditions) if conditions.iter().any(is_ready) => return Ok(()),
+            _ => "is not Ready".to_owned(),
+        },
+        Err(error) => format!("cannot be read ({error})"),
+    };
+    Err(StoreFault::Refused(format!(
+        "the rotation waits, and the old password stays valid, because the ClusterSecretStore {STORE} {state}: kubectl \
+         describe clustersecretstore {STORE}"
+    )))
+}
+
+/// The ExternalSecret of one Tenant.
+pub struct ExternalSecret<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// What it delivers.
+    pub delivery: &'a Delivery<'a>,
+}
+
+impl ExternalSecret<'_> {
+    /// Has the operator deliver the password in `entry`; succeeds once it has.
+    pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryFault> {
+        let secret = read_secret(client, self.delivery).await?;
+        let found = self.read(client).await?;
+        if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
+            return Err(DeliveryFault::NameTaken(format!(
+                "{self} was not made for this PostgreSQLTenant, so it stays as it is; if nobody needs it: {}",
+                self.kubectl("delete")
+            )));
+        }
+        // The operator would take over somebody else's Secret.
+        if let Step::Leave(why) = self.delivery.step(secret.as_ref())
+            && !secret
+                .as_ref()
+                .zip(found.as_ref())
+                .is_some_and(|(secret, found)| is_owned(secret, metadata(found, "uid")))
+        {
+            return Err(DeliveryFault::NameTaken(why));
+        }
+        let wanted = self.manifest(entry);
+        let current = found.as_ref().filter(|found| is_current(found, &wanted));
+        if current.is_none() {
+            self.write(client, &wanted, found.as_ref()).await?;
+        }
+        if secret.is_some_and(|secret| self.delivery.is_held_by(&secret)) {
+            return Ok(());
+        }
+        let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
+        Err(if ready.as_deref() == Some("False") {
+            DeliveryFault::Refused(format!(
+                "The External Secrets Operator cannot sync {self}; its events say why: {}",
+                self.kubectl("describe")
+            ))
+        } else {
+            DeliveryFault::Pending(format!(
+                "Waiting for the External Secrets Operator to sync {self}. If this stays, ask the platform team whether the \
+                 operator runs."
+            ))
+        })
+    }
+
+    /// Deletes it after its credential has moved to the cluster. The Secret stays if the Tenant owns it by then.
+    pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryFault> {
+        let found = match self.read(client).await {
+            Ok(Some(found)) if self.is_ours(&found) => found,
+            Ok(_) | Err(DeliveryFault::Refused(_)) => return Ok(()),
+            Err(fault) => return Err(fault),
+        };
+        let (uid, version) = (metadata(&found, "uid"), metadata(&found, "resourceVersion"));
+        let deleted = objects::delete(client, &self.collection(), self.name, uid, version).await;
+        deleted.map_err(|refusal| fault(&self.to_string(), &refusal))
+    }
+
+    async fn read(&self, client: &Client) -> Result<Option<Value>, DeliveryFault> {
+        let refused = |why: &str| Err(DeliveryFault::Refused(format!("{self} cannot be read: {why}")));
+        match objects::read(client, &self.collection(), self.name).await {
+            Lookup::Found(found) => Ok(Some(found)),
+            Lookup::Absent => Ok(None),
+            Lookup::Failed(failure) => {
+                Err(DeliveryFault::Unavailable(format!("{self} cannot be read: {failure}")))
+            }
+            Lookup::Forbidden => refused(
+                "an administrator binds the ClusterRole covenant-controller-openbao to the controller",
+            ),
+            Lookup::NotServed | Lookup::NotInInput => refused(&format!(
+                "the cluster does not serve {API_VERSION}; an administrator installs the External Secrets Operator"
+            )),
+        }
+    }
+
+    async fn write(
+        &self,
+        client: &Client,
+        wanted: &Value,
+        found: Option<&Value>,
+    ) -> Result<(), DeliveryFault> {
+        self.check_policy(client).await?;
+        let written = if let Some(found) = found {
+            objects::replace(client, &self.collection(), self.name, None, &updated(found, wanted), false)
+                .await
+        } else {
+            objects::create(client, &self.collection(), wanted, false).await
+        };
+        written.map(drop).map_err(|refusal| fault(&self.to_string(), &refusal))
+    }
+
+    /// Tries what the admission policy forbids to the controller, as a dry run.
+    async fn check_policy(&self, client: &Client) -> Result<(), DeliveryFault> {
+        let forbidden = json!({
+            "apiVersion": API_VERSION,
+            "kind": "ExternalSecret",
+            "metadata": {"generateName": "covenant-forbidden-"},
+            "spec": {"secretStoreRef": {"name": "other"}, "data": [{"secretKey": "any", "remoteRef": {"key": "any"}}]},
+        });
+        check_policy(client, POLICY, "manifests/openbao/policy.yaml", &self.collection(), &forbidden).await
+    }
+
+    fn manifest(&self, entry: &Entry) -> Value {
+        let delivery = self.delivery;
+        let mut data = Map::new();
+        for (key, value) in
+            delivery.data_with("{{ .password }}", r#"{{ .password | urlquery | replace "+" "%20" }}"#)
+        {
+            let is_template = matches!(key, "password" | "uri");
+            let value = if is_template { value } else { value.replace("{{", r#"{{ "{{" }}"#) };
+            data.insert(key.to_owned(), value.into());
+        }
+        json!({
+            "apiVersion": API_VERSION,
+            "kind": "ExternalSecret",
+            "metadata": {"name": self.name, "labels": delivery.labels(), "ownerReferences": [delivery.owner()]},
+            "spec": {
+                "secretStoreRef": {"kind": "ClusterSecretStore", "name": STORE},
+                // With the version, a new password changes the spec and is synced at once, and an ExternalSecret that outlives
+                // its Tenant does not get the password of the next one.
+                "data": [{
+                    "secretKey": "password",
+                    "remoteRef": {"key": entry.key, "property": "password", "version": entry.version.to_string()},
+                }],
+                "target": {
+                    "name": delivery.secret,
+                    "creationPolicy": "Owner",
+                    "deletionPolicy": "Retain",
+                    "template": {
+                        "type": TYPE,
+                        "metadata": {"labels": delivery.labels(), "annotations": delivery.annotations()},
+                        "data": data,
+                    },
+                },
+            },
+        })
+    }
+
+    fn is_ours(&self, found: &Value) -> bool {
+        raw::text(found.pointer("/metadata/labels"), names::TENANT_UID_LABEL)
+            == Some(self.delivery.tenant_uid)
+    }
+
+    fn collection(&self) -> String {
+        objects::external_secrets(API_VERSION, self.delivery.namespace)
+    }
+
+    fn kubectl(&self, verb: &str) -> String {
+        format!("kubectl {verb} externalsecret {} --namespace {}", self.name, self.delivery.namespace)
+    }
+}
+
+impl std::fmt::Display for ExternalSecret<'_> {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(formatter, "ExternalSecret {}/{}", self.delivery.namespace, self.name)
+    }
+}
+
+fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
+    raw::text(object.get("metadata"), field).unwrap_or_default()
+}
+
+/// What is `wanted`, with the labels, annotations and finalizers that others have added. Nothing of the spec that was found
+/// stays: a team may have written it, and its references would now be read from our store.
+fn updated(found: &Value, wanted: &Value) -> Value {
+    let fields = |pointer| -> Map<_, _> {
+        [found, wanted]
+            .into_iter()
+            .filter_map(|object| object.pointer(pointer)?.as_object().cloned())
+            .flatten()
+            .collect()
+    };
+    let (mut object, mut metadata) = (fields(""), fields("/metadata"));
+    metadata.insert("labels".to_owned(), fields("/metadata/labels").into());
+    object.insert("metadata".to_owned(), metadata.into());
+    object.into()
+}
+
+fn is_current(found: &Value, wanted: &Value) -> bool {
+    let keys = "/spec/target/template/data";
+    contains(found, wanted) && found.pointer(keys) == wanted.pointer(keys)
+}
+
+/// Whether `found` has all that is `wanted`. It has more, because the API server fills in defaults.
+fn contains(found: &Value, wanted: &Value) -> bool {
+    match (found, wanted) {
+        (Value::Object(found), Value::Object(wanted)) => {
+            wanted.iter().all(|(key, wanted)| found.get(key).is_some_and(|found| contains(found, wanted)))
+        }
+        (Value::Array(found), Value::Array(wanted)) => {
+            found.len() == wanted.len()
+                && found.iter().zip(wanted).all(|(found, wanted)| contains(found, wanted))
+        }
+        _ => found == wanted,
+    }
+}

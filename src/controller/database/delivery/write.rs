@@ -1,0 +1,106 @@
+//! Brings the Secret in the Tenant's namespace into the state that `delivery` asks for. It looks first and writes only what
+//! differs.
+
+use kube::Client;
+
+use super::secret::{Delivery, Step, TYPE};
+use crate::cluster::objects;
+use crate::cluster::request::RequestError;
+use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::controller::database::credentials::secrets::{binding_is_missing, is_passing};
+use crate::rules::facts::Lookup;
+
+/// Why the Secret is not as it must be. The texts name the object and say what to do.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DeliveryFault {
+    /// There is a Secret of that name that is not ours. It is never touched.
+    #[error("{0}")]
+    NameTaken(String),
+    /// The External Secrets Operator has not written it yet.
+    #[error("{0}")]
+    Pending(String),
+    /// It stays so until a person does something.
+    #[error("{0}")]
+    Refused(String),
+    /// It may work a moment later.
+    #[error("{0}")]
+    Unavailable(String),
+}
+
+/// Delivers the Secret, or puts back what somebody has deleted, edited or made immutable.
+pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryFault> {
+    let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
+    let found = read_secret(client, delivery).await?;
+    let written = match (delivery.step(found.as_ref()), &found) {
+        (Step::Keep, _) => return Ok(()),
+        (Step::Leave(why), _) => return Err(DeliveryFault::NameTaken(why)),
+        (Step::Wait, _) => {
+            let text = format!("{place} is being deleted, and a finalizer on it holds that up");
+            return Err(DeliveryFault::Unavailable(text));
+        }
+        (Step::Change, Some(found)) => change(client, delivery, found).await,
+        (Step::Renew, Some(found)) => match delete(client, delivery, found).await {
+            Ok(()) => create(client, delivery).await,
+            Err(refusal) => Err(refusal),
+        },
+        (Step::Create | Step::Change | Step::Renew, _) => create(client, delivery).await,
+    };
+    let stored = written.map_err(|refusal| fault(&place, &refusal))?;
+    if delivery.step(Some(&stored)) == Step::Keep {
+        return Ok(());
+    }
+    Err(DeliveryFault::Refused(format!(
+        "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"
+    )))
+}
+
+/// The Secret that has the name to deliver.
+pub(super) async fn read_secret(
+    client: &Client,
+    delivery: &Delivery<'_>,
+) -> Result<Option<StoredSecret>, DeliveryFault> {
+    let Delivery { namespace, secret, .. } = delivery;
+    let text = |why: String| format!("Secret {namespace}/{secret} cannot be read: {why}");
+    match stored_secret::read(client, namespace, secret).await {
+        Lookup::Found(secret) => Ok(Some(secret)),
+        Lookup::Absent => Ok(None),
+        Lookup::Failed(failure) => Err(DeliveryFault::Unavailable(text(failure.to_string()))),
+        Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
+            Err(DeliveryFault::Refused(text(binding_is_missing(namespace))))
+        }
+    }
+}
+
+async fn create(client: &Client, delivery: &Delivery<'_>) -> Result<StoredSecret, RequestError> {
+    let data = delivery.data();
+    let data: Vec<_> = data.iter().map(|(key, value)| (*key, Some(value.as_slice()))).collect();
+    let place = (delivery.namespace, delivery.secret);
+    stored_secret::create(client, place, delivery.metadata(None), TYPE, &data).await
+}
+
+async fn change(
+    client: &Client,
+    delivery: &Delivery<'_>,
+    found: &StoredSecret,
+) -> Result<StoredSecret, RequestError> {
+    let data = delivery.data();
+    let superfluous = found.keys().filter(|key| data.iter().all(|(wanted, _)| wanted != key));
+    let mut changes: Vec<_> = superfluous.map(|key| (key, None)).collect();
+    changes.extend(data.iter().map(|(key, value)| (*key, Some(value.as_slice()))));
+    stored_secret::merge(client, found, delivery.metadata(Some(found)), &changes).await
+}
+
+async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) -> Result<(), RequestError> {
+    let path = format!("/api/v1/namespaces/{}/secrets", delivery.namespace);
+    objects::delete(client, &path, delivery.secret, &found.uid, &found.resource_version).await
+}
+
+pub(super) fn fault(place: &str, refusal: &RequestError) -> DeliveryFault {
+    match refusal.code() {
+        Some(404 | 409) => DeliveryFault::Unavailable(format!("{place} was changed meanwhile")),
+        _ if is_passing(refusal) => {
+            DeliveryFault::Unavailable(format!("{place} cannot be written: {}", refusal.message))
+        }
+        _ => DeliveryFault::Refused(format!("{place} cannot be written: {}", refusal.message)),
+    }
+}

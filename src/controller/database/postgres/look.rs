@@ -1,0 +1,139 @@
+//! Reads the catalogues of a server. Nothing here writes.
+
+use std::collections::BTreeSet;
+
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, GenericClient, Row};
+
+use super::session::{SHORT, Session};
+use super::{Fault, FaultKind, statements};
+use crate::api::postgresql_instance::AvailableExtension;
+use crate::controller::database::provision::{
+    Found, FoundDatabase, FoundRole, MarkedRole, Survey, marker, parked_name,
+};
+
+impl Session {
+    /// Looks at the whole server, as the administrator.
+    pub async fn survey(&self) -> Result<Survey, Fault> {
+        let client = self.client.lock().await;
+        let work = async {
+            let server = client.query_typed_one(statements::SERVER, &[]).await?;
+            let prefix = marker("");
+            let databases = client.query_typed(statements::DATABASES, &[]).await?;
+            let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
+            let extensions = client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?;
+            Ok(Survey {
+                server: self.system_identifier(&client).await?,
+                version: server.try_get(0)?,
+                version_number: server.try_get(1)?,
+                is_standby: server.try_get(2)?,
+                is_read_only: server.try_get(3)?,
+                user: server.try_get(4)?,
+                is_superuser: server.try_get(5)?,
+                may_create_databases: server.try_get(6)?,
+                may_create_roles: server.try_get(7)?,
+                inherits: server.try_get(8)?,
+                extensions: extensions.iter().map(available_extension).collect::<Result<_, _>>()?,
+                databases: databases.iter().map(listed_database).collect::<Result<_, _>>()?,
+                roles: roles.iter().map(marked_role).collect::<Result<_, _>>()?,
+            })
+        };
+        self.within(SHORT, "cannot look at the server", work).await
+    }
+
+    /// Looks for the database and role of the PostgreSQLDatabase with this UID, under their names and under the parked one.
+    pub async fn look(&self, database: &str, role: &str, uid: &str) -> Result<Found, Fault> {
+        let client = self.client.lock().await;
+        let action = format!("cannot look for database \"{database}\" and role \"{role}\"");
+        let work = async {
+            let server = self.system_identifier(&client).await?;
+            Ok(Found { server, ..find(&*client, database, role, uid).await? })
+        };
+        self.within(SHORT, &action, work).await
+    }
+
+    /// The names of the extensions in the connected database.
+    pub async fn installed_extensions(&self) -> Result<BTreeSet<String>, Fault> {
+        let client = self.client.lock().await;
+        self.within(SHORT, "cannot read the extensions", names(&client, statements::INSTALLED_EXTENSIONS))
+            .await
+    }
+
+    /// What tells this server from every other one, read once a session; empty where nobody may read it.
+    pub(super) async fn system_identifier(&self, client: &Client) -> Result<String, Fault> {
+        let read = || async {
+            match client.query_typed_one(statements::SYSTEM_IDENTIFIER, &[]).await {
+                Ok(row) => Ok(row.try_get(0)?),
+                Err(error) => match Fault::from(error) {
+                    Fault { kind: FaultKind::NotPermitted, .. } => Ok(String::new()),
+                    fault => Err(fault),
+                },
+            }
+        };
+        self.server.get_or_try_init(read).await.cloned()
+    }
+}
+
+/// What stands under the names; the server's identifier is left empty.
+pub(super) async fn find(
+    client: &impl GenericClient,
+    database: &str,
+    role: &str,
+    uid: &str,
+) -> Result<Found, Fault> {
+    let parked = parked_name(uid);
+    let names: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 3] =
+        [(&database, Type::TEXT), (&role, Type::TEXT), (&parked, Type::TEXT)];
+    let rows = client.query_typed(statements::LOOK, &names).await?;
+    let [own, parked] = rows.as_slice() else {
+        return Err(Fault::new(FaultKind::Other, "the server's answer has not two rows"));
+    };
+    Ok(Found {
+        server: String::new(),
+        role: found_role(own)?,
+        database: found_database(own)?,
+        parked_role: found_role(parked)?,
+        parked_database: found_database(parked)?,
+    })
+}
+
+async fn names(client: &Client, query: &str) -> Result<BTreeSet<String>, Fault> {
+    let rows = client.query_typed(query, &[]).await?;
+    Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
+}
+
+fn available_extension(row: &Row) -> Result<AvailableExtension, tokio_postgres::Error> {
+    Ok(AvailableExtension { name: row.try_get(0)?, version: row.try_get(1)?, trusted: row.try_get(2)? })
+}
+
+fn listed_database(row: &Row) -> Result<(String, i64), tokio_postgres::Error> {
+    Ok((row.try_get(0)?, row.try_get(1)?))
+}
+
+fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {
+    Ok(MarkedRole { name: row.try_get(0)?, comment: row.try_get(1)?, is_manageable: row.try_get(2)? })
+}
+
+fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {
+    let Some(oid) = row.try_get(0)? else { return Ok(None) };
+    Ok(Some(FoundRole {
+        oid,
+        comment: row.try_get(1)?,
+        can_login: row.try_get(2)?,
+        is_expired: row.try_get(3)?,
+        is_privileged: row.try_get(4)?,
+    }))
+}
+
+fn found_database(row: &Row) -> Result<Option<FoundDatabase>, tokio_postgres::Error> {
+    let Some(oid) = row.try_get(5)? else { return Ok(None) };
+    Ok(Some(FoundDatabase {
+        oid,
+        owner: row.try_get(6)?,
+        owner_comment: row.try_get(7)?,
+        allows_connections: row.try_get(8)?,
+        is_public: row.try_get(9)?,
+        is_template: row.try_get(10)?,
+        is_half_dropped: row.try_get(11)?,
+    }))
+}

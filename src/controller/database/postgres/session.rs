@@ -1,0 +1,145 @@
+//! One login to a server. Every statement has a time limit, and one that is given up is cancelled on the server.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+use tokio::sync::{Mutex, OnceCell};
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+use tokio_postgres::config::SslNegotiation;
+use tokio_postgres::{CancelToken, Client, Config};
+
+use super::stream::{Connected, Stream};
+use super::{Fault, FaultKind, Login, statements};
+use crate::controller::database::provision::Endpoint;
+
+/// How long a login may take from the first packet on: whoever gave a wrong address is told within ten seconds.
+const LOGIN: Duration = Duration::from_secs(7);
+/// How long every statement may take but those that copy or delete files.
+pub(super) const SHORT: Duration = Duration::from_secs(10);
+/// How long a statement may take that copies or deletes files.
+pub(super) const LONG: Duration = Duration::from_mins(2);
+
+/// A connection that is logged in. It ends when it is dropped.
+///
+/// Callers may share it: their statements run one after another.
+pub struct Session {
+    /// Locked for a whole transaction.
+    pub(super) client: Mutex<Client>,
+    /// The server's system identifier, once it was asked for.
+    pub(super) server: OnceCell<String>,
+    endpoint: Endpoint,
+    cancel: CancelToken,
+    connection: JoinHandle<()>,
+    /// Whether a statement was given up.
+    is_abandoned: AtomicBool,
+}
+
+impl Session {
+    /// Connects and logs in.
+    pub async fn open(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, Fault> {
+        let opened =
+            timeout(LOGIN, Self::connect(endpoint, login)).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
+        opened.map_err(|fault| fault.while_trying(&format!("cannot log in to {endpoint}")))
+    }
+
+    async fn connect(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, Fault> {
+        let mut config = Config::new();
+        config
+            .user(login.user)
+            .password(login.password)
+            .dbname(login.database)
+            .application_name("covenant")
+            .options(statements::SESSION_OPTIONS)
+            // The stream comes with TLS already; this makes the library use its channel binding.
+            .ssl_mode(tokio_postgres::config::SslMode::Require)
+            .ssl_negotiation(SslNegotiation::Direct);
+        let stream = Stream::connect(endpoint).await?;
+        let (client, connection) = config.connect_raw(stream, Connected).await.map_err(|error| {
+            let fault = Fault::from(error);
+            if fault.kind == FaultKind::Closed {
+                Fault { kind: FaultKind::Unreachable, ..fault }
+            } else {
+                fault
+            }
+        })?;
+        let cancel = client.cancel_token();
+        // It ends when the client is dropped. Its error reaches the client as well.
+        let connection = tokio::spawn(async move { drop(connection.await) });
+        Ok(Self {
+            client: Mutex::new(client),
+            server: OnceCell::new(),
+            endpoint: endpoint.clone(),
+            cancel,
+            connection,
+            is_abandoned: AtomicBool::new(false),
+        })
+    }
+
+    /// Whether the connection has ended. Every further call fails then.
+    pub fn is_closed(&self) -> bool {
+        self.is_abandoned.load(Ordering::Relaxed) || self.connection.is_finished()
+    }
+
+    /// Ends the connection, and waits until the server has let it go.
+    pub async fn close(self) {
+        let Self { client, connection, .. } = self;
+        drop(client);
+        let _ = timeout(SHORT, connection).await;
+    }
+
+    /// Does `work` within the time limit. When it takes longer, or when the caller stops waiting, the statement is cancelled
+    /// and the session closed, for nobody knows what state it is in.
+    pub(super) async fn within<T>(
+        &self,
+        limit: Duration,
+        action: &str,
+        work: impl Future<Output = Result<T, Fault>>,
+    ) -> Result<T, Fault> {
+        let mut in_flight = InFlight { session: self, is_done: false };
+        let result = match timeout(limit, work).await {
+            Ok(result) => {
+                in_flight.is_done = true;
+                result
+            }
+            Err(_) => Err(no_answer(limit)),
+        };
+        result.map_err(|fault| fault.while_trying(action))
+    }
+
+    /// Runs statements without a result, in one transaction.
+    pub(super) async fn run(&self, limit: Duration, action: &str, sql: &str) -> Result<(), Fault> {
+        let client = self.client.lock().await;
+        self.within(limit, action, async { Ok(client.batch_execute(sql).await?) }).await
+    }
+}
+
+fn no_answer(limit: Duration) -> Fault {
+    Fault::new(FaultKind::TimedOut, &format!("no answer within {} seconds", limit.as_secs()))
+}
+
+/// Gives up what is under way when it is dropped too early.
+struct InFlight<'a> {
+    session: &'a Session,
+    is_done: bool,
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        if self.is_done {
+            return;
+        }
+        self.session.is_abandoned.store(true, Ordering::Relaxed);
+        self.session.connection.abort();
+        // A server does not notice the end of the connection before the statement is done.
+        if let Ok(runtime) = Handle::try_current() {
+            let (endpoint, cancel) = (self.session.endpoint.clone(), self.session.cancel.clone());
+            runtime.spawn(timeout(SHORT, async move {
+                if let Ok(stream) = Stream::connect(&endpoint).await {
+                    drop(cancel.cancel_query_raw(stream, Connected).await);
+                }
+            }));
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! The connection to a server: TCP, then TLS where it is wanted, then a look at how the server wants to authenticate.
+
+use std::future::{Ready, ready};
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use aws_lc_rs::digest;
+use rustls::ClientConfig;
+use rustls::pki_types::{CertificateDer, ServerName};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf};
+use tokio::net::TcpStream;
+use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
+use tokio_rustls::TlsConnector;
+
+use super::certificate::{ServerVerifier, refusal};
+use super::{Fault, FaultKind};
+use crate::api::postgresql_instance::effective::SslMode;
+use crate::controller::database::provision::Endpoint;
+
+/// Asks a server for TLS: a length of 8 and a code in place of a protocol version.
+const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
+
+/// How many bytes say what a server asks for: `R`, a length, a code.
+const AUTHENTICATION_REQUEST: usize = 9;
+
+trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
+
+/// A connection that breaks off when the server asks for the password in clear text, or for none at all.
+pub struct Stream {
+    transport: Box<dyn Transport>,
+    /// The certificate's digest, which ties the login to this very connection.
+    binding: Option<Vec<u8>>,
+    /// The start of the server's first answer.
+    answer: Vec<u8>,
+}
+
+impl Stream {
+    /// Connects, and checks the certificate as the endpoint asks.
+    pub async fn connect(endpoint: &Endpoint) -> Result<Self, Fault> {
+        let unreachable = |error: io::Error| Fault::broken(FaultKind::Unreachable, &error);
+        let mut tcp = TcpStream::connect((endpoint.address, endpoint.port)).await.map_err(unreachable)?;
+        tcp.set_nodelay(true).map_err(unreachable)?;
+        if endpoint.ssl_mode == SslMode::Disable {
+            return Ok(Self { transport: Box::new(tcp), binding: None, answer: Vec::new() });
+        }
+
+        let connector = TlsConnector::from(Arc::new(client_config(endpoint)?));
+        tcp.write_all(&SSL_REQUEST).await.map_err(unreachable)?;
+        match tcp.read_u8().await.map_err(unreachable)? {
+            b'S' => {}
+            b'N' => return Err(Fault::new(FaultKind::NoTls, "the server does not offer TLS")),
+            _ => return Err(Fault::new(FaultKind::Unreachable, "what answers there is not PostgreSQL")),
+        }
+        let host = ServerName::try_from(endpoint.host.clone()).map_err(|_| {
+            Fault::new(FaultKind::Certificate, "no certificate can cover the host, for it is not a DNS name")
+        })?;
+        let tls = connector.connect(host, tcp).await.map_err(|error| refusal(&error))?;
+        let certificate = tls.get_ref().1.peer_certificates().and_then(<[_]>::first);
+        let binding = certificate.and_then(end_point);
+        Ok(Self { transport: Box::new(tls), binding, answer: Vec::new() })
+    }
+
+    /// Looks at the first bytes that the server sends in the protocol.
+    fn check_answer(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let missing = AUTHENTICATION_REQUEST.saturating_sub(self.answer.len());
+        if missing == 0 {
+            return Ok(());
+        }
+        self.answer.extend(bytes.iter().take(missing));
+        let asks = match self.answer.as_slice() {
+            [b'R', _, _, _, _, 0, 0, 0, 0] => "lets everybody in without a password",
+            [b'R', _, _, _, _, 0, 0, 0, 3] => "asks for the password in clear text",
+            _ => return Ok(()),
+        };
+        Err(io::Error::other(Fault::new(
+            FaultKind::ClearPassword,
+            &format!("the server {asks}; let pg_hba.conf ask this role for scram-sha-256"),
+        )))
+    }
+}
+
+fn client_config(endpoint: &Endpoint) -> Result<ClientConfig, Fault> {
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let verifier = ServerVerifier::new(endpoint, &provider)?;
+    let config = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(|error| Fault::new(FaultKind::Other, &error.to_string()))?;
+    Ok(config.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
+}
+
+/// What RFC 5929 calls `tls-server-end-point`: the certificate under the digest of its signature. Servers do not offer it for
+/// signatures without one of their own, such as Ed25519.
+fn end_point(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    let algorithm = match parsed.signature_algorithm.algorithm.to_id_string().as_str() {
+        // MD5 and SHA-1 are replaced by SHA-256.
+        "1.2.840.113549.1.1.4"
+        | "1.2.840.113549.1.1.5"
+        | "1.2.840.113549.1.1.11"
+        | "1.2.840.10045.4.1"
+        | "1.2.840.10045.4.3.2" => &digest::SHA256,
+        "1.2.840.113549.1.1.12" | "1.2.840.10045.4.3.3" => &digest::SHA384,
+        "1.2.840.113549.1.1.13" | "1.2.840.10045.4.3.4" => &digest::SHA512,
+        _ => return None,
+    };
+    Some(digest::digest(algorithm, certificate).as_ref().to_vec())
+}
+
+impl AsyncRead for Stream {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let this = self.get_mut();
+        let before = buffer.filled().len();
+        ready!(Pin::new(&mut this.transport).poll_read(context, buffer))?;
+        Poll::Ready(this.check_answer(buffer.filled().get(before..).unwrap_or_default()))
+    }
+}
+
+impl AsyncWrite for Stream {
+    fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.get_mut().transport).poll_write(context, bytes)
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.get_mut().transport).poll_flush(context)
+    }
+
+    /// Also waits until the server has closed its side: only then is the place of this connection free for another one.
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let transport = &mut self.get_mut().transport;
+        // A server that has gone already is no fault.
+        let _ = ready!(Pin::new(&mut *transport).poll_shutdown(context));
+        let mut rest = [0; 256];
+        loop {
+            let mut buffer = ReadBuf::new(&mut rest);
+            let read = ready!(Pin::new(&mut *transport).poll_read(context, &mut buffer));
+            if read.is_err() || buffer.filled().is_empty() {
+                return Poll::Ready(Ok(()));
+            }
+        }
+    }
+}
+
+impl TlsStream for Stream {
+    fn channel_binding(&self) -> ChannelBinding {
+        self.binding.clone().map_or_else(ChannelBinding::none, ChannelBinding::tls_server_end_point)
+    }
+}
+
+/// Tells the client library that nothing is left to negotiate.
+pub struct Connected;
+
+impl TlsConnect<Stream> for Connected {
+    type Stream = Stream;
+    type Error = io::Error;
+    type Future = Ready<io::Result<Stream>>;
+
+    fn connect(self, stream: Stream) -> Self::Future {
+        ready(Ok(stream))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn first_answer(parts: &[&[u8]]) -> io::Result<()> {
+        let mut stream =
+            Stream { transport: Box::new(tokio::io::empty()), binding: None, answer: Vec::new() };
+        parts.iter().try_for_each(|part| stream.check_answer(part))
+    }
+
+    #[test]
+    fn only_a_server_that_checks_the_password_gets_on() {
+        for allowed in [b"R\0\0\0\x0c\0\0\0\x05", b"R\0\0\0\x17\0\0\0\x0a", b"E\0\0\0\x50SFAT"] {
+            assert!(first_answer(&[allowed]).is_ok());
+        }
+        assert!(first_answer(&[b"R\0\0\0\x08\0\0\0\0"]).is_err());
+        assert!(first_answer(&[b"R\0\0", b"\0\x08\0\0\0", b"\x03"]).is_err(), "in pieces");
+        // After the login the same bytes are the end of it.
+        assert!(first_answer(&[b"R\0\0\0\x17\0\0\0\x0aSCRAM", b"R\0\0\0\x08\0\0\0\0"]).is_ok());
+    }
+}
