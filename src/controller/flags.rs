@@ -6,7 +6,7 @@ use clap::builder::BoolishValueParser;
 use jiff::SignedDuration;
 
 use crate::controller::contract::restart::plan;
-use crate::controller::database::credentials::{Backend, OpenBao, OpenBaoFlags};
+use crate::controller::database::credentials::{OpenBao, OpenBaoFlags, StoreKind};
 use crate::go::regexp::STEPS_PER_SECRET;
 use crate::process::exit::StartError;
 use crate::process::flags::{SharedFlags, dns_label, duration_between};
@@ -114,7 +114,7 @@ pub struct Flags {
 
     /// Where the passwords of new databases are kept. An existing one moves there when it is rotated.
     #[arg(long, env = "COVENANT_CREDENTIAL_STORE", value_name = "PLACE", default_value = "cluster")]
-    pub credential_store: Backend,
+    pub credential_store: StoreKind,
 
     /// How OpenBao is reached.
     #[command(flatten)]
@@ -133,7 +133,7 @@ pub enum Certificates {
 impl Flags {
     /// The OpenBao server, if there is one.
     pub fn openbao(&self) -> Result<Option<OpenBao>, StartError> {
-        if self.credential_store == Backend::OpenBao && self.openbao.address.is_none() {
+        if self.credential_store == StoreKind::OpenBao && self.openbao.address.is_none() {
             return Err(StartError::configuration(
                 "--credential-store=openbao needs a server",
                 "set --openbao-address",

@@ -1,9 +1,25 @@
 //! The paths that the controllers' modules had in earlier releases. The crate root re-exports them, hidden from the docs.
 
 pub use super::certificates::plan as authority;
+
+#[doc(hidden)]
+pub mod binding {
+    pub use crate::controller::database::binding::{Verification as Proof, *};
+}
+
+#[doc(hidden)]
+pub mod provision {
+    pub use crate::controller::database::provision::{
+        Blocker as Obstacle, DropAction as Leaving, ServerInfo as Survey, StoredState as Kept,
+        drop_name as parked_name, next_drop_action as leave, *,
+    };
+}
+
 #[cfg(feature = "controller")]
-pub use super::database::postgres;
-pub use super::database::{binding, provision};
+#[doc(hidden)]
+pub mod postgres {
+    pub use crate::controller::database::postgres::{PgError as Fault, PgErrorKind as FaultKind, *};
+}
 
 #[doc(hidden)]
 pub mod pods {
@@ -13,6 +29,8 @@ pub mod pods {
 #[cfg(feature = "controller")]
 #[doc(hidden)]
 pub mod credentials {
-    pub use crate::controller::database::credentials::*;
-    pub use crate::controller::database::delivery::*;
+    pub use crate::controller::database::credentials::{
+        CredentialStore as Store, StoreError as StoreFault, StoreKind as Backend, *,
+    };
+    pub use crate::controller::database::delivery::{DeliveryError as DeliveryFault, *};
 }

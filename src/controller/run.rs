@@ -27,7 +27,7 @@ use crate::cluster::events::Events;
 use crate::cluster::fence::Fence;
 use crate::cluster::lease::Election;
 use crate::controller::certificates::plan::Lifetimes;
-use crate::controller::database::credentials::Store;
+use crate::controller::database::credentials::CredentialStore;
 use crate::process::exit::StartError;
 use crate::process::health::{self, Check, Checks};
 use crate::process::{listener, signals, telemetry};
@@ -45,8 +45,8 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
     let fence = if flags.leader_elect { Fence::closed() } else { Fence::open() };
     let client = client::fenced(kubeconfig, names::CONTROLLER, &fence).await?;
     let store = match openbao {
-        Some(openbao) => Store::with_openbao(client.clone(), openbao, flags.credential_store),
-        None => Store::new(client.clone()),
+        Some(openbao) => CredentialStore::with_openbao(client.clone(), openbao, flags.credential_store),
+        None => CredentialStore::new(client.clone()),
     };
     let listener = listener::bind("--metrics-listen", flags.shared.metrics_listen)?;
     telemetry::start(flags.shared.log_level, flags.shared.log_format);
@@ -80,7 +80,7 @@ struct Controller {
     flags: Flags,
     fence: Fence,
     client: Client,
-    store: Store,
+    store: CredentialStore,
     metrics: Metrics,
     readiness: Checks,
     identity: String,

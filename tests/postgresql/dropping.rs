@@ -1,6 +1,6 @@
 use covenant::api::postgresql_database::ServerIdentity;
-use covenant::postgres::FaultKind;
-use covenant::provision::marker;
+use covenant::controller::database::postgres::PgErrorKind;
+use covenant::controller::database::provision::marker;
 
 use crate::server::{Names, kind, servers};
 
@@ -12,23 +12,23 @@ async fn a_database_in_use_is_parked_and_dropped_and_its_names_are_free() {
         let evidence = server.provision(&administrator, names).await;
         let application = server.login(role, password, database).await.unwrap();
 
-        administrator.park(Some(database), role, uid, &evidence).await.unwrap();
-        assert_eq!(kind(application.installed_extensions().await), FaultKind::Closed);
+        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
+        assert_eq!(kind(application.installed_extensions().await), PgErrorKind::Closed);
         assert!(application.is_closed());
-        let found = administrator.look(database, role, uid).await.unwrap();
+        let found = administrator.inspect(database, role, uid).await.unwrap();
         assert!(found.database.is_none() && found.role.is_none());
-        assert_eq!(found.parked_database.unwrap().oid, evidence.database_oid);
-        assert_eq!(found.parked_role.unwrap().oid, evidence.role_oid);
+        assert_eq!(found.renamed_database.unwrap().oid, evidence.database_oid);
+        assert_eq!(found.renamed_role.unwrap().oid, evidence.role_oid);
 
         let successor = Names { uid: "uid-successor".to_owned(), ..Names::of("parked") };
         server.provision(&administrator, &successor).await;
         // The second time there is nothing to do.
         for _ in 0..2 {
-            administrator.drop_parked_database(uid).await.unwrap();
-            administrator.drop_parked_role(uid).await.unwrap();
+            administrator.drop_renamed_database(uid).await.unwrap();
+            administrator.drop_renamed_role(uid).await.unwrap();
         }
-        let found = administrator.look(database, role, uid).await.unwrap();
-        assert!(found.parked_database.is_none() && found.parked_role.is_none());
+        let found = administrator.inspect(database, role, uid).await.unwrap();
+        assert!(found.renamed_database.is_none() && found.renamed_role.is_none());
         server.login(role, password, database).await.unwrap();
     }
 }
@@ -48,14 +48,17 @@ async fn nothing_is_parked_that_is_not_what_was_recorded() {
             (&"uid-other".to_owned(), evidence.clone()),
         ];
         for (uid, recorded) in &others {
-            let refused = administrator.park(Some(database), role, uid, recorded).await;
-            assert_eq!(kind(refused), FaultKind::Exists, "{recorded:?}");
+            let refused = administrator.rename_for_drop(Some(database), role, uid, recorded).await;
+            assert_eq!(kind(refused), PgErrorKind::Exists, "{recorded:?}");
         }
-        let refused = administrator.park(None, role, uid, &others[1].1).await;
-        assert_eq!(kind(refused), FaultKind::Exists);
+        let refused = administrator.rename_for_drop(None, role, uid, &others[1].1).await;
+        assert_eq!(kind(refused), PgErrorKind::Exists);
         application.installed_extensions().await.unwrap();
         server.login(role, password, database).await.unwrap();
-        assert_eq!(kind(administrator.park(Some("kept x"), role, uid, &evidence).await), FaultKind::Missing);
+        assert_eq!(
+            kind(administrator.rename_for_drop(Some("kept x"), role, uid, &evidence).await),
+            PgErrorKind::Missing
+        );
     }
 }
 
@@ -67,15 +70,15 @@ async fn whoever_is_in_the_way_is_named() {
         let evidence = server.provision(&administrator, names).await;
         let superuser = server.superuser(database).await;
 
-        let fault = administrator.park(Some(database), role, uid, &evidence).await.unwrap_err();
-        assert_eq!(fault.kind, FaultKind::InUse);
+        let fault = administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap_err();
+        assert_eq!(fault.kind, PgErrorKind::InUse);
         assert!(fault.message.ends_with("; connected as: postgres"), "{fault}");
-        let found = administrator.look(database, role, uid).await.unwrap();
+        let found = administrator.inspect(database, role, uid).await.unwrap();
         assert!(!found.database.unwrap().allows_connections, "nobody else gets in meanwhile");
 
         drop(superuser);
-        administrator.park(Some(database), role, uid, &evidence).await.unwrap();
-        administrator.drop_parked_database(uid).await.unwrap();
+        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
+        administrator.drop_renamed_database(uid).await.unwrap();
     }
 }
 
@@ -89,11 +92,11 @@ async fn a_database_whose_drop_broke_off_can_still_be_parked_and_dropped() {
         let oid = evidence.database_oid;
         server.sql("postgres", &format!("UPDATE pg_database SET datconnlimit = -2 WHERE oid = {oid}"));
 
-        let found = administrator.look(database, role, uid).await.unwrap();
+        let found = administrator.inspect(database, role, uid).await.unwrap();
         assert!(found.database.unwrap().is_half_dropped);
-        administrator.park(Some(database), role, uid, &evidence).await.unwrap();
-        administrator.drop_parked_database(uid).await.unwrap();
-        administrator.drop_parked_role(uid).await.unwrap();
+        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
+        administrator.drop_renamed_database(uid).await.unwrap();
+        administrator.drop_renamed_role(uid).await.unwrap();
     }
 }
 
@@ -106,14 +109,14 @@ async fn a_role_that_owns_something_elsewhere_stays() {
         server.sql("postgres", "CREATE SCHEMA elsewhere");
         server.sql("postgres", &format!("ALTER SCHEMA elsewhere OWNER TO \"{}\"", role.replace('"', "\"\"")));
 
-        administrator.park(Some(database), role, uid, &evidence).await.unwrap();
-        administrator.drop_parked_database(uid).await.unwrap();
-        let fault = administrator.drop_parked_role(uid).await.unwrap_err();
-        assert_eq!(fault.kind, FaultKind::DependedOn);
+        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
+        administrator.drop_renamed_database(uid).await.unwrap();
+        let fault = administrator.drop_renamed_role(uid).await.unwrap_err();
+        assert_eq!(fault.kind, PgErrorKind::DependedOn);
         assert!(fault.message.contains("owner of schema elsewhere"), "{fault}");
 
         server.sql("postgres", "DROP SCHEMA elsewhere");
-        administrator.drop_parked_role(uid).await.unwrap();
+        administrator.drop_renamed_role(uid).await.unwrap();
     }
 }
 
@@ -126,10 +129,10 @@ async fn a_role_whose_database_is_gone_is_parked_alone() {
         let own = server.login(role, &names.password, "postgres").await.unwrap();
         own.drop_own_database(&names.database, &evidence).await.unwrap();
 
-        administrator.park(None, role, uid, &evidence).await.unwrap();
-        let found = administrator.look("", role, uid).await.unwrap();
-        assert_eq!(found.parked_role.unwrap().comment, Some(marker(uid)));
-        administrator.drop_parked_role(uid).await.unwrap();
+        administrator.rename_for_drop(None, role, uid, &evidence).await.unwrap();
+        let found = administrator.inspect("", role, uid).await.unwrap();
+        assert_eq!(found.renamed_role.unwrap().comment, Some(marker(uid)));
+        administrator.drop_renamed_role(uid).await.unwrap();
     }
 }
 
@@ -139,7 +142,7 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
         server.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'legacy-secret'");
         server.sql("postgres", "CREATE DATABASE \"Legacy\" OWNER legacy");
         let own = server.login("legacy", "legacy-secret", "postgres").await.unwrap();
-        let found = own.look("Legacy", "legacy", "uid-import").await.unwrap();
+        let found = own.inspect("Legacy", "legacy", "uid-import").await.unwrap();
         let (role, database) = (found.role.unwrap(), found.database.unwrap());
         assert!(role.comment.is_none() && database.is_public);
         let evidence = ServerIdentity {
@@ -151,16 +154,16 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
         let administrator = server.administrator().await;
         if server.major >= 16 {
             let refused = administrator.drop_own_database("Legacy", &evidence).await;
-            assert_eq!(kind(refused), FaultKind::NotPermitted);
+            assert_eq!(kind(refused), PgErrorKind::NotPermitted);
         }
         let other = ServerIdentity { database_oid: database.oid + 1, ..evidence.clone() };
-        assert_eq!(kind(own.drop_own_database("Legacy", &other).await), FaultKind::Exists);
+        assert_eq!(kind(own.drop_own_database("Legacy", &other).await), PgErrorKind::Exists);
 
         let application = server.login("legacy", "legacy-secret", "Legacy").await.unwrap();
         for _ in 0..2 {
             own.drop_own_database("Legacy", &evidence).await.unwrap();
         }
-        assert_eq!(kind(application.installed_extensions().await), FaultKind::Closed);
-        assert!(own.look("Legacy", "legacy", "uid-import").await.unwrap().database.is_none());
+        assert_eq!(kind(application.installed_extensions().await), PgErrorKind::Closed);
+        assert!(own.inspect("Legacy", "legacy", "uid-import").await.unwrap().database.is_none());
     }
 }

@@ -1,4 +1,4 @@
-use covenant::postgres::FaultKind;
+use covenant::controller::database::postgres::PgErrorKind;
 
 use crate::server::{Names, kind, servers};
 
@@ -24,9 +24,9 @@ async fn the_team_owns_an_extension_that_its_role_may_add() {
         assert_eq!(server.sql(database, schema), "public");
 
         let refused = team.create_extension("postgres_fdw").await;
-        assert_eq!(kind(refused), FaultKind::NotPermitted);
-        assert_eq!(kind(inside.create_extension("postgres_fdw").await), FaultKind::NotPermitted);
-        assert_eq!(kind(team.create_extension("no such").await), FaultKind::NotAvailable);
+        assert_eq!(kind(refused), PgErrorKind::NotPermitted);
+        assert_eq!(kind(inside.create_extension("postgres_fdw").await), PgErrorKind::NotPermitted);
+        assert_eq!(kind(team.create_extension("no such").await), PgErrorKind::NotAvailable);
         server.superuser(database).await.create_extension("earthdistance").await.unwrap();
         assert!(inside.installed_extensions().await.unwrap().contains("cube"), "what it needs comes along");
     }

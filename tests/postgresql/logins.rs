@@ -1,15 +1,15 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use covenant::api::postgresql_instance::effective::SslMode;
+use covenant::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
+use covenant::controller::database::provision::Endpoint;
 use covenant::pki::Authority;
-use covenant::postgres::{Fault, FaultKind, Login, Session};
 use covenant::process::clock;
-use covenant::provision::Endpoint;
 use jiff::SignedDuration;
 
 use crate::server::{Server, kind, servers};
 
-async fn open(server: &Server, endpoint: &Endpoint) -> Result<Session, Fault> {
+async fn open(server: &Server, endpoint: &Endpoint) -> Result<Session, PgError> {
     let (user, password) = (&server.administrator, &server.administrator_password);
     Session::open(endpoint, &Login { user, password, database: "postgres" }).await
 }
@@ -43,7 +43,7 @@ async fn a_certificate_is_checked_as_far_as_the_mode_says() {
         ];
         for (endpoint, ssl_mode, words) in refusals {
             let fault = open(server, &Endpoint { ssl_mode, ..endpoint.clone() }).await.err().unwrap();
-            assert_eq!(fault.kind, FaultKind::Certificate, "{fault}");
+            assert_eq!(fault.kind, PgErrorKind::Certificate, "{fault}");
             assert!(fault.message.contains(words), "{fault}");
             assert!(fault.message.starts_with(&format!("cannot log in to {endpoint}: ")), "{fault}");
         }
@@ -70,7 +70,7 @@ async fn a_server_that_does_not_check_the_password_itself_gets_none() {
                 let endpoint = Endpoint { ssl_mode, ..server.endpoint() };
                 let login = Login { user, password: "clear-secret", database: "postgres" };
                 let fault = Session::open(&endpoint, &login).await.err().unwrap();
-                assert_eq!(fault.kind, FaultKind::ClearPassword, "{fault}");
+                assert_eq!(fault.kind, PgErrorKind::ClearPassword, "{fault}");
                 assert!(fault.message.contains(words), "{fault}");
             }
         }
@@ -86,13 +86,13 @@ async fn every_refused_login_says_why() {
              CREATE ROLE crowded LOGIN PASSWORD 'secret' CONNECTION LIMIT 0; CREATE ROLE barred NOLOGIN PASSWORD 'secret'",
         );
         let refusals = [
-            ("without_tls", "wrong", "postgres", FaultKind::PasswordRefused),
-            ("nobody", "secret", "postgres", FaultKind::PasswordRefused),
-            ("expired", "secret", "postgres", FaultKind::PasswordRefused),
-            ("crowded", "secret", "postgres", FaultKind::Full),
-            ("barred", "secret", "postgres", FaultKind::LoginNotAllowed),
-            ("without_tls", "secret", "no such", FaultKind::Missing),
-            ("without_tls", "secret", "template0", FaultKind::DatabaseClosed),
+            ("without_tls", "wrong", "postgres", PgErrorKind::PasswordRefused),
+            ("nobody", "secret", "postgres", PgErrorKind::PasswordRefused),
+            ("expired", "secret", "postgres", PgErrorKind::PasswordRefused),
+            ("crowded", "secret", "postgres", PgErrorKind::Full),
+            ("barred", "secret", "postgres", PgErrorKind::LoginNotAllowed),
+            ("without_tls", "secret", "no such", PgErrorKind::Missing),
+            ("without_tls", "secret", "template0", PgErrorKind::DatabaseClosed),
         ];
         for (user, password, database, expected) in refusals {
             let fault = server.login(user, password, database).await.err().unwrap();
@@ -104,7 +104,7 @@ async fn every_refused_login_says_why() {
         let login = Login { user: "without_tls", password: "secret", database: "postgres" };
         Session::open(&unprotected, &login).await.unwrap();
         let refused = open(server, &unprotected).await;
-        assert_eq!(kind(refused), FaultKind::LoginNotAllowed, "the server wants TLS for this role");
+        assert_eq!(kind(refused), PgErrorKind::LoginNotAllowed, "the server wants TLS for this role");
 
         server.sql("postgres", "SET password_encryption = md5; CREATE ROLE hashed LOGIN PASSWORD 'secret'");
         server.login("hashed", "secret", "postgres").await.unwrap();

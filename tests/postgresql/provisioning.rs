@@ -1,5 +1,5 @@
-use covenant::postgres::FaultKind;
-use covenant::provision::marker;
+use covenant::controller::database::postgres::PgErrorKind;
+use covenant::controller::database::provision::marker;
 
 use crate::server::{Names, kind, servers};
 
@@ -8,20 +8,20 @@ async fn a_database_is_made_closed_and_opened_to_its_owner_alone() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("made");
-        let before = administrator.look(database, role, uid).await.unwrap();
+        let before = administrator.inspect(database, role, uid).await.unwrap();
         assert!(before.role.is_none() && before.database.is_none());
 
         administrator.create_role(role, password, &marker(uid)).await.unwrap();
         let missing = server.login(role, password, database).await;
-        assert_eq!(kind(missing), FaultKind::Missing, "the password is right before there is a database");
+        assert_eq!(kind(missing), PgErrorKind::Missing, "the password is right before there is a database");
 
         administrator.create_database(database, role).await.unwrap();
-        let closed = administrator.look(database, role, uid).await.unwrap().database.unwrap();
+        let closed = administrator.inspect(database, role, uid).await.unwrap().database.unwrap();
         assert!(!closed.allows_connections && closed.owner == *role);
-        assert_eq!(kind(server.login(role, password, database).await), FaultKind::DatabaseClosed);
+        assert_eq!(kind(server.login(role, password, database).await), PgErrorKind::DatabaseClosed);
 
         administrator.open_database(database, role).await.unwrap();
-        let found = administrator.look(database, role, uid).await.unwrap();
+        let found = administrator.inspect(database, role, uid).await.unwrap();
         let (found_role, open) = (found.role.unwrap(), found.database.unwrap());
         assert!(open.allows_connections && !open.is_public && !open.is_template && !open.is_half_dropped);
         assert_eq!(open.owner_comment, Some(marker(uid)));
@@ -32,12 +32,12 @@ async fn a_database_is_made_closed_and_opened_to_its_owner_alone() {
         let other = Names::of("made for others");
         administrator.create_role(&other.role, &other.password, &marker(&other.uid)).await.unwrap();
         let intruder = server.login(&other.role, &other.password, database).await;
-        assert_eq!(kind(intruder), FaultKind::NotPermitted);
+        assert_eq!(kind(intruder), PgErrorKind::NotPermitted);
 
         let again = administrator.create_role(role, password, &marker(uid)).await;
-        assert_eq!(kind(again), FaultKind::Exists);
-        assert_eq!(kind(administrator.create_database(database, role).await), FaultKind::Exists);
-        assert_eq!(kind(administrator.create_database("made x", "nobody").await), FaultKind::Missing);
+        assert_eq!(kind(again), PgErrorKind::Exists);
+        assert_eq!(kind(administrator.create_database(database, role).await), PgErrorKind::Exists);
+        assert_eq!(kind(administrator.create_database("made x", "nobody").await), PgErrorKind::Missing);
         administrator.open_database(database, &names.role).await.unwrap();
     }
 }
@@ -50,15 +50,15 @@ async fn the_password_and_the_marker_of_a_role_can_be_replaced() {
         server.provision(&administrator, names).await;
 
         administrator.set_password(role, "the next one").await.unwrap();
-        assert_eq!(kind(server.login(role, password, database).await), FaultKind::PasswordRefused);
+        assert_eq!(kind(server.login(role, password, database).await), PgErrorKind::PasswordRefused);
         server.login(role, "the next one", database).await.unwrap();
 
         administrator.set_marker(role, &marker("uid-after-restore")).await.unwrap();
-        let found = administrator.look(database, role, uid).await.unwrap();
+        let found = administrator.inspect(database, role, uid).await.unwrap();
         assert_eq!(found.role.unwrap().comment, Some(marker("uid-after-restore")));
 
-        assert_eq!(kind(administrator.set_password("replaced x", "any").await), FaultKind::Missing);
-        assert_eq!(kind(administrator.set_marker("replaced x", "any").await), FaultKind::Missing);
+        assert_eq!(kind(administrator.set_password("replaced x", "any").await), PgErrorKind::Missing);
+        assert_eq!(kind(administrator.set_marker("replaced x", "any").await), PgErrorKind::Missing);
     }
 }
 
@@ -73,7 +73,7 @@ async fn a_survey_tells_what_the_server_is_and_holds() {
             "CREATE ROLE foreign_role; COMMENT ON ROLE foreign_role IS 'covenant:uid-foreign'",
         );
 
-        let survey = administrator.survey().await.unwrap();
+        let survey = administrator.server_info().await.unwrap();
         assert_eq!(
             survey.server,
             server.sql("postgres", "SELECT system_identifier FROM pg_control_system()")
@@ -99,7 +99,7 @@ async fn a_survey_tells_what_the_server_is_and_holds() {
         assert!(!foreign.is_manageable);
         assert!(!survey.roles.iter().any(|found| found.name == "postgres"));
 
-        let superuser = server.superuser("postgres").await.survey().await.unwrap();
+        let superuser = server.superuser("postgres").await.server_info().await.unwrap();
         assert!(superuser.is_superuser);
     }
 }
@@ -112,8 +112,8 @@ async fn the_servers_log_has_no_password() {
         administrator.create_role(role, first, &marker("uid-logged")).await.unwrap();
         administrator.set_password(role, second).await.unwrap();
         server.login(role, second, "postgres").await.unwrap();
-        assert_eq!(kind(server.login(role, first, "postgres").await), FaultKind::PasswordRefused);
-        assert_eq!(kind(administrator.create_role(role, first, "").await), FaultKind::Exists);
+        assert_eq!(kind(server.login(role, first, "postgres").await), PgErrorKind::PasswordRefused);
+        assert_eq!(kind(administrator.create_role(role, first, "").await), PgErrorKind::Exists);
 
         let log = server.log();
         assert!(

@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_instance::effective::SslMode;
+use covenant::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
+use covenant::controller::database::provision::{Endpoint, marker};
 use covenant::controlplane::postgresql::PostgreSql;
-use covenant::postgres::{Fault, FaultKind, Login, Session};
-use covenant::provision::{Endpoint, marker};
 
 use crate::{majors, start};
 
@@ -58,7 +58,7 @@ impl Server {
         }
     }
 
-    pub async fn login(&self, user: &str, password: &str, database: &str) -> Result<Session, Fault> {
+    pub async fn login(&self, user: &str, password: &str, database: &str) -> Result<Session, PgError> {
         Session::open(&self.endpoint(), &Login { user, password, database }).await
     }
 
@@ -84,7 +84,7 @@ impl Server {
         administrator.create_role(role, password, &marker(uid)).await.unwrap();
         administrator.create_database(database, role).await.unwrap();
         administrator.open_database(database, role).await.unwrap();
-        let found = administrator.look(database, role, uid).await.unwrap();
+        let found = administrator.inspect(database, role, uid).await.unwrap();
         ServerIdentity {
             system_identifier: found.server,
             database_oid: found.database.unwrap().oid,
@@ -113,6 +113,6 @@ impl Names {
 }
 
 /// The kind of failure that a call ended with.
-pub fn kind<T>(result: Result<T, Fault>) -> FaultKind {
+pub fn kind<T>(result: Result<T, PgError>) -> PgErrorKind {
     result.err().expect("it succeeded").kind
 }

@@ -2,9 +2,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use covenant::api::postgresql_instance::effective::SslMode;
+use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
+use covenant::controller::database::provision::{Endpoint, marker};
 use covenant::controlplane::postgresql::{Options, PostgreSql};
-use covenant::postgres::{FaultKind, Login, Session};
-use covenant::provision::{Endpoint, marker};
 
 use crate::server::{Server, kind, servers};
 use crate::support::Frozen;
@@ -16,13 +16,13 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
         let settings = "max_connections = 4\nsuperuser_reserved_connections = 3".to_owned();
         let options = Options { settings, tls: false };
         let server = Server { major: *major, server: PostgreSql::start(*major, options).unwrap() };
-        assert_eq!(kind(server.login("any", "any", "postgres").await), FaultKind::NoTls);
+        assert_eq!(kind(server.login("any", "any", "postgres").await), PgErrorKind::NoTls);
 
         let endpoint = Endpoint { ssl_mode: SslMode::Disable, ..server.endpoint() };
         let (user, password) = (&server.administrator, &server.administrator_password);
         let login = Login { user, password, database: "postgres" };
         let session = Session::open(&endpoint, &login).await.unwrap();
-        assert_eq!(kind(Session::open(&endpoint, &login).await), FaultKind::Full);
+        assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::Full);
         session.close().await;
         let session = Session::open(&endpoint, &login).await.expect("its place is free at once");
 
@@ -32,15 +32,15 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
         assert!(stop.unwrap().success());
         let refusal = loop {
             match Session::open(&endpoint, &login).await.err().map(|fault| fault.kind) {
-                None | Some(FaultKind::Full) => {}
+                None | Some(PgErrorKind::Full) => {}
                 Some(other) => break other,
             }
         };
-        assert_eq!(refusal, FaultKind::Starting);
-        session.survey().await.unwrap();
+        assert_eq!(refusal, PgErrorKind::Starting);
+        session.server_info().await.unwrap();
         drop(session);
-        while kind(Session::open(&endpoint, &login).await) == FaultKind::Starting {}
-        assert_eq!(kind(Session::open(&endpoint, &login).await), FaultKind::Unreachable);
+        while kind(Session::open(&endpoint, &login).await) == PgErrorKind::Starting {}
+        assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::Unreachable);
     }
 }
 
@@ -52,8 +52,8 @@ async fn a_server_that_takes_no_writes_says_so() {
             "CREATE ROLE reader LOGIN CREATEROLE PASSWORD 'secret'; ALTER ROLE reader SET default_transaction_read_only = on",
         );
         let reader = server.login("reader", "secret", "postgres").await.unwrap();
-        assert!(reader.survey().await.unwrap().is_read_only);
-        assert_eq!(kind(reader.create_role("read x", "any", "any").await), FaultKind::ReadOnly);
+        assert!(reader.server_info().await.unwrap().is_read_only);
+        assert_eq!(kind(reader.create_role("read x", "any", "any").await), PgErrorKind::ReadOnly);
     }
 }
 
@@ -78,7 +78,7 @@ async fn a_statement_that_nobody_waits_for_is_cancelled() {
             () = seen => {}
         }
         assert!(administrator.is_closed());
-        assert_eq!(kind(administrator.set_password("locked", "next").await), FaultKind::Closed);
+        assert_eq!(kind(administrator.set_password("locked", "next").await), PgErrorKind::Closed);
         while server.sql("postgres", waiting) != "0" {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
@@ -94,9 +94,9 @@ async fn nobody_waits_for_ever_for_a_server_that_hangs() {
     let session = server.administrator().await;
     let frozen = Frozen::new(&server);
     let (user, password) = (&server.administrator, &server.administrator_password);
-    let (statement, login) = tokio::join!(session.survey(), server.login(user, password, "postgres"));
-    assert_eq!((kind(statement), kind(login)), (FaultKind::TimedOut, FaultKind::TimedOut));
+    let (statement, login) = tokio::join!(session.server_info(), server.login(user, password, "postgres"));
+    assert_eq!((kind(statement), kind(login)), (PgErrorKind::TimedOut, PgErrorKind::TimedOut));
     assert!(session.is_closed());
     drop(frozen);
-    server.administrator().await.survey().await.unwrap();
+    server.administrator().await.server_info().await.unwrap();
 }

@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use covenant::binding::{Database, Instance, InstanceObservation, Observation, Proof};
+use covenant::controller::database::binding::{
+    Database, Instance, InstanceObservation, Observation, Verification,
+};
 use covenant::controller::{BindingProcess, Observe};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -20,7 +22,7 @@ struct Verified(String);
 impl Observe for Verified {
     fn database(&self, database: &Database, _: &[String]) -> Observation {
         let (generation, instance_uid) = (database.metadata.generation, self.0.clone());
-        Observation::Verified { generation, instance_uid, proof: Proof::default() }
+        Observation::Verified { generation, instance_uid, proof: Verification::default() }
     }
 
     fn instance(&self, _: &Instance) -> InstanceObservation {

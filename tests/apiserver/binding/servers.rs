@@ -6,8 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use covenant::api::conditions::InstanceReason;
-use covenant::binding::{Database, Instance, InstanceObservation, Observation, Proof};
 use covenant::controller::Observe;
+use covenant::controller::database::binding::{
+    Database, Instance, InstanceObservation, Observation, Verification,
+};
 use serde_json::{Value, json};
 
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, uid};
@@ -43,10 +45,10 @@ impl Observe for Servers {
     fn database(&self, database: &Database, _: &[String]) -> Observation {
         match self.at(&database.instance) {
             Found::Silence => Observation::NotYet,
-            Found::Fault(message) => Observation::Away { message },
+            Found::Fault(message) => Observation::Unreachable { message },
             Found::Server { uid, .. } => {
                 let generation = database.metadata.generation;
-                Observation::Verified { generation, instance_uid: uid, proof: Proof::default() }
+                Observation::Verified { generation, instance_uid: uid, proof: Verification::default() }
             }
         }
     }

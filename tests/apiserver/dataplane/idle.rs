@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use covenant::binding::{Database, Instance, InstanceObservation, Observation};
 use covenant::cluster::fence::Fence;
+use covenant::controller::database::binding::{Database, Instance, InstanceObservation, Observation};
 use covenant::controller::{Observe, Servers};
 use serde_json::json;
 

@@ -4,9 +4,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use clap::Parser as _;
 use covenant::cluster::fence::Fence;
+use covenant::controller::database::credentials::CredentialStore;
 use covenant::controller::{Flags, Servers};
 use covenant::controlplane::postgresql::{Options, PostgreSql};
-use covenant::credentials::Store;
 use serde_json::{Value, json};
 
 use crate::binding::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
@@ -35,11 +35,11 @@ pub fn plain_server(major: u32) -> PostgreSql {
 }
 
 /// The store of a controller with these flags.
-pub fn store(client: &kube::Client, flags: &[String]) -> Store {
+pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
     let flags = Flags::try_parse_from([&["covenant-controller".to_owned()], flags].concat()).unwrap();
     match flags.openbao().unwrap() {
-        Some(openbao) => Store::with_openbao(client.clone(), openbao, flags.credential_store),
-        None => Store::new(client.clone()),
+        Some(openbao) => CredentialStore::with_openbao(client.clone(), openbao, flags.credential_store),
+        None => CredentialStore::new(client.clone()),
     }
 }
 

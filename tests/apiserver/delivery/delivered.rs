@@ -2,7 +2,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use covenant::credentials::{Credential, DeliveryFault, Password};
+use covenant::controller::database::credentials::{Credential, Password};
+use covenant::controller::database::delivery::DeliveryError;
 use serde_json::{Value, json};
 
 use super::{Delivered, SECRET, Team, credential, tenant};
@@ -82,7 +83,7 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     kubectl_with_input(&["create", "-f", "-"], &other.to_string()).success();
     let before = team.secret();
     let login = credential("ours");
-    let Err(DeliveryFault::NameTaken(why)) = team.deliver(&login) else { panic!("not taken") };
+    let Err(DeliveryError::NameTaken(why)) = team.deliver(&login) else { panic!("not taken") };
     let remedy = format!("kubectl delete secret {SECRET} --namespace {}", team.namespace);
     assert!(why.contains("was not made by Covenant") && why.ends_with(&remedy), "{why}");
     assert_eq!(team.secret(), before);
@@ -94,7 +95,10 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     let mut delivery = team.delivery(&login);
     let other = tenant(&team.namespace, "other");
     (delivery.tenant, delivery.tenant_uid) = ("other", &other);
-    let fault = team.runtime.block_on(covenant::credentials::deliver(&team.client, &delivery)).unwrap_err();
+    let fault = team
+        .runtime
+        .block_on(covenant::controller::database::delivery::deliver(&team.client, &delivery))
+        .unwrap_err();
     assert!(fault.to_string().contains("was delivered to another PostgreSQLTenant"), "{fault}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));
 }

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use covenant::credentials::{DeliveryFault, Store, StoreFault, check_guard, deliver};
+use covenant::controller::database::credentials::{CredentialStore, StoreError};
+use covenant::controller::database::delivery::{DeliveryError, check_guard, deliver};
 use serde_json::json;
 
 use super::{Delivered, Team, credential};
@@ -24,21 +25,21 @@ fn what_passes_is_told_apart_from_what_a_person_must_do() {
     };
     for passing in [Fault::FailBefore, Fault::Answer(503), Fault::Answer(429)] {
         let fault = fault(passing);
-        assert!(matches!(fault, DeliveryFault::Unavailable(_)), "{fault:?}");
+        assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
     }
     let quota = fault(Fault::Say(403, "exceeded quota: few".to_owned()));
     assert!(
-        matches!(&quota, DeliveryFault::Refused(why) if why.ends_with("exceeded quota: few")),
+        matches!(&quota, DeliveryError::Refused(why) if why.ends_with("exceeded quota: few")),
         "{quota:?}"
     );
     // Something on the way changes Secrets: said, and not written again and again without a word.
     let fault = fault(Fault::Change(Arc::new(|body| body["data"]["added"] = json!("eA=="))));
-    assert!(matches!(&fault, DeliveryFault::Refused(why) if why.contains("admission webhook")), "{fault:?}");
+    assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains("admission webhook")), "{fault:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
 
     team.rig.on_reads(1, Fault::Answer(500), |read| read.resource().first() == Some(&"secrets"));
     let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryFault::Unavailable(_)), "{fault:?}");
+    assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
 }
 
 #[test]
@@ -47,7 +48,7 @@ fn a_lost_answer_does_no_harm() {
     let login = credential("first");
     team.rig.on(1, Fault::LoseReply, creates);
     let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryFault::Unavailable(_)), "{fault:?}");
+    assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));
 }
 
@@ -62,9 +63,9 @@ fn somebody_who_is_faster_is_not_overwritten() {
     });
     team.rig.on(1, Fault::First(create), creates);
     let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryFault::Unavailable(_)), "{fault:?}");
+    assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
     let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryFault::NameTaken(_)), "{fault:?}");
+    assert!(matches!(fault, DeliveryError::NameTaken(_)), "{fault:?}");
 }
 
 /// A service account with no role, as the controller is where nobody has bound one.
@@ -77,21 +78,21 @@ fn missing_rights_name_the_role_to_bind() {
         "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding";
     let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
     let fault = deliver().unwrap_err();
-    assert!(matches!(&fault, DeliveryFault::Refused(why) if why.contains(role)), "{fault:?}");
+    assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains(role)), "{fault:?}");
     // Whether the policy is in force cannot be asked without the right that it limits.
     let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(
-        matches!(&fault, DeliveryFault::Refused(why) if why.contains("cannot be found out")),
+        matches!(&fault, DeliveryError::Refused(why) if why.contains("cannot be found out")),
         "{fault:?}"
     );
 
     // The installation that binds the rights to Secrets in single namespaces.
     let account = format!("{}:covenant-controller", team.namespace);
     User::new(&format!("system:serviceaccount:{account}")).with_cluster_role("covenant-controller");
-    let store = Store::new(client.clone());
+    let store = CredentialStore::new(client.clone());
     let read = || team.runtime.block_on(store.read("nobody"));
     let fault = read().unwrap_err();
-    assert!(matches!(&fault, StoreFault::Refused(why) if why.contains(role)), "{fault:?}");
+    assert!(matches!(&fault, StoreError::Refused(why) if why.contains(role)), "{fault:?}");
     for namespace in [team.namespace.as_str(), "covenant-credentials"] {
         let name = format!("delivery-{}", team.namespace);
         let account = format!("--serviceaccount={account}");

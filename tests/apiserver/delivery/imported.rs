@@ -1,6 +1,6 @@
 //! The login that an administrator names for a database that exists.
 
-use covenant::credentials::{Owner, StoreFault};
+use covenant::controller::database::credentials::{Owner, StoreError};
 use serde_json::json;
 
 use super::{Team, credential};
@@ -17,7 +17,7 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
     };
     let refused = |mount: &str, path: &str, why: &str| {
         let fault = import(mount, path).unwrap_err();
-        assert!(matches!(&fault, StoreFault::Refused(text) if text.contains(why)), "{fault:?}");
+        assert!(matches!(&fault, StoreError::Refused(text) if text.contains(why)), "{fault:?}");
     };
     // The store makes the namespace with the first login; the Database of this one exists.
     let name = format!("imported-{}", team.namespace);

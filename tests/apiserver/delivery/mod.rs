@@ -11,8 +11,9 @@ use std::sync::LazyLock;
 
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::cluster::client;
-use covenant::credentials::{Credential, Delivery, DeliveryFault, Password, Store, check_guard, deliver};
-use covenant::provision::Endpoint;
+use covenant::controller::database::credentials::{Credential, CredentialStore, Password};
+use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
+use covenant::controller::database::provision::Endpoint;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -60,8 +61,8 @@ impl Team {
         Self { namespace, tenant_uid, rig, client, runtime }
     }
 
-    fn store(&self) -> Store {
-        Store::new(self.client.clone())
+    fn store(&self) -> CredentialStore {
+        CredentialStore::new(self.client.clone())
     }
 
     fn delivery<'a>(&'a self, credential: &'a Credential) -> Delivery<'a> {
@@ -77,7 +78,7 @@ impl Team {
         }
     }
 
-    fn deliver(&self, credential: &Credential) -> Result<Delivered, DeliveryFault> {
+    fn deliver(&self, credential: &Credential) -> Result<Delivered, DeliveryError> {
         let before = self.rig.writes().len();
         self.runtime.block_on(deliver(&self.client, &self.delivery(credential)))?;
         Ok(if self.rig.writes().len() == before { Delivered::Unchanged } else { Delivered::Written })

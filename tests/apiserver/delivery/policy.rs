@@ -1,6 +1,6 @@
 //! `covenant-secrets`: the controller may write Secrets everywhere and yet only its own.
 
-use covenant::credentials::check_guard;
+use covenant::controller::database::delivery::check_guard;
 use serde_json::{Value, json};
 
 use super::{SECRET, Team, credential};

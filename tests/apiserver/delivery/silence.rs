@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use covenant::credentials::{Credential, Owner, Password};
+use covenant::controller::database::credentials::{Credential, Owner, Password};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use super::{Team, credential};
@@ -45,7 +45,7 @@ fn no_password_is_said() {
     runtime.block_on(async {
         let client = covenant::cluster::client::connect(Some(&team.rig.kubeconfig), "covenant-controller");
         let client = client.await.unwrap();
-        let store = covenant::credentials::Store::new(client.clone());
+        let store = covenant::controller::database::credentials::CredentialStore::new(client.clone());
         let login = Credential { next: Some(Password::new(CANARY.into())), ..credential(CANARY) };
         let owner = Owner { name: "orders", uid: &format!("silence-{}", team.tenant_uid) };
         // As an admission webhook would refuse it that quotes what it does not like.
@@ -55,13 +55,15 @@ fn no_password_is_said() {
             team.rig.on(1, quote.clone(), |write: &Request| write.method == "POST");
             said.push(format!("{:?}", store.create(&owner, &login).await.unwrap_err()));
             team.rig.on(1, quote, |write: &Request| write.method == "POST");
-            let fault = covenant::credentials::deliver(&client, &team.delivery(&login)).await.unwrap_err();
+            let fault = covenant::controller::database::delivery::deliver(&client, &team.delivery(&login))
+                .await
+                .unwrap_err();
             said.push(format!("{fault:?} {fault}"));
         }
         let stored = store.create(&owner, &login).await.unwrap();
         said.push(format!("{stored:?}"));
         store.replace(&owner, &stored, &credential(CANARY)).await.unwrap();
-        covenant::credentials::deliver(&client, &team.delivery(&login)).await.unwrap();
+        covenant::controller::database::delivery::deliver(&client, &team.delivery(&login)).await.unwrap();
         said.push(format!("{:?}", team.delivery(&login)));
     });
     drop(guard);

@@ -1,7 +1,7 @@
 //! Where the logins of databases are kept.
 
 use covenant::api::postgresql_database::ServerIdentity;
-use covenant::credentials::{Credential, Owner, Password, StoreFault};
+use covenant::controller::database::credentials::{Credential, Owner, Password, StoreError};
 
 use super::{Team, credential};
 use crate::support::{Finished as _, kubectl};
@@ -18,7 +18,7 @@ fn a_login_is_kept_with_its_evidence_and_changed_only_as_it_was_read() {
         let first = credential("first");
         let created = store.create(&owner, &first).await.unwrap();
         assert_eq!(created.credential, first);
-        assert_eq!(store.create(&owner, &first).await.unwrap_err(), StoreFault::Overtaken);
+        assert_eq!(store.create(&owner, &first).await.unwrap_err(), StoreError::Conflict);
 
         let evidence = ServerIdentity {
             system_identifier: "7012345678901234567".into(),
@@ -36,7 +36,7 @@ fn a_login_is_kept_with_its_evidence_and_changed_only_as_it_was_read() {
         assert_eq!(read.credential, rotating);
 
         // `created` is older than what is stored now.
-        assert_eq!(store.replace(&owner, &created, &first).await.unwrap_err(), StoreFault::Overtaken);
+        assert_eq!(store.replace(&owner, &created, &first).await.unwrap_err(), StoreError::Conflict);
 
         let rotated = Credential { password: Password::new("second".into()), next: None, ..rotating };
         store.replace(&owner, &read, &rotated).await.unwrap();
@@ -63,5 +63,5 @@ fn a_damaged_login_is_no_missing_one() {
         .success();
     let fault = team.runtime.block_on(store.read(owner.uid)).unwrap_err();
     let expected = format!("Secret {NAMESPACE}/{} has no key password; restore it from a backup", owner.uid);
-    assert_eq!(fault, StoreFault::Refused(expected));
+    assert_eq!(fault, StoreError::Refused(expected));
 }

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use covenant::api::postgresql_database::ServerIdentity;
-use covenant::credentials::{Credential, Owner, Password, Store, StoreFault};
+use covenant::controller::database::credentials::{Credential, CredentialStore, Owner, Password, StoreError};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -28,29 +28,29 @@ impl Bench {
         Self { vault: Vault::start(control_plane(), storage), runtime: Runtime::new().unwrap() }
     }
 
-    fn store(&self, flags: &[&str]) -> Store {
+    fn store(&self, flags: &[&str]) -> CredentialStore {
         store(&self.runtime.block_on(admin_client(control_plane())), &self.vault.flags(flags))
     }
 
-    fn read(&self, store: &Store) -> Result<Option<Credential>, StoreFault> {
+    fn read(&self, store: &CredentialStore) -> Result<Option<Credential>, StoreError> {
         Ok(self.runtime.block_on(store.read(OWNER.uid))?.map(|stored| stored.credential))
     }
 
-    fn create(&self, store: &Store) -> Result<(), StoreFault> {
+    fn create(&self, store: &CredentialStore) -> Result<(), StoreError> {
         self.runtime.block_on(store.create(&OWNER, &credential("canary"))).map(drop)
     }
 }
 
 #[track_caller]
-fn refused(result: Result<impl Debug, StoreFault>, part: &str) {
+fn refused(result: Result<impl Debug, StoreError>, part: &str) {
     let is_so =
-        matches!(&result, Err(StoreFault::Refused(text)) if text.contains(part) && !text.contains("canary"));
+        matches!(&result, Err(StoreError::Refused(text)) if text.contains(part) && !text.contains("canary"));
     assert!(is_so, "{result:?}");
 }
 
 #[track_caller]
-fn unavailable(result: Result<impl Debug, StoreFault>, part: &str) {
-    assert!(matches!(&result, Err(StoreFault::Unavailable(text)) if text.contains(part)), "{result:?}");
+fn unavailable(result: Result<impl Debug, StoreError>, part: &str) {
+    assert!(matches!(&result, Err(StoreError::Unavailable(text)) if text.contains(part)), "{result:?}");
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn an_entry_is_changed_only_as_it_was_read_and_only_if_it_is_ours() {
     vault.post("secret/config", &json!({"cas_required": true, "delete_version_after": "24h"}));
     assert_eq!(bench.read(&store), Ok(None));
     let first = bench.runtime.block_on(store.create(&OWNER, &credential("first"))).unwrap();
-    assert_eq!(bench.create(&store), Err(StoreFault::Overtaken));
+    assert_eq!(bench.create(&store), Err(StoreError::Conflict));
     let whole = Credential {
         next: Some(Password::new("second".into())),
         rotation: Some("1".into()),
@@ -74,7 +74,7 @@ fn an_entry_is_changed_only_as_it_was_read_and_only_if_it_is_ours() {
     };
     let replace = |credential| bench.runtime.block_on(store.replace(&OWNER, &first, credential)).map(drop);
     assert_eq!(replace(&whole), Ok(()));
-    assert_eq!(replace(&first.credential), Err(StoreFault::Overtaken));
+    assert_eq!(replace(&first.credential), Err(StoreError::Conflict));
     assert_eq!(bench.read(&store), Ok(Some(whole.clone())));
 
     for (how, version) in [("delete", 2), ("destroy", 3)] {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::access::Access;
-use crate::controller::database::postgres::{Fault, FaultKind, Login, Session};
+use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 
 /// The most connections to a server at once.
 const MOST: usize = 2;
@@ -40,11 +40,11 @@ impl Default for Connections {
 
 impl Connections {
     /// Waits for a turn. Only then is `access` asked how the server is reached, for the wait may be long.
-    pub(super) async fn turn<E: From<Fault>>(
+    pub(super) async fn turn<E: From<PgError>>(
         &self,
         access: impl FnOnce() -> Result<Arc<Access>, E>,
     ) -> Result<Turn<'_>, E> {
-        let ended = |_| Fault { kind: FaultKind::Closed, message: "the controller ends".to_owned() };
+        let ended = |_| PgError { kind: PgErrorKind::Closed, message: "the controller ends".to_owned() };
         let permit = self.turns.acquire().await.map_err(ended)?;
         let access = access()?;
         let administrator = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
@@ -54,7 +54,7 @@ impl Connections {
 
 impl Turn<'_> {
     /// The administrator's session, opened where there is none that can be used.
-    pub(super) async fn administrator(&mut self) -> Result<&Session, Fault> {
+    pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
         let held = match self.administrator.take() {
             Some(held) if !held.session.is_closed() && held.access == self.access => held,
             outdated => {
@@ -83,7 +83,7 @@ impl Turn<'_> {
     }
 
     /// Another session in place of the administrator's.
-    pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, Fault> {
+    pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
         self.close().await;
         Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
     }

@@ -7,8 +7,8 @@ use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::cluster::stored_secret;
 use crate::controller::database::binding::{Database, Delivery, Instance, Observation, Tenant};
-use crate::controller::database::credentials::{StoreFault, Stored};
-use crate::controller::database::delivery::{self, DeliveryFault, ExternalSecret};
+use crate::controller::database::credentials::{StoreError, Stored};
+use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
 use crate::rules::facts::Lookup;
 
 impl Servers {
@@ -73,16 +73,16 @@ impl Servers {
                 }
                 outcome
             }
-            Err(DeliveryFault::NameTaken(why)) => {
+            Err(DeliveryError::NameTaken(why)) => {
                 Delivery::Failed { reason: TenantReason::SecretNameTaken, message: why }
             }
-            Err(DeliveryFault::Pending(message)) => {
+            Err(DeliveryError::Pending(message)) => {
                 Delivery::Failed { reason: TenantReason::DeliveryPending, message }
             }
-            Err(DeliveryFault::Refused(message)) => {
+            Err(DeliveryError::Refused(message)) => {
                 Delivery::Failed { reason: TenantReason::DeliveryFailed, message }
             }
-            Err(DeliveryFault::Unavailable(_)) => Delivery::Unknown,
+            Err(DeliveryError::Unavailable(_)) => Delivery::Unknown,
         }
     }
 
@@ -92,7 +92,7 @@ impl Servers {
         tenant: &Tenant,
         external: &ExternalSecret<'_>,
         stored: &Stored,
-    ) -> Result<(), DeliveryFault> {
+    ) -> Result<(), DeliveryError> {
         if let Some(entry) = stored.entry() {
             return external.deliver(&self.client, entry).await;
         }
@@ -112,7 +112,7 @@ impl Servers {
     }
 
     /// The credential of a database that was seen whole.
-    async fn proven(&self, database: &Database) -> Result<Option<Stored>, StoreFault> {
+    async fn proven(&self, database: &Database) -> Result<Option<Stored>, StoreError> {
         if database.is_import() {
             return match (&database.credential, &database.status.identity) {
                 (Some(place), Some(_)) => self.store.imported(&place.mount, &place.path).await.map(Some),

@@ -31,7 +31,7 @@ impl Servers {
             Stop::Away(message) => {
                 self.memory().server(&database.instance).next = None;
                 shared.wake(Resource::Instance.key(&database.instance));
-                Observation::Away { message }
+                Observation::Unreachable { message }
             }
         });
         // A Database that is gone meanwhile was forgotten.
@@ -64,7 +64,7 @@ impl Job<'_> {
         let access = || self.servers.memory().server(&self.database.instance).access_to(self.instance);
         let mut turn = self.connections.turn(|| access().map_err(Stop::Away)).await?;
         let Database { database, login_role, .. } = self.database;
-        let found = turn.administrator().await?.look(database, login_role, self.uid()).await?;
+        let found = turn.administrator().await?.inspect(database, login_role, self.uid()).await?;
         let recorded = self.instance.status.system_identifier.as_deref().unwrap_or_default();
         let is_same = recorded.is_empty() || found.server.is_empty() || recorded == found.server;
         if is_same || self.instance.confirmed_server.as_ref() == Some(&found.server) {

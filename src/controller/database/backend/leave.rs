@@ -5,8 +5,8 @@ use super::job::Job;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::{Database, Observation};
-use crate::controller::database::postgres::{Fault, FaultKind, Login};
-use crate::controller::database::provision::{Leaving, leave};
+use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
+use crate::controller::database::provision::{DropAction, next_drop_action};
 
 /// The most rounds: a drop takes four.
 const ROUNDS: usize = 8;
@@ -20,13 +20,13 @@ impl Job<'_> {
             let (turn, found) = self.look().await?;
             let Some(session) = turn.session() else { continue };
             self.may_write()?;
-            let done = match leave(uid, role, &found) {
-                Leaving::Park { with_database, evidence } => {
-                    session.park(with_database.then_some(name), role, uid, &evidence).await
+            let done = match next_drop_action(uid, role, &found) {
+                DropAction::Rename { with_database, evidence } => {
+                    session.rename_for_drop(with_database.then_some(name), role, uid, &evidence).await
                 }
-                Leaving::DropDatabase => session.drop_parked_database(uid).await,
-                Leaving::DropRole => session.drop_parked_role(uid).await,
-                Leaving::Done => {
+                DropAction::DropDatabase => session.drop_renamed_database(uid).await,
+                DropAction::DropRole => session.drop_renamed_role(uid).await,
+                DropAction::Done => {
                     drop(turn);
                     self.servers.store.remove(uid).await?;
                     return Ok(Observation::Dropped { kept_role: None });
@@ -60,9 +60,9 @@ impl Job<'_> {
     }
 }
 
-fn not_dropped(fault: Fault) -> Stop {
+fn not_dropped(fault: PgError) -> Stop {
     match fault.kind {
-        FaultKind::NotPermitted | FaultKind::InUse | FaultKind::DependedOn | FaultKind::Other => {
+        PgErrorKind::NotPermitted | PgErrorKind::InUse | PgErrorKind::DependedOn | PgErrorKind::Other => {
             Stop::Failed(DatabaseReason::ConflictOnDelete, fault.message)
         }
         _ => fault.into(),

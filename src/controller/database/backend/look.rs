@@ -8,9 +8,11 @@ use super::access::{Access, Refused};
 use super::memory::about;
 use super::{LOOK, RETRY, Servers};
 use crate::api::conditions::InstanceReason;
-use crate::controller::database::binding::{Instance, InstanceObservation, Observation, Proof, tenant_key};
-use crate::controller::database::postgres::{Fault, FaultKind};
-use crate::controller::database::provision::{Survey, server_faults, server_notes};
+use crate::controller::database::binding::{
+    Instance, InstanceObservation, Observation, Verification, tenant_key,
+};
+use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::controller::database::provision::{ServerInfo, server_faults, server_notes};
 use crate::controller::database::reconcile::Shared;
 
 impl Servers {
@@ -69,11 +71,11 @@ impl Servers {
         }
     }
 
-    async fn survey(&self, instance: &str, access: &Arc<Access>) -> Result<Survey, Refused> {
+    async fn survey(&self, instance: &str, access: &Arc<Access>) -> Result<ServerInfo, Refused> {
         let connections = self.memory().server(instance).connections.clone();
         let mut turn = connections.turn(|| Ok(access.clone())).await.map_err(refused)?;
         let session = turn.administrator().await.map_err(refused)?;
-        let survey = session.survey().await.map_err(refused)?;
+        let survey = session.server_info().await.map_err(refused)?;
         let faults = server_faults(&survey);
         let Some(&(reason, _)) = faults.first() else { return Ok(survey) };
         // A session keeps the settings that it began with.
@@ -84,10 +86,10 @@ impl Servers {
 }
 
 /// Whether a database still is what it was when it was proved. One that was not proved yet waits for its own next try.
-fn agrees(survey: &Survey, database: &str, observation: &Observation) -> bool {
+fn agrees(survey: &ServerInfo, database: &str, observation: &Observation) -> bool {
     match observation {
         Observation::NotYet => false,
-        Observation::Verified { proof: Proof { identity: Some(identity), .. }, .. } => {
+        Observation::Verified { proof: Verification { identity: Some(identity), .. }, .. } => {
             identity.system_identifier == survey.server
                 && survey.databases.get(database) == Some(&identity.database_oid)
         }
@@ -96,37 +98,37 @@ fn agrees(survey: &Survey, database: &str, observation: &Observation) -> bool {
 }
 
 /// Why the administrator's session could not be had, with what to do.
-fn refused(fault: Fault) -> Refused {
+fn refused(fault: PgError) -> Refused {
     let (reason, remedy) = match fault.kind {
-        FaultKind::Certificate => (
+        PgErrorKind::Certificate => (
             InstanceReason::ConnectionNotSecure,
             "put the authority that signs the server's certificate into ca.crt of the administrator's Secret, and see that \
              the certificate covers spec.endpoint.host and hostaddr",
         ),
-        FaultKind::NoTls => (
+        PgErrorKind::NoTls => (
             InstanceReason::ConnectionNotSecure,
             "switch TLS on at the server (ssl = on), or set spec.endpoint.sslMode to disable where the network is trusted",
         ),
-        FaultKind::ClearPassword => (
+        PgErrorKind::ClearPassword => (
             InstanceReason::ConnectionNotSecure,
             "set password_encryption = scram-sha-256, set the role's password anew, and use scram-sha-256 in pg_hba.conf",
         ),
-        FaultKind::PasswordRefused => (
+        PgErrorKind::PasswordRefused => (
             InstanceReason::CredentialRefused,
             "correct name and password in the Secret that spec.adminCredentialRef names; look for a line break at their end",
         ),
-        FaultKind::LoginNotAllowed => (
+        PgErrorKind::LoginNotAllowed => (
             InstanceReason::CredentialRefused,
             "give the role LOGIN, and let it in from the cluster's addresses in pg_hba.conf",
         ),
-        FaultKind::Missing => (InstanceReason::ServerUnreachable, "correct spec.endpoint.database"),
-        FaultKind::ReadOnly => (InstanceReason::ServerReadOnly, "spec.endpoint must name the primary"),
-        FaultKind::NotPermitted => (
+        PgErrorKind::Missing => (InstanceReason::ServerUnreachable, "correct spec.endpoint.database"),
+        PgErrorKind::ReadOnly => (InstanceReason::ServerReadOnly, "spec.endpoint must name the primary"),
+        PgErrorKind::NotPermitted => (
             InstanceReason::RightsMissing,
             "let the administrator connect to spec.endpoint.database and read the catalogues",
         ),
-        FaultKind::Starting => (InstanceReason::ServerUnreachable, "it is tried again by itself"),
-        FaultKind::Full => {
+        PgErrorKind::Starting => (InstanceReason::ServerUnreachable, "it is tried again by itself"),
+        PgErrorKind::Full => {
             (InstanceReason::ServerUnreachable, "raise max_connections, or end sessions; two are needed")
         }
         _ => (

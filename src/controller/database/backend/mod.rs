@@ -25,7 +25,7 @@ use crate::cluster::fence::Fence;
 use crate::controller::database::binding::{
     Database, Delivery, Graph, Instance, InstanceObservation, Object, Observation, Tenant, tenant_key,
 };
-use crate::controller::database::credentials::Store;
+use crate::controller::database::credentials::CredentialStore;
 use memory::Memory;
 
 /// When a server that can be used is looked at again.
@@ -43,7 +43,7 @@ pub struct Servers {
     namespace: String,
     /// Closed for a leader that has lost its Lease.
     fence: Fence,
-    store: Store,
+    store: CredentialStore,
     /// Whoever needs the graph too locks that first.
     memory: Mutex<Memory>,
     /// Set once the API server was seen to hold this controller to the Secrets that are its own.
@@ -52,7 +52,7 @@ pub struct Servers {
 
 impl Servers {
     /// Knows nothing yet.
-    pub fn new(client: Client, namespace: &str, fence: Fence, store: Store) -> Self {
+    pub fn new(client: Client, namespace: &str, fence: Fence, store: CredentialStore) -> Self {
         Self {
             store,
             client,
@@ -74,7 +74,7 @@ impl Servers {
         match memory.server(&database.instance).fault() {
             // What was dropped needs no server any more.
             Some(fault) if !matches!(last, Observation::Dropped { .. }) => {
-                Observation::Away { message: fault.to_owned() }
+                Observation::Unreachable { message: fault.to_owned() }
             }
             _ => last,
         }

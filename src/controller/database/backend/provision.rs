@@ -8,11 +8,11 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::{Kind, raw};
 use crate::cluster::objects;
-use crate::controller::database::binding::{Database, Observation, Proof};
-use crate::controller::database::credentials::{Credential, Owner, Password, StoreFault, Stored};
-use crate::controller::database::postgres::{Fault, FaultKind, Login};
+use crate::controller::database::binding::{Database, Observation, Verification};
+use crate::controller::database::credentials::{Credential, Owner, Password, StoreError, Stored};
+use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::controller::database::provision::{
-    Action, Found, Kept, Wanted, import_faults, is_still_imported, marker,
+    Action, Found, StoredState, Wanted, import_faults, is_still_imported, marker,
 };
 use crate::process::clock;
 use crate::rules::facts::Lookup;
@@ -38,7 +38,7 @@ impl Job<'_> {
         for _ in 0..ROUNDS {
             let (mut turn, found) = self.look().await?;
             let credential = stored.as_ref().map(|stored| &stored.credential);
-            let kept = Kept {
+            let kept = StoredState {
                 has_credential: credential.is_some(),
                 has_next: credential.is_some_and(|credential| credential.next.is_some()),
                 rotation: match credential {
@@ -168,7 +168,7 @@ impl Job<'_> {
             // What cannot be removed now is removed with the next proof.
             let _ = self.servers.store.forget_former(former, credential).await;
         }
-        Ok(self.verified(Proof {
+        Ok(self.verified(Verification {
             identity: Some(evidence),
             rotation: credential.rotation.clone(),
             credential_url: stored.url(),
@@ -177,7 +177,7 @@ impl Job<'_> {
         }))
     }
 
-    fn verified(&self, proof: Proof) -> Observation {
+    fn verified(&self, proof: Verification) -> Observation {
         Observation::Verified {
             generation: self.database.metadata.generation,
             instance_uid: self.instance.metadata.uid.clone(),
@@ -193,7 +193,7 @@ impl Job<'_> {
             return Err(refused("spec.credentialRef is needed to import a database".to_owned()));
         };
         let stored = match self.servers.store.imported(&place.mount, &place.path).await {
-            Err(StoreFault::Refused(text)) => return Err(refused(text)),
+            Err(StoreError::Refused(text)) => return Err(refused(text)),
             stored => stored?,
         };
         let credential = &stored.credential;
@@ -216,7 +216,7 @@ impl Job<'_> {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
         let (extensions, missing_extensions) = self.log_in(&mut turn, credential, false).await?;
-        Ok(self.verified(Proof {
+        Ok(self.verified(Verification {
             identity: Some(found.identity()),
             rotation: None,
             credential_url: stored.url(),
@@ -241,29 +241,29 @@ impl Job<'_> {
         }
         let installed = session.installed_extensions().await?;
         let is_missing = |name: &&String| !installed.contains(*name);
-        let mut faults: Vec<(&String, Fault)> = Vec::new();
+        let mut faults: Vec<(&String, PgError)> = Vec::new();
         for name in self.extensions.iter().filter(is_missing) {
             if adds {
                 self.may_write()?;
                 faults.extend(session.create_extension(name).await.err().map(|fault| (name, fault)));
             } else {
                 let message = "an imported database is not changed".to_owned();
-                faults.push((name, Fault { kind: FaultKind::Other, message }));
+                faults.push((name, PgError { kind: PgErrorKind::Other, message }));
             }
         }
         // Inside the database the administrator is a guest, and comes only for what the role may not do.
-        if faults.iter().any(|(_, fault)| fault.kind == FaultKind::NotPermitted) {
+        if faults.iter().any(|(_, fault)| fault.kind == PgErrorKind::NotPermitted) {
             let access = turn.access.clone();
             let session = turn.log_in(&access.administrator(database)).await?;
             for (name, fault) in &mut faults {
-                if fault.kind == FaultKind::NotPermitted {
+                if fault.kind == PgErrorKind::NotPermitted {
                     match session.create_extension(name).await {
-                        Ok(()) => fault.kind = FaultKind::Exists,
+                        Ok(()) => fault.kind = PgErrorKind::Exists,
                         Err(again) => *fault = again,
                     }
                 }
             }
-            faults.retain(|(_, fault)| fault.kind != FaultKind::Exists);
+            faults.retain(|(_, fault)| fault.kind != PgErrorKind::Exists);
         }
         let is_there = |name: &&String| !faults.iter().any(|(missing, _)| missing == name);
         let there = self.extensions.iter().filter(is_there).cloned().collect();
@@ -273,9 +273,9 @@ impl Job<'_> {
     }
 }
 
-fn missing_extension(name: &str, fault: &Fault, database: &str) -> String {
+fn missing_extension(name: &str, fault: &PgError, database: &str) -> String {
     let remedy = match fault.kind {
-        FaultKind::NotAvailable | FaultKind::Missing => {
+        PgErrorKind::NotAvailable | PgErrorKind::Missing => {
             "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
         }
         _ => format!("an administrator of the server runs CREATE EXTENSION {name:?} in the database {database:?}"),

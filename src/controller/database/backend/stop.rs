@@ -3,9 +3,9 @@
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::Database;
-use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreFault};
-use crate::controller::database::postgres::{Fault, FaultKind};
-use crate::controller::database::provision::Obstacle;
+use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
+use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::controller::database::provision::Blocker;
 
 /// Why work ended early.
 #[derive(Debug)]
@@ -16,27 +16,27 @@ pub(super) enum Stop {
     Failed(DatabaseReason, String),
 }
 
-impl From<Fault> for Stop {
+impl From<PgError> for Stop {
     /// A fault of the administrator's session.
-    fn from(fault: Fault) -> Self {
+    fn from(fault: PgError) -> Self {
         match fault.kind {
-            FaultKind::NotPermitted
-            | FaultKind::Exists
-            | FaultKind::Missing
-            | FaultKind::InUse
-            | FaultKind::DependedOn
-            | FaultKind::NotAvailable
-            | FaultKind::Other => Self::Failed(DatabaseReason::Provisioning, fault.message),
+            PgErrorKind::NotPermitted
+            | PgErrorKind::Exists
+            | PgErrorKind::Missing
+            | PgErrorKind::InUse
+            | PgErrorKind::DependedOn
+            | PgErrorKind::NotAvailable
+            | PgErrorKind::Other => Self::Failed(DatabaseReason::Provisioning, fault.message),
             _ => Self::Away(fault.message),
         }
     }
 }
 
-impl From<StoreFault> for Stop {
-    fn from(fault: StoreFault) -> Self {
+impl From<StoreError> for Stop {
+    fn from(fault: StoreError) -> Self {
         match fault {
-            StoreFault::Overtaken => Self::Failed(DatabaseReason::Provisioning, fault.to_string()),
-            StoreFault::Refused(text) | StoreFault::Unavailable(text) => {
+            StoreError::Conflict => Self::Failed(DatabaseReason::Provisioning, fault.to_string()),
+            StoreError::Refused(text) | StoreError::Unavailable(text) => {
                 Self::Failed(DatabaseReason::CredentialStoreFailed, text)
             }
         }
@@ -45,11 +45,11 @@ impl From<StoreFault> for Stop {
 
 impl Stop {
     /// What keeps a database from being made or proved.
-    pub(super) fn obstacle(obstacle: Obstacle, database: &Database) -> Self {
+    pub(super) fn obstacle(obstacle: Blocker, database: &Database) -> Self {
         match obstacle {
-            Obstacle::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
-            Obstacle::Lost(text) => Self::Failed(DatabaseReason::DatabaseLost, text),
-            Obstacle::CredentialLost => {
+            Blocker::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
+            Blocker::Lost(text) => Self::Failed(DatabaseReason::DatabaseLost, text),
+            Blocker::CredentialLost => {
                 let last_seen = database.status.credential_url.as_ref().map(|url| {
                     format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that lead there.")
                 });
@@ -62,10 +62,10 @@ impl Stop {
     }
 
     /// A login with the stored credential failed. Where the password was accepted, the database is what refuses.
-    pub(super) fn login(fault: Fault, database: &Database) -> Self {
+    pub(super) fn login(fault: PgError, database: &Database) -> Self {
         let text = fault.message;
         match fault.kind {
-            FaultKind::PasswordRefused => {
+            PgErrorKind::PasswordRefused => {
                 let remedy = match &database.credential {
                     // Of an imported database the password is not ours to set.
                     Some(place) if place.mount != CLUSTER_MOUNT => format!(
@@ -83,10 +83,10 @@ impl Stop {
                     format!("{text}. Somebody has changed the role's password, or it has expired. {remedy}");
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
-            FaultKind::LoginNotAllowed | FaultKind::NotPermitted | FaultKind::DatabaseClosed => {
+            PgErrorKind::LoginNotAllowed | PgErrorKind::NotPermitted | PgErrorKind::DatabaseClosed => {
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
-            FaultKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),
+            PgErrorKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),
             _ => Self::Away(text),
         }
     }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::graph::Graph;
-use super::observed::{Database, Metadata, Resource, Target, Tenant};
+use super::objects::{Database, Metadata, Resource, Target, Tenant};
 use super::read::annotation;
 use super::step::{Operation, Step, StepName, delete};
 use crate::api::{Kind, names, raw};

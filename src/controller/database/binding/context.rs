@@ -1,7 +1,7 @@
 //! What a pass knows besides the [`Graph`](super::Graph).
 
+use super::observation::{Delivery, Observation, Withdrawal};
 use super::outcome::{Outcome, Tried};
-use super::servers::{Delivery, Observation, Withdrawal};
 use super::step::StepName;
 
 /// What a pass over a Tenant or a Database has found out so far.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde_json::Value;
 
 use super::claims::Lease;
-use super::observed::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
+use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
 use crate::rules::{Installation, shape, spec_of};
 
 /// An object of the protocol.

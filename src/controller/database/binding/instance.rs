@@ -3,9 +3,9 @@
 use jiff::Timestamp;
 
 use super::graph::Graph;
-use super::observed::{Instance, Tenant};
+use super::objects::{Instance, Tenant};
+use super::observation::InstanceObservation;
 use super::report::Ready;
-use super::servers::InstanceObservation;
 use super::step::{Act, Step, StepName, add_finalizer, remove_finalizer};
 use super::texts;
 use crate::api::conditions::InstanceReason;
@@ -52,7 +52,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
     let note = instance.note.as_deref();
     let mut fields = instance.status.clone();
     let (phase, ready) = match (&instance.fault, observation) {
-        (None, InstanceObservation::Due) => return Step::Act(Act::LookAtServer),
+        (None, InstanceObservation::Due) => return Step::Act(Act::Inspect),
         (
             None,
             InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen },

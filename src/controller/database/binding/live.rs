@@ -2,7 +2,7 @@
 
 use super::claims::{Claims, Standing};
 use super::graph::{Graph, Object};
-use super::observed::{Database, NamespacedName, ObjectKey, Resource, Tenant};
+use super::objects::{Database, NamespacedName, ObjectKey, Resource, Tenant};
 use super::step::{StepName, Write};
 
 /// One live read.

@@ -40,11 +40,11 @@ mod database;
 mod graph;
 mod instance;
 mod live;
-mod observed;
+mod objects;
+mod observation;
 mod outcome;
 mod read;
 mod report;
-mod servers;
 mod step;
 mod tenant;
 #[cfg(test)]
@@ -57,10 +57,10 @@ pub use database::plan as plan_database;
 pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
-pub use observed::{
+pub use objects::{
     Database, Instance, Metadata, NamespacedName, ObjectKey, Resource, Target, Tenant, tenant_key,
 };
+pub use observation::{Delivery, InstanceObservation, Observation, Verification, Withdrawal};
 pub use outcome::{Outcome, Tried};
-pub use servers::{Delivery, InstanceObservation, Observation, Proof, Withdrawal};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;

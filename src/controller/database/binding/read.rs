@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::observed::{Database, Instance, Metadata, Resource, Target, Tenant};
+use super::objects::{Database, Instance, Metadata, Resource, Target, Tenant};
 use crate::api::postgresql_database::CredentialRef;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
 use crate::api::postgresql_instance::effective::EffectiveInstance;

@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
-use super::observed::{Database, Instance, Metadata, Tenant};
-use super::servers::Observation;
+use super::objects::{Database, Instance, Metadata, Tenant};
+use super::observation::Observation;
 use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
 use crate::api::conditions::{
@@ -61,7 +61,7 @@ fn write(step: StepName, metadata: &Metadata, status: Status) -> Step {
 /// Whether the server of a bound Tenant answers, if that is known.
 fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
     let (status, reason, message) = match observation {
-        Observation::Away { message } => {
+        Observation::Unreachable { message } => {
             (ConditionStatus::False, "ServerUnreachable", texts::foreign(message))
         }
         // These were found out by asking it.

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::observed::{Metadata, Resource};
+use super::objects::{Metadata, Resource};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -27,7 +27,7 @@ pub enum Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
     /// Connect to an Instance's server, and see what it is and grants.
-    LookAtServer,
+    Inspect,
     /// Make a database, or what is missing of it, and prove that it can be used; of an imported one only that.
     Provision,
     /// Drop a database.

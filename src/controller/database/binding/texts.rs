@@ -7,7 +7,7 @@ pub(super) mod instance;
 
 pub(super) use self::database::*;
 use super::claims::{Claim, ClaimKind};
-use super::observed::{Database, Target};
+use super::objects::{Database, Target};
 use crate::api::names::ROTATE_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::rules::text;

@@ -6,7 +6,7 @@ use aws_lc_rs::rand;
 use jiff::Timestamp;
 use zeroize::Zeroizing;
 
-use super::StoreFault;
+use super::StoreError;
 use crate::api::postgresql_database::ServerIdentity;
 
 /// What a random password is made of: nothing that a shell, a URI or a configuration file would have to escape.
@@ -25,12 +25,12 @@ impl Password {
     }
 
     /// A new one that nobody can guess.
-    pub fn random() -> Result<Self, StoreFault> {
+    pub fn random() -> Result<Self, StoreError> {
         let mut password = Zeroizing::new(String::with_capacity(LENGTH));
         let mut bytes = Zeroizing::new([0; 64]);
         while password.len() < LENGTH {
             rand::fill(bytes.as_mut_slice()).map_err(|_| {
-                StoreFault::Unavailable("the system gives no random numbers for a password".to_owned())
+                StoreError::Unavailable("the system gives no random numbers for a password".to_owned())
             })?;
             // Every letter has four values of a byte; what is left over is not used, so that all are equally likely.
             let letters = bytes.iter().filter(|byte| **byte < 248);

@@ -4,7 +4,7 @@ use kube::Client;
 
 use super::metadata::Metadata;
 use super::store::Origin;
-use super::{Store, StoreFault, Stored, record, secrets};
+use super::{CredentialStore, StoreError, Stored, record, secrets};
 use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::rules::facts::Lookup;
@@ -12,13 +12,13 @@ use crate::rules::facts::Lookup;
 /// The mount that stands for the cluster itself.
 pub const CLUSTER_MOUNT: &str = "kubernetes";
 
-impl Store {
+impl CredentialStore {
     /// The credential that an import names by `mount` and `path`.
-    pub async fn imported(&self, mount: &str, path: &str) -> Result<Stored, StoreFault> {
+    pub async fn imported(&self, mount: &str, path: &str) -> Result<Stored, StoreError> {
         let namespace = names::CREDENTIALS_NAMESPACE;
         let (place, stored) = if mount == CLUSTER_MOUNT {
             let Some(secret) = secrets::get(&self.client, path).await? else {
-                return Err(StoreFault::Refused(format!(
+                return Err(StoreError::Refused(format!(
                     "spec.credentialRef.path must name a Secret in namespace {namespace} with the keys username and password; \
                      there is none of the name {path}"
                 )));
@@ -30,14 +30,14 @@ impl Store {
             let (entry, credential) = openbao.read_login(mount, path).await?;
             (entry.url.clone(), Stored { credential, origin: Origin::Entry(entry) })
         } else {
-            return Err(StoreFault::Refused(format!(
+            return Err(StoreError::Refused(format!(
                 "spec.credentialRef.mount is {mount}, but the controller has no --openbao-address: give it one. Or, in a new \
                  PostgreSQLDatabase, set mount to {CLUSTER_MOUNT} and path to the name of a Secret in namespace {namespace}"
             )));
         };
         match user_of(&self.client, &stored).await? {
             None => Ok(stored),
-            Some(database) => Err(StoreFault::Refused(format!(
+            Some(database) => Err(StoreError::Refused(format!(
                 "{place} is the login of the PostgreSQLDatabase {database}, which still exists: delete that one first, with \
                  reclaimPolicy Retain"
             ))),
@@ -45,14 +45,14 @@ impl Store {
     }
 }
 
-pub(super) fn no_login(place: &str, wrong: &str) -> StoreFault {
-    StoreFault::Refused(format!(
+pub(super) fn no_login(place: &str, wrong: &str) -> StoreError {
+    StoreError::Refused(format!(
         "{place} {wrong}: it must hold the role's name in username and its password in password"
     ))
 }
 
 /// The PostgreSQLDatabase that Covenant keeps this credential for, while it exists.
-pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<String>, StoreFault> {
+pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<String>, StoreError> {
     let owner = match &stored.origin {
         Origin::Secret(secret) => {
             let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
@@ -66,7 +66,7 @@ pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<S
             Ok((raw::text(database.get("metadata"), "uid") == Some(uid)).then_some(name))
         }
         Lookup::Absent => Ok(None),
-        _ => Err(StoreFault::Unavailable(format!(
+        _ => Err(StoreError::Unavailable(format!(
             "whether the PostgreSQLDatabase {name} still exists cannot be found out"
         ))),
     }

@@ -11,4 +11,4 @@ mod store;
 pub use credential::{Credential, Password};
 pub use import::CLUSTER_MOUNT;
 pub use openbao::{Entry, OpenBao, OpenBaoFlags};
-pub use store::{Backend, Owner, Store, StoreFault, Stored};
+pub use store::{CredentialStore, Owner, StoreError, StoreKind, Stored};

@@ -6,7 +6,7 @@ use kube::Client;
 use serde_json::json;
 
 use super::store::Origin;
-use super::{Credential, Owner, StoreFault, Stored, record};
+use super::{Credential, Owner, StoreError, Stored, record};
 use crate::api::names;
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
@@ -18,7 +18,7 @@ pub(super) async fn create(
     client: &Client,
     database: &Owner<'_>,
     credential: &Credential,
-) -> Result<Stored, StoreFault> {
+) -> Result<Stored, StoreError> {
     let create = async || {
         let name = (names::CREDENTIALS_NAMESPACE, database.uid);
         let data: Vec<_> =
@@ -42,7 +42,7 @@ pub(super) async fn replace(
     client: &Client,
     secret: &StoredSecret,
     credential: &Credential,
-) -> Result<Stored, StoreFault> {
+) -> Result<Stored, StoreError> {
     let metadata = json!({"annotations": record::annotations(credential)});
     let changed = stored_secret::merge(client, secret, metadata, &record::data(credential)).await;
     let changed = changed.map_err(|refusal| fault(secret.name(), "changed", &refusal))?;
@@ -50,7 +50,7 @@ pub(super) async fn replace(
 }
 
 /// Forgets exactly the credential that was read.
-pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(), StoreFault> {
+pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(), StoreError> {
     let path = format!("/api/v1/namespaces/{}/secrets", names::CREDENTIALS_NAMESPACE);
     match objects::delete(client, &path, secret.name(), &secret.uid, &secret.resource_version).await {
         Ok(()) | Err(RequestError { failure: ReadFailure::Status(404), .. }) => Ok(()),
@@ -59,24 +59,24 @@ pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(),
 }
 
 /// The Secret `name` among the credentials.
-pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecret>, StoreFault> {
+pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecret>, StoreError> {
     let namespace = names::CREDENTIALS_NAMESPACE;
     match stored_secret::read(client, namespace, name).await {
         Lookup::Found(secret) => Ok(Some(secret)),
         Lookup::Absent => Ok(None),
         Lookup::Failed(failure) => {
-            Err(StoreFault::Unavailable(format!("Secret {namespace}/{name} cannot be read: {failure}")))
+            Err(StoreError::Unavailable(format!("Secret {namespace}/{name} cannot be read: {failure}")))
         }
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
             // The right can be granted only in a namespace that exists.
             make_namespace(client).await?;
             let remedy = binding_is_missing(namespace);
-            Err(StoreFault::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
+            Err(StoreError::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
         }
     }
 }
 
-async fn make_namespace(client: &Client) -> Result<(), StoreFault> {
+async fn make_namespace(client: &Client) -> Result<(), StoreError> {
     let namespace = json!({
         "apiVersion": "v1",
         "kind": "Namespace",
@@ -97,10 +97,10 @@ async fn make_namespace(client: &Client) -> Result<(), StoreFault> {
 }
 
 /// The credential in a Secret that Covenant has written.
-pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreFault> {
+pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreError> {
     let uid = secret.name();
     let credential = record::read(&secret).map_err(|wrong| {
-        StoreFault::Refused(format!(
+        StoreError::Refused(format!(
             "Secret {}/{uid} {wrong}; restore it from a backup",
             names::CREDENTIALS_NAMESPACE
         ))
@@ -108,16 +108,16 @@ pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreFault> {
     Ok(Stored { credential, origin: Origin::Secret(secret) })
 }
 
-fn fault(uid: &str, done: &str, refusal: &RequestError) -> StoreFault {
+fn fault(uid: &str, done: &str, refusal: &RequestError) -> StoreError {
     match refusal.code() {
-        Some(404 | 409) => StoreFault::Overtaken,
+        Some(404 | 409) => StoreError::Conflict,
         _ => of_refusal(&format!("Secret {}/{uid} cannot be {done}", names::CREDENTIALS_NAMESPACE), refusal),
     }
 }
 
-fn of_refusal(what: &str, refusal: &RequestError) -> StoreFault {
+fn of_refusal(what: &str, refusal: &RequestError) -> StoreError {
     let text = format!("{what}: {}", refusal.message);
-    if is_passing(refusal) { StoreFault::Unavailable(text) } else { StoreFault::Refused(text) }
+    if is_passing(refusal) { StoreError::Unavailable(text) } else { StoreError::Refused(text) }
 }
 
 /// Whether the same request may succeed a moment later, without anybody doing something.

@@ -11,7 +11,7 @@ use crate::cluster::stored_secret::StoredSecret;
 
 /// Where new passwords are kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Backend {
+pub enum StoreKind {
     /// In Secrets in the namespace covenant-credentials; the controller delivers them.
     Cluster,
     /// In OpenBao or Vault; the External Secrets Operator delivers them.
@@ -59,10 +59,10 @@ impl Stored {
 
 /// Why something was not read or not written. The texts name the object and say what to do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum StoreFault {
+pub enum StoreError {
     /// Somebody else has written it meanwhile: read it again.
     #[error("the credential was changed meanwhile")]
-    Overtaken,
+    Conflict,
     /// It stays so until a person does something.
     #[error("{0}")]
     Refused(String),
@@ -73,20 +73,20 @@ pub enum StoreFault {
 
 /// The credentials of all databases.
 #[derive(Clone)]
-pub struct Store {
+pub struct CredentialStore {
     pub(super) client: Client,
     pub(super) openbao: Option<OpenBao>,
-    place: Backend,
+    place: StoreKind,
 }
 
-impl Store {
+impl CredentialStore {
     /// The store in the cluster that `client` reaches.
     pub const fn new(client: Client) -> Self {
-        Self { client, openbao: None, place: Backend::Cluster }
+        Self { client, openbao: None, place: StoreKind::Cluster }
     }
 
     /// A store that reads both places, and keeps new passwords in `place`.
-    pub const fn with_openbao(client: Client, openbao: OpenBao, place: Backend) -> Self {
+    pub const fn with_openbao(client: Client, openbao: OpenBao, place: StoreKind) -> Self {
         Self { client, openbao: Some(openbao), place }
     }
 
@@ -95,22 +95,22 @@ impl Store {
         self.openbao.is_some()
     }
 
-    fn openbao(&self) -> Result<&OpenBao, StoreFault> {
+    fn openbao(&self) -> Result<&OpenBao, StoreError> {
         self.openbao
             .as_ref()
-            .ok_or_else(|| StoreFault::Refused("the controller has no --openbao-address".to_owned()))
+            .ok_or_else(|| StoreError::Refused("the controller has no --openbao-address".to_owned()))
     }
 
     /// Fails if a new password could not be delivered now: a rotation would lock the application out.
-    pub async fn check_delivery(&self) -> Result<(), StoreFault> {
+    pub async fn check_delivery(&self) -> Result<(), StoreError> {
         match self.place {
-            Backend::Cluster => Ok(()),
-            Backend::OpenBao => crate::controller::database::delivery::check_store(&self.client).await,
+            StoreKind::Cluster => Ok(()),
+            StoreKind::OpenBao => crate::controller::database::delivery::check_store(&self.client).await,
         }
     }
 
     /// The credential of the PostgreSQLDatabase with this UID.
-    pub async fn read(&self, uid: &str) -> Result<Option<Stored>, StoreFault> {
+    pub async fn read(&self, uid: &str) -> Result<Option<Stored>, StoreError> {
         if let Some(secret) = secrets::get(&self.client, uid).await? {
             return secrets::stored(secret).map(Some);
         }
@@ -123,12 +123,12 @@ impl Store {
     }
 
     /// Keeps the first credential of a PostgreSQLDatabase, or the first after it was lost.
-    pub async fn create(&self, owner: &Owner<'_>, credential: &Credential) -> Result<Stored, StoreFault> {
+    pub async fn create(&self, owner: &Owner<'_>, credential: &Credential) -> Result<Stored, StoreError> {
         match self.place {
-            Backend::Cluster => secrets::create(&self.client, owner, credential).await,
-            Backend::OpenBao => match self.openbao()?.read(owner.uid).await? {
+            StoreKind::Cluster => secrets::create(&self.client, owner, credential).await,
+            StoreKind::OpenBao => match self.openbao()?.read(owner.uid).await? {
                 (entry, None) => self.write(&entry, owner, credential).await,
-                (_, Some(_)) => Err(StoreFault::Overtaken),
+                (_, Some(_)) => Err(StoreError::Conflict),
             },
         }
     }
@@ -139,7 +139,7 @@ impl Store {
         owner: &Owner<'_>,
         stored: &Stored,
         credential: &Credential,
-    ) -> Result<Stored, StoreFault> {
+    ) -> Result<Stored, StoreError> {
         match &stored.origin {
             Origin::Secret(secret) => secrets::replace(&self.client, secret, credential).await,
             Origin::Entry(entry) => self.write(entry, owner, credential).await,
@@ -151,32 +151,32 @@ impl Store {
         entry: &Entry,
         owner: &Owner<'_>,
         credential: &Credential,
-    ) -> Result<Stored, StoreFault> {
+    ) -> Result<Stored, StoreError> {
         let entry = self.openbao()?.write(entry, owner, credential).await?;
         Ok(Stored { credential: credential.clone(), origin: Origin::Entry(entry) })
     }
 
     /// Moves a credential to the place for new passwords, and leaves nothing in the other. Called again, it completes a move that
     /// was interrupted. Gives the credential in its new place, if it has one.
-    pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreFault> {
+    pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreError> {
         let Some(openbao) = &self.openbao else { return Ok(None) };
         match (self.place, &stored.origin) {
-            (Backend::OpenBao, Origin::Entry(_)) => Ok(None),
-            (Backend::OpenBao, Origin::Secret(secret)) => {
+            (StoreKind::OpenBao, Origin::Entry(_)) => Ok(None),
+            (StoreKind::OpenBao, Origin::Secret(secret)) => {
                 let (entry, _) = openbao.read(owner.uid).await?;
                 let moved = self.write(&entry, owner, &stored.credential).await?;
                 secrets::remove(&self.client, secret).await.map(|()| Some(moved))
             }
-            (Backend::Cluster, Origin::Entry(_)) => {
+            (StoreKind::Cluster, Origin::Entry(_)) => {
                 let moved = secrets::create(&self.client, owner, &stored.credential).await?;
                 openbao.remove(owner.uid).await.map(|()| Some(moved))
             }
-            (Backend::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
+            (StoreKind::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
         }
     }
 
     /// Forgets the credential of the PostgreSQLDatabase with this UID, in both places.
-    pub async fn remove(&self, uid: &str) -> Result<(), StoreFault> {
+    pub async fn remove(&self, uid: &str) -> Result<(), StoreError> {
         if let Some(openbao) = &self.openbao {
             openbao.remove(uid).await?;
         }
@@ -188,7 +188,7 @@ impl Store {
 
     /// Forgets the credential that was kept under a former UID, once its `successor` was proved: where both are for the same database
     /// on the server, and no PostgreSQLDatabase has that UID any more.
-    pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreFault> {
+    pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };
         let is_same = former.credential.username == successor.username
             && former.credential.evidence == successor.evidence;

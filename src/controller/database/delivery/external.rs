@@ -8,10 +8,10 @@ use serde_json::{Map, Value, json};
 use super::guard::check_policy;
 use super::secret::{Step, TYPE, is_owned};
 use super::write::{fault, read_secret};
-use super::{Delivery, DeliveryFault};
+use super::{Delivery, DeliveryError};
 use crate::api::{names, raw};
 use crate::cluster::objects;
-use crate::controller::database::credentials::{Entry, StoreFault};
+use crate::controller::database::credentials::{Entry, StoreError};
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
 
 const API_VERSION: &str = "external-secrets.io/v1";
@@ -20,7 +20,7 @@ const STORE: &str = "covenant";
 const POLICY: &str = "covenant-deliver";
 
 /// Fails unless the operator says that it can log in to OpenBao.
-pub(crate) async fn check_store(client: &Client) -> Result<(), StoreFault> {
+pub(crate) async fn check_store(client: &Client) -> Result<(), StoreError> {
     let is_ready = |condition: &Value| condition["type"] == "Ready" && condition["status"] == "True";
     let state = match objects::get(client, &format!("/apis/{API_VERSION}/clustersecretstores"), STORE).await {
         Ok(store) => match store.pointer("/status/conditions").and_then(Value::as_array) {
@@ -29,7 +29,7 @@ pub(crate) async fn check_store(client: &Client) -> Result<(), StoreFault> {
         },
         Err(error) => format!("cannot be read ({error})"),
     };
-    Err(StoreFault::Refused(format!(
+    Err(StoreError::Refused(format!(
         "the rotation waits, and the old password stays valid, because the ClusterSecretStore {STORE} {state}: kubectl \
          describe clustersecretstore {STORE}"
     )))
@@ -45,11 +45,11 @@ pub struct ExternalSecret<'a> {
 
 impl ExternalSecret<'_> {
     /// Has the operator deliver the password in `entry`; succeeds once it has.
-    pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryFault> {
+    pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryError> {
         let secret = read_secret(client, self.delivery).await?;
         let found = self.read(client).await?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
-            return Err(DeliveryFault::NameTaken(format!(
+            return Err(DeliveryError::NameTaken(format!(
                 "{self} was not made for this PostgreSQLTenant, so it stays as it is; if nobody needs it: {}",
                 self.kubectl("delete")
             )));
@@ -61,7 +61,7 @@ impl ExternalSecret<'_> {
                 .zip(found.as_ref())
                 .is_some_and(|(secret, found)| is_owned(secret, metadata(found, "uid")))
         {
-            return Err(DeliveryFault::NameTaken(why));
+            return Err(DeliveryError::NameTaken(why));
         }
         let wanted = self.manifest(entry);
         let current = found.as_ref().filter(|found| is_current(found, &wanted));
@@ -73,12 +73,12 @@ impl ExternalSecret<'_> {
         }
         let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
         Err(if ready.as_deref() == Some("False") {
-            DeliveryFault::Refused(format!(
+            DeliveryError::Refused(format!(
                 "The External Secrets Operator cannot sync {self}; its events say why: {}",
                 self.kubectl("describe")
             ))
         } else {
-            DeliveryFault::Pending(format!(
+            DeliveryError::Pending(format!(
                 "Waiting for the External Secrets Operator to sync {self}. If this stays, ask the platform team whether the \
                  operator runs."
             ))
@@ -86,10 +86,10 @@ impl ExternalSecret<'_> {
     }
 
     /// Deletes it after its credential has moved to the cluster. The Secret stays if the Tenant owns it by then.
-    pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryFault> {
+    pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryError> {
         let found = match self.read(client).await {
             Ok(Some(found)) if self.is_ours(&found) => found,
-            Ok(_) | Err(DeliveryFault::Refused(_)) => return Ok(()),
+            Ok(_) | Err(DeliveryError::Refused(_)) => return Ok(()),
             Err(fault) => return Err(fault),
         };
         let (uid, version) = (metadata(&found, "uid"), metadata(&found, "resourceVersion"));
@@ -97,13 +97,13 @@ impl ExternalSecret<'_> {
         deleted.map_err(|refusal| fault(&self.to_string(), &refusal))
     }
 
-    async fn read(&self, client: &Client) -> Result<Option<Value>, DeliveryFault> {
-        let refused = |why: &str| Err(DeliveryFault::Refused(format!("{self} cannot be read: {why}")));
+    async fn read(&self, client: &Client) -> Result<Option<Value>, DeliveryError> {
+        let refused = |why: &str| Err(DeliveryError::Refused(format!("{self} cannot be read: {why}")));
         match objects::read(client, &self.collection(), self.name).await {
             Lookup::Found(found) => Ok(Some(found)),
             Lookup::Absent => Ok(None),
             Lookup::Failed(failure) => {
-                Err(DeliveryFault::Unavailable(format!("{self} cannot be read: {failure}")))
+                Err(DeliveryError::Unavailable(format!("{self} cannot be read: {failure}")))
             }
             Lookup::Forbidden => refused(
                 "an administrator binds the ClusterRole covenant-controller-openbao to the controller",
@@ -119,7 +119,7 @@ impl ExternalSecret<'_> {
         client: &Client,
         wanted: &Value,
         found: Option<&Value>,
-    ) -> Result<(), DeliveryFault> {
+    ) -> Result<(), DeliveryError> {
         self.check_policy(client).await?;
         let written = if let Some(found) = found {
             objects::replace(client, &self.collection(), self.name, None, &updated(found, wanted), false)
@@ -131,7 +131,7 @@ impl ExternalSecret<'_> {
     }
 
     /// Tries what the admission policy forbids to the controller, as a dry run.
-    async fn check_policy(&self, client: &Client) -> Result<(), DeliveryFault> {
+    async fn check_policy(&self, client: &Client) -> Result<(), DeliveryError> {
         let forbidden = json!({
             "apiVersion": API_VERSION,
             "kind": "ExternalSecret",

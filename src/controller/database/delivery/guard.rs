@@ -6,13 +6,13 @@
 use kube::Client;
 use serde_json::{Value, json};
 
-use super::DeliveryFault;
+use super::DeliveryError;
 use crate::cluster::objects;
 use crate::controller::database::credentials::secrets::is_passing;
 
 /// Fails unless that policy is in force. It forbids a namespace of another name than that of the credentials, which can be tried in
 /// every cluster: it needs no namespace that exists and no right beyond those that the controller has.
-pub async fn check_guard(client: &Client) -> Result<(), DeliveryFault> {
+pub async fn check_guard(client: &Client) -> Result<(), DeliveryError> {
     let namespace =
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"generateName": "covenant-forbidden-"}});
     check_policy(client, "covenant-secrets", "manifests/policies", "/api/v1/namespaces", &namespace).await
@@ -25,9 +25,9 @@ pub(super) async fn check_policy(
     manifest: &str,
     path: &str,
     forbidden: &Value,
-) -> Result<(), DeliveryFault> {
+) -> Result<(), DeliveryError> {
     let Err(refusal) = objects::create(client, path, forbidden, true).await else {
-        return Err(DeliveryFault::Refused(format!(
+        return Err(DeliveryError::Refused(format!(
             "The admission policy {policy} is not in force: an administrator applies {manifest}. Nothing is delivered before."
         )));
     };
@@ -36,5 +36,5 @@ pub(super) async fn check_policy(
     }
     let text =
         format!("whether the admission policy {policy} is in force cannot be found out: {}", refusal.message);
-    Err(if is_passing(&refusal) { DeliveryFault::Unavailable(text) } else { DeliveryFault::Refused(text) })
+    Err(if is_passing(&refusal) { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
 }

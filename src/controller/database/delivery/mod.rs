@@ -13,4 +13,4 @@ pub use external::ExternalSecret;
 pub(super) use external::check_store;
 pub use guard::check_guard;
 pub use secret::Delivery;
-pub use write::{DeliveryFault, deliver};
+pub use write::{DeliveryError, deliver};

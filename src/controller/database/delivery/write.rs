@@ -12,7 +12,7 @@ use crate::rules::facts::Lookup;
 
 /// Why the Secret is not as it must be. The texts name the object and say what to do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum DeliveryFault {
+pub enum DeliveryError {
     /// There is a Secret of that name that is not ours. It is never touched.
     #[error("{0}")]
     NameTaken(String),
@@ -28,15 +28,15 @@ pub enum DeliveryFault {
 }
 
 /// Delivers the Secret, or puts back what somebody has deleted, edited or made immutable.
-pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryFault> {
+pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let found = read_secret(client, delivery).await?;
     let written = match (delivery.step(found.as_ref()), &found) {
         (Step::Keep, _) => return Ok(()),
-        (Step::Leave(why), _) => return Err(DeliveryFault::NameTaken(why)),
+        (Step::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (Step::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it holds that up");
-            return Err(DeliveryFault::Unavailable(text));
+            return Err(DeliveryError::Unavailable(text));
         }
         (Step::Change, Some(found)) => change(client, delivery, found).await,
         (Step::Renew, Some(found)) => match delete(client, delivery, found).await {
@@ -49,7 +49,7 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
     if delivery.step(Some(&stored)) == Step::Keep {
         return Ok(());
     }
-    Err(DeliveryFault::Refused(format!(
+    Err(DeliveryError::Refused(format!(
         "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"
     )))
 }
@@ -58,15 +58,15 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
 pub(super) async fn read_secret(
     client: &Client,
     delivery: &Delivery<'_>,
-) -> Result<Option<StoredSecret>, DeliveryFault> {
+) -> Result<Option<StoredSecret>, DeliveryError> {
     let Delivery { namespace, secret, .. } = delivery;
     let text = |why: String| format!("Secret {namespace}/{secret} cannot be read: {why}");
     match stored_secret::read(client, namespace, secret).await {
         Lookup::Found(secret) => Ok(Some(secret)),
         Lookup::Absent => Ok(None),
-        Lookup::Failed(failure) => Err(DeliveryFault::Unavailable(text(failure.to_string()))),
+        Lookup::Failed(failure) => Err(DeliveryError::Unavailable(text(failure.to_string()))),
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
-            Err(DeliveryFault::Refused(text(binding_is_missing(namespace))))
+            Err(DeliveryError::Refused(text(binding_is_missing(namespace))))
         }
     }
 }
@@ -95,12 +95,12 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
     objects::delete(client, &path, delivery.secret, &found.uid, &found.resource_version).await
 }
 
-pub(super) fn fault(place: &str, refusal: &RequestError) -> DeliveryFault {
+pub(super) fn fault(place: &str, refusal: &RequestError) -> DeliveryError {
     match refusal.code() {
-        Some(404 | 409) => DeliveryFault::Unavailable(format!("{place} was changed meanwhile")),
+        Some(404 | 409) => DeliveryError::Unavailable(format!("{place} was changed meanwhile")),
         _ if is_passing(refusal) => {
-            DeliveryFault::Unavailable(format!("{place} cannot be written: {}", refusal.message))
+            DeliveryError::Unavailable(format!("{place} cannot be written: {}", refusal.message))
         }
-        _ => DeliveryFault::Refused(format!("{place} cannot be written: {}", refusal.message)),
+        _ => DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message)),
     }
 }

@@ -12,7 +12,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
-use super::{Fault, FaultKind};
+use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::provision::Endpoint;
 
@@ -27,7 +27,7 @@ pub struct ServerVerifier {
 
 impl ServerVerifier {
     /// Reads the trusted authorities of the endpoint.
-    pub fn new(endpoint: &Endpoint, provider: &Arc<CryptoProvider>) -> Result<Self, Fault> {
+    pub fn new(endpoint: &Endpoint, provider: &Arc<CryptoProvider>) -> Result<Self, PgError> {
         let mut roots = RootCertStore::empty();
         match &endpoint.authorities {
             None => roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned()),
@@ -45,8 +45,8 @@ impl ServerVerifier {
     }
 }
 
-fn unreadable(why: &str) -> Fault {
-    Fault::new(FaultKind::Certificate, &format!("the trusted authorities cannot be read: {why}"))
+fn unreadable(why: &str) -> PgError {
+    PgError::new(PgErrorKind::Certificate, &format!("the trusted authorities cannot be read: {why}"))
 }
 
 impl ServerCertVerifier for ServerVerifier {
@@ -111,12 +111,12 @@ fn plain(presented: &[String]) -> String {
 }
 
 /// Why a TLS handshake failed, in words that do not change from try to try.
-pub fn refusal(error: &io::Error) -> Fault {
+pub fn refusal(error: &io::Error) -> PgError {
     let Some(tls) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
-        return Fault::broken(FaultKind::Unreachable, error);
+        return PgError::broken(PgErrorKind::Unreachable, error);
     };
     let Error::InvalidCertificate(why) = tls else {
-        return Fault::new(FaultKind::NoTls, &format!("the TLS handshake failed: {tls}"));
+        return PgError::new(PgErrorKind::NoTls, &format!("the TLS handshake failed: {tls}"));
     };
     let why = match why {
         CertificateError::UnknownIssuer => "was not signed by a trusted authority".to_owned(),
@@ -129,5 +129,5 @@ pub fn refusal(error: &io::Error) -> Fault {
         }
         other => format!("is refused: {other}"),
     };
-    Fault::new(FaultKind::Certificate, &format!("the server's certificate {why}"))
+    PgError::new(PgErrorKind::Certificate, &format!("the server's certificate {why}"))
 }

@@ -5,39 +5,39 @@ use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
-use super::look::find;
+use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
-use super::{Fault, FaultKind, statements};
+use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::provision::{FoundDatabase, FoundRole, marker, parked_name};
+use crate::controller::database::provision::{FoundDatabase, FoundRole, drop_name, marker};
 
 impl Session {
     /// Makes a role that may log in, and writes the marker as its comment. The server gets a verifier in place of the password.
-    pub async fn create_role(&self, role: &str, password: &str, marker: &str) -> Result<(), Fault> {
+    pub async fn create_role(&self, role: &str, password: &str, marker: &str) -> Result<(), PgError> {
         let sql = statements::create_role(role, &scram_sha_256(password.as_bytes()), marker);
         self.run(SHORT, &format!("cannot create role \"{role}\""), &sql).await
     }
 
     /// Makes a database that takes no connections until [`Self::open_database`].
-    pub async fn create_database(&self, database: &str, role: &str) -> Result<(), Fault> {
+    pub async fn create_database(&self, database: &str, role: &str) -> Result<(), PgError> {
         let sql = statements::create_database(database, role);
         self.run(LONG, &format!("cannot create database \"{database}\""), &sql).await
     }
 
     /// Opens a database to its owner, and to nobody else.
-    pub async fn open_database(&self, database: &str, role: &str) -> Result<(), Fault> {
+    pub async fn open_database(&self, database: &str, role: &str) -> Result<(), PgError> {
         let sql = statements::open_database(database, role);
         self.run(SHORT, &format!("cannot open database \"{database}\" to role \"{role}\""), &sql).await
     }
 
     /// Replaces the password of a role. The server gets a verifier in place of it.
-    pub async fn set_password(&self, role: &str, password: &str) -> Result<(), Fault> {
+    pub async fn set_password(&self, role: &str, password: &str) -> Result<(), PgError> {
         let sql = statements::set_password(role, &scram_sha_256(password.as_bytes()));
         self.run(SHORT, &format!("cannot set the password of role \"{role}\""), &sql).await
     }
 
     /// Replaces the comment on a role.
-    pub async fn set_marker(&self, role: &str, marker: &str) -> Result<(), Fault> {
+    pub async fn set_marker(&self, role: &str, marker: &str) -> Result<(), PgError> {
         self.run(
             SHORT,
             &format!("cannot set the comment on role \"{role}\""),
@@ -47,7 +47,7 @@ impl Session {
     }
 
     /// Adds an extension to the connected database. The team can update and drop only what its own role has added.
-    pub async fn create_extension(&self, extension: &str) -> Result<(), Fault> {
+    pub async fn create_extension(&self, extension: &str) -> Result<(), PgError> {
         let sql = statements::create_extension(extension);
         self.run(LONG, &format!("cannot create extension \"{extension}\""), &sql).await
     }
@@ -55,13 +55,13 @@ impl Session {
     /// Closes the database, ends the sessions in it, and gives it and its role their parked name. Without a database only the
     /// role is renamed. Nothing changes unless both are what the evidence says: the server is asked again in the transaction
     /// that renames them.
-    pub async fn park(
+    pub async fn rename_for_drop(
         &self,
         database: Option<&str>,
         role: &str,
         uid: &str,
         evidence: &ServerIdentity,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), PgError> {
         let mut client = self.client.lock().await;
         let action = format!("cannot take role \"{role}\" and its database out of use");
         let expected = Expected {
@@ -86,32 +86,32 @@ impl Session {
             }
             let transaction = client.transaction().await?;
             if let Some(database) = database {
-                transaction.batch_execute(&statements::park_database(database, uid)).await?;
+                transaction.batch_execute(&statements::rename_database(database, uid)).await?;
             }
-            transaction.batch_execute(&statements::park_role(role, uid)).await?;
+            transaction.batch_execute(&statements::rename_role(role, uid)).await?;
             let found = find(&transaction, "", "", uid).await?;
-            expected.check(found.parked_role, found.parked_database)?;
+            expected.check(found.renamed_role, found.renamed_database)?;
             Ok(transaction.commit().await?)
         };
         let result = self.within(LONG, &action, work).await;
         self.name_sessions(&client, database, result).await
     }
 
-    /// Drops the database that [`Self::park`] has renamed, if it is there.
-    pub async fn drop_parked_database(&self, uid: &str) -> Result<(), Fault> {
+    /// Drops the database that [`Self::rename_for_drop`] has renamed, if it is there.
+    pub async fn drop_renamed_database(&self, uid: &str) -> Result<(), PgError> {
         let client = self.client.lock().await;
-        self.drop_database(&client, &parked_name(uid)).await
+        self.drop_database(&client, &drop_name(uid)).await
     }
 
-    /// Drops the role that [`Self::park`] has renamed, if it is there.
-    pub async fn drop_parked_role(&self, uid: &str) -> Result<(), Fault> {
-        let role = parked_name(uid);
+    /// Drops the role that [`Self::rename_for_drop`] has renamed, if it is there.
+    pub async fn drop_renamed_role(&self, uid: &str) -> Result<(), PgError> {
+        let role = drop_name(uid);
         self.run(SHORT, &format!("cannot drop role \"{role}\""), &statements::drop_role(&role)).await
     }
 
     /// Drops a database under its own name, by the login of the role that owns it, if it still is what the evidence says.
     /// The session must be in another database.
-    pub async fn drop_own_database(&self, database: &str, evidence: &ServerIdentity) -> Result<(), Fault> {
+    pub async fn drop_own_database(&self, database: &str, evidence: &ServerIdentity) -> Result<(), PgError> {
         let client = self.client.lock().await;
         let look = async {
             self.check_server(&client, evidence).await?;
@@ -125,13 +125,13 @@ impl Session {
     }
 
     /// Fails on another server than the recorded one.
-    async fn check_server(&self, client: &Client, evidence: &ServerIdentity) -> Result<(), Fault> {
+    async fn check_server(&self, client: &Client, evidence: &ServerIdentity) -> Result<(), PgError> {
         let is_recorded = evidence.system_identifier.is_empty()
             || self.system_identifier(client).await? == evidence.system_identifier;
         if is_recorded { Ok(()) } else { Err(taken()) }
     }
 
-    async fn drop_database(&self, client: &Client, database: &str) -> Result<(), Fault> {
+    async fn drop_database(&self, client: &Client, database: &str) -> Result<(), PgError> {
         let sql = statements::drop_database(database);
         let work = async { Ok(client.batch_execute(&sql).await?) };
         let result = self.within(LONG, &format!("cannot drop database \"{database}\""), work).await;
@@ -143,10 +143,10 @@ impl Session {
         &self,
         client: &Client,
         database: Option<&str>,
-        result: Result<(), Fault>,
-    ) -> Result<(), Fault> {
+        result: Result<(), PgError>,
+    ) -> Result<(), PgError> {
         let (Err(fault), Some(database)) = (&result, database) else { return result };
-        if !matches!(fault.kind, FaultKind::InUse | FaultKind::NotPermitted) {
+        if !matches!(fault.kind, PgErrorKind::InUse | PgErrorKind::NotPermitted) {
             return result;
         }
         let look = async {
@@ -156,14 +156,14 @@ impl Session {
         match self.within(SHORT, "", look).await {
             Ok(roles) if !roles.is_empty() => {
                 let message = format!("{}; connected as: {}", fault.message, roles.join(", "));
-                Err(Fault::new(FaultKind::InUse, &message))
+                Err(PgError::new(PgErrorKind::InUse, &message))
             }
             _ => result,
         }
     }
 }
 
-/// What [`Session::park`] must find.
+/// What [`Session::rename_for_drop`] must find.
 struct Expected {
     marker: String,
     role: i64,
@@ -172,7 +172,7 @@ struct Expected {
 }
 
 impl Expected {
-    fn check(&self, role: Option<FoundRole>, database: Option<FoundDatabase>) -> Result<(), Fault> {
+    fn check(&self, role: Option<FoundRole>, database: Option<FoundDatabase>) -> Result<(), PgError> {
         let marker = Some(&self.marker);
         let is_role = role.is_some_and(|role| role.oid == self.role && role.comment.as_ref() == marker);
         let is_database = database.as_ref().map(|found| found.oid) == self.database
@@ -181,6 +181,6 @@ impl Expected {
     }
 }
 
-fn taken() -> Fault {
-    Fault::new(FaultKind::Exists, "what has this name now is not what was recorded")
+fn taken() -> PgError {
+    PgError::new(PgErrorKind::Exists, "what has this name now is not what was recorded")
 }

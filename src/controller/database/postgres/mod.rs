@@ -5,14 +5,14 @@
 //! the server asks for the password itself, or for none at all.
 
 mod certificate;
-mod fault;
-mod look;
+mod error;
+mod inspect;
 mod manage;
 mod session;
 mod statements;
 mod stream;
 
-pub use fault::{Fault, FaultKind};
+pub use error::{PgError, PgErrorKind};
 pub use session::Session;
 
 /// Who logs in, and to which database.

@@ -11,7 +11,7 @@ use tokio_postgres::config::SslNegotiation;
 use tokio_postgres::{CancelToken, Client, Config};
 
 use super::stream::{Connected, Stream};
-use super::{Fault, FaultKind, Login, statements};
+use super::{Login, PgError, PgErrorKind, statements};
 use crate::controller::database::provision::Endpoint;
 
 /// How long a login may take from the first packet on: whoever gave a wrong address is told within ten seconds.
@@ -38,13 +38,13 @@ pub struct Session {
 
 impl Session {
     /// Connects and logs in.
-    pub async fn open(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, Fault> {
+    pub async fn open(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
         let opened =
             timeout(LOGIN, Self::connect(endpoint, login)).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
         opened.map_err(|fault| fault.while_trying(&format!("cannot log in to {endpoint}")))
     }
 
-    async fn connect(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, Fault> {
+    async fn connect(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
         let mut config = Config::new();
         config
             .user(login.user)
@@ -57,9 +57,9 @@ impl Session {
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;
         let (client, connection) = config.connect_raw(stream, Connected).await.map_err(|error| {
-            let fault = Fault::from(error);
-            if fault.kind == FaultKind::Closed {
-                Fault { kind: FaultKind::Unreachable, ..fault }
+            let fault = PgError::from(error);
+            if fault.kind == PgErrorKind::Closed {
+                PgError { kind: PgErrorKind::Unreachable, ..fault }
             } else {
                 fault
             }
@@ -95,8 +95,8 @@ impl Session {
         &self,
         limit: Duration,
         action: &str,
-        work: impl Future<Output = Result<T, Fault>>,
-    ) -> Result<T, Fault> {
+        work: impl Future<Output = Result<T, PgError>>,
+    ) -> Result<T, PgError> {
         let mut in_flight = InFlight { session: self, is_done: false };
         let result = match timeout(limit, work).await {
             Ok(result) => {
@@ -109,14 +109,14 @@ impl Session {
     }
 
     /// Runs statements without a result, in one transaction.
-    pub(super) async fn run(&self, limit: Duration, action: &str, sql: &str) -> Result<(), Fault> {
+    pub(super) async fn run(&self, limit: Duration, action: &str, sql: &str) -> Result<(), PgError> {
         let client = self.client.lock().await;
         self.within(limit, action, async { Ok(client.batch_execute(sql).await?) }).await
     }
 }
 
-fn no_answer(limit: Duration) -> Fault {
-    Fault::new(FaultKind::TimedOut, &format!("no answer within {} seconds", limit.as_secs()))
+fn no_answer(limit: Duration) -> PgError {
+    PgError::new(PgErrorKind::TimedOut, &format!("no answer within {} seconds", limit.as_secs()))
 }
 
 /// Gives up what is under way when it is dropped too early.

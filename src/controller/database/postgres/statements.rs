@@ -4,7 +4,7 @@
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
-use crate::controller::database::provision::parked_name;
+use crate::controller::database::provision::drop_name;
 
 /// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
 /// time limit is for a statement that nobody can cancel any more.
@@ -110,13 +110,13 @@ pub fn set_marker(role: &str, marker: &str) -> String {
 }
 
 /// Gives a database its parked name.
-pub fn park_database(database: &str, uid: &str) -> String {
-    format!("ALTER DATABASE {} RENAME TO {}", name(database), name(&parked_name(uid)))
+pub fn rename_database(database: &str, uid: &str) -> String {
+    format!("ALTER DATABASE {} RENAME TO {}", name(database), name(&drop_name(uid)))
 }
 
 /// Gives a role its parked name.
-pub fn park_role(role: &str, uid: &str) -> String {
-    format!("ALTER ROLE {} RENAME TO {}", name(role), name(&parked_name(uid)))
+pub fn rename_role(role: &str, uid: &str) -> String {
+    format!("ALTER ROLE {} RENAME TO {}", name(role), name(&drop_name(uid)))
 }
 
 /// Drops a database and ends the sessions in it. It runs alone.

@@ -15,7 +15,7 @@ use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 use tokio_rustls::TlsConnector;
 
 use super::certificate::{ServerVerifier, refusal};
-use super::{Fault, FaultKind};
+use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::provision::Endpoint;
 
@@ -39,8 +39,8 @@ pub struct Stream {
 
 impl Stream {
     /// Connects, and checks the certificate as the endpoint asks.
-    pub async fn connect(endpoint: &Endpoint) -> Result<Self, Fault> {
-        let unreachable = |error: io::Error| Fault::broken(FaultKind::Unreachable, &error);
+    pub async fn connect(endpoint: &Endpoint) -> Result<Self, PgError> {
+        let unreachable = |error: io::Error| PgError::broken(PgErrorKind::Unreachable, &error);
         let mut tcp = TcpStream::connect((endpoint.address, endpoint.port)).await.map_err(unreachable)?;
         tcp.set_nodelay(true).map_err(unreachable)?;
         if endpoint.ssl_mode == SslMode::Disable {
@@ -51,11 +51,14 @@ impl Stream {
         tcp.write_all(&SSL_REQUEST).await.map_err(unreachable)?;
         match tcp.read_u8().await.map_err(unreachable)? {
             b'S' => {}
-            b'N' => return Err(Fault::new(FaultKind::NoTls, "the server does not offer TLS")),
-            _ => return Err(Fault::new(FaultKind::Unreachable, "what answers there is not PostgreSQL")),
+            b'N' => return Err(PgError::new(PgErrorKind::NoTls, "the server does not offer TLS")),
+            _ => return Err(PgError::new(PgErrorKind::Unreachable, "what answers there is not PostgreSQL")),
         }
         let host = ServerName::try_from(endpoint.host.clone()).map_err(|_| {
-            Fault::new(FaultKind::Certificate, "no certificate can cover the host, for it is not a DNS name")
+            PgError::new(
+                PgErrorKind::Certificate,
+                "no certificate can cover the host, for it is not a DNS name",
+            )
         })?;
         let tls = connector.connect(host, tcp).await.map_err(|error| refusal(&error))?;
         let certificate = tls.get_ref().1.peer_certificates().and_then(<[_]>::first);
@@ -75,19 +78,19 @@ impl Stream {
             [b'R', _, _, _, _, 0, 0, 0, 3] => "asks for the password in clear text",
             _ => return Ok(()),
         };
-        Err(io::Error::other(Fault::new(
-            FaultKind::ClearPassword,
+        Err(io::Error::other(PgError::new(
+            PgErrorKind::ClearPassword,
             &format!("the server {asks}; let pg_hba.conf ask this role for scram-sha-256"),
         )))
     }
 }
 
-fn client_config(endpoint: &Endpoint) -> Result<ClientConfig, Fault> {
+fn client_config(endpoint: &Endpoint) -> Result<ClientConfig, PgError> {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let verifier = ServerVerifier::new(endpoint, &provider)?;
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
-        .map_err(|error| Fault::new(FaultKind::Other, &error.to_string()))?;
+        .map_err(|error| PgError::new(PgErrorKind::Other, &error.to_string()))?;
     Ok(config.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
 }
 

@@ -21,7 +21,7 @@ pub struct Wanted<'a> {
 
 /// What is kept of it outside the server.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Kept<'a> {
+pub struct StoredState<'a> {
     /// Whether there is a credential.
     pub has_credential: bool,
     /// Whether a next password is kept beside it.
@@ -32,7 +32,7 @@ pub struct Kept<'a> {
     pub evidence: Option<&'a ServerIdentity>,
 }
 
-impl Kept<'_> {
+impl StoredState<'_> {
     /// Whether a database was not seen whole yet: it was just made, or restored by an administrator. Later its owner decides who
     /// may connect.
     fn is_new(&self, database: &FoundDatabase) -> bool {
@@ -63,7 +63,7 @@ pub enum Action {
 
 /// What stands in the way. Nothing is changed then.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Obstacle {
+pub enum Blocker {
     /// A role or database of that name belongs to somebody else.
     Foreign(String),
     /// What was there is gone, and is never made anew.
@@ -80,7 +80,7 @@ impl Wanted<'_> {
 
     /// Decides the next thing to do. The order of the steps is that of the statements: whoever repeats them after a crash
     /// finds out from the server and the kept credential how far they had come.
-    pub fn next(&self, kept: &Kept<'_>, found: &Found) -> Result<Action, Obstacle> {
+    pub fn next(&self, kept: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
         let (role, database) = match (&found.role, &found.database) {
             (None, _) if kept.evidence.is_some() => return Err(lost("role", self.role)),
             (_, None) if kept.evidence.is_some() => return Err(lost("database", self.database)),
@@ -104,7 +104,7 @@ impl Wanted<'_> {
             _ if !is_marked(self.uid) => Ok(Action::TakeOver),
             _ if kept.has_next => Ok(Action::Rotate),
             _ if !kept.has_credential && wants_rotation => Ok(Action::StoreNext),
-            _ if !kept.has_credential => Err(Obstacle::CredentialLost),
+            _ if !kept.has_credential => Err(Blocker::CredentialLost),
             None => Ok(Action::CreateDatabase),
             Some(database) if kept.is_new(database) && !database.is_open_to_its_owner() => Ok(Action::Open),
             Some(_) if wants_rotation => Ok(Action::StoreNext),
@@ -112,11 +112,11 @@ impl Wanted<'_> {
         }
     }
 
-    fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Obstacle {
+    fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Blocker {
         let name = self.role;
         if evidence.is_some_and(|evidence| evidence.role_oid == role.oid) {
             let marker = marker(self.uid);
-            return Obstacle::Foreign(format!(
+            return Blocker::Foreign(format!(
                 "the role {name:?} has lost the comment that says whose it is. If it is the one that this PostgreSQLDatabase was \
                  given, an administrator of the server puts it back: COMMENT ON ROLE {name:?} IS '{marker}'"
             ));
@@ -128,14 +128,14 @@ impl Wanted<'_> {
             ),
             None => format!("{OTHER_NAMES}, or import the database"),
         };
-        Obstacle::Foreign(format!(
+        Blocker::Foreign(format!(
             "a role {name:?} exists on the server and was not made for this PostgreSQLDatabase: {remedy}"
         ))
     }
 
-    fn foreign_database(&self, database: &FoundDatabase) -> Obstacle {
+    fn foreign_database(&self, database: &FoundDatabase) -> Blocker {
         let (name, owner) = (self.database, &database.owner);
-        Obstacle::Foreign(format!(
+        Blocker::Foreign(format!(
             "a database {name:?} exists on the server, belongs to the role {owner:?}, and was not made for this \
              PostgreSQLDatabase: {OTHER_NAMES}, or import it"
         ))
@@ -151,8 +151,8 @@ impl FoundDatabase {
     }
 }
 
-fn lost(what: &str, name: &str) -> Obstacle {
-    Obstacle::Lost(format!(
+fn lost(what: &str, name: &str) -> Blocker {
+    Blocker::Lost(format!(
         "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the server was \
          restored from an older backup. Covenant never puts an empty database in its place. Restore it under the same name and \
          owner; if the data is not needed, set spec.reclaimPolicy of the PostgreSQLDatabase to Delete, delete the PostgreSQLTenant, \

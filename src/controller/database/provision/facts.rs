@@ -22,7 +22,7 @@ pub fn marked_uid(comment: &str) -> Option<&str> {
 
 /// The name that a database and its role get before they are dropped. Nobody else asks for it, so a drop under this name
 /// never hits a successor.
-pub fn parked_name(uid: &str) -> String {
+pub fn drop_name(uid: &str) -> String {
     format!("covenant-drop-{uid}")
 }
 
@@ -69,10 +69,10 @@ pub struct Found {
     pub role: Option<FoundRole>,
     /// The database of that name.
     pub database: Option<FoundDatabase>,
-    /// The role under its [`parked_name`].
-    pub parked_role: Option<FoundRole>,
-    /// The database under its [`parked_name`].
-    pub parked_database: Option<FoundDatabase>,
+    /// The role under its [`drop_name`].
+    pub renamed_role: Option<FoundRole>,
+    /// The database under its [`drop_name`].
+    pub renamed_database: Option<FoundDatabase>,
 }
 
 impl Found {
@@ -88,7 +88,7 @@ impl Found {
 
 /// A whole server, as its administrator sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Survey {
+pub struct ServerInfo {
     /// The system identifier of the server; empty where the server does not tell it.
     pub server: String,
     /// The version, such as `18.6`.
@@ -117,7 +117,7 @@ pub struct Survey {
     pub roles: Vec<MarkedRole>,
 }
 
-/// A role in a [`Survey`].
+/// A role in a [`ServerInfo`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MarkedRole {
     /// Its name.

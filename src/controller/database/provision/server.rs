@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Survey, marked_uid};
+use super::{ServerInfo, marked_uid};
 use crate::api::conditions::InstanceReason;
 
 /// The oldest and the newest major version that is tested.
@@ -12,7 +12,7 @@ const NEWEST: i32 = 18;
 const NAMES: usize = 5;
 
 /// Everything that keeps a server from being used, each with a text for a person.
-pub fn server_faults(survey: &Survey) -> Vec<(InstanceReason, String)> {
+pub fn server_faults(survey: &ServerInfo) -> Vec<(InstanceReason, String)> {
     let mut faults = Vec::new();
     if survey.version_number < OLDEST * 10_000 {
         let text = format!("PostgreSQL {} is too old: {OLDEST} to {NEWEST} are supported", survey.version);
@@ -42,7 +42,7 @@ pub fn server_faults(survey: &Survey) -> Vec<(InstanceReason, String)> {
 
 /// What an administrator should know of a server that can be used. `known` are the UIDs of the PostgreSQLDatabases, `before` the
 /// markers of the look before: what was made just now may not be known yet.
-pub fn server_notes(survey: &Survey, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
+pub fn server_notes(survey: &ServerInfo, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
     let mut notes = Vec::new();
     if survey.version_number >= (NEWEST + 1) * 10_000 {
         notes.push(format!("PostgreSQL {} is newer than what Covenant was tested with", survey.version));

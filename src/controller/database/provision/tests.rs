@@ -40,7 +40,7 @@ fn evidence() -> ServerIdentity {
 
 #[test]
 fn each_step_follows_from_how_far_the_last_one_came() {
-    let credential = Kept { has_credential: true, ..Kept::default() };
+    let credential = StoredState { has_credential: true, ..StoredState::default() };
     let role_only = Found { database: None, ..whole() };
     let closed = Found {
         database: database("covenant:7").map(|found| FoundDatabase { allows_connections: false, ..found }),
@@ -51,7 +51,7 @@ fn each_step_follows_from_how_far_the_last_one_came() {
         ..whole()
     };
     for (kept, found, action) in [
-        (Kept::default(), Found::default(), Action::StoreCredential),
+        (StoredState::default(), Found::default(), Action::StoreCredential),
         (credential, Found::default(), Action::CreateRole),
         (credential, role_only, Action::CreateDatabase),
         (credential, closed, Action::Open),
@@ -77,8 +77,8 @@ fn what_is_not_ours_is_left_alone() {
         Found { role: None, database: theirs(database("")), ..whole() },
     ] {
         for has_credential in [false, true] {
-            let next = wanted().next(&Kept { has_credential, ..Kept::default() }, &found);
-            assert!(matches!(next, Err(Obstacle::Foreign(_))), "{found:?}: {next:?}");
+            let next = wanted().next(&StoredState { has_credential, ..StoredState::default() }, &found);
+            assert!(matches!(next, Err(Blocker::Foreign(_))), "{found:?}: {next:?}");
         }
     }
 }
@@ -86,7 +86,7 @@ fn what_is_not_ours_is_left_alone() {
 #[test]
 fn what_was_seen_whole_is_never_made_again() {
     let evidence = evidence();
-    let kept = Kept { has_credential: true, evidence: Some(&evidence), ..Kept::default() };
+    let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
     assert_eq!(wanted().next(&kept, &whole()), Ok(Action::LogIn));
     let half = database("covenant:7").map(|found| FoundDatabase { is_half_dropped: true, ..found });
     for found in [
@@ -96,16 +96,16 @@ fn what_was_seen_whole_is_never_made_again() {
         Found { database: half, ..whole() },
     ] {
         let next = wanted().next(&kept, &found);
-        assert!(matches!(next, Err(Obstacle::Lost(_))), "{found:?}: {next:?}");
+        assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
     }
     let elsewhere = Found { server: "s2".to_owned(), ..Found::default() };
-    assert!(matches!(wanted().next(&kept, &elsewhere), Err(Obstacle::Lost(_))));
+    assert!(matches!(wanted().next(&kept, &elsewhere), Err(Blocker::Lost(_))));
 }
 
 #[test]
 fn what_an_administrator_has_restored_is_taken_up_and_closed_to_others() {
     let evidence = evidence();
-    let kept = Kept { has_credential: true, evidence: Some(&evidence), ..Kept::default() };
+    let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
     let restored = |is_public| Found {
         role: role("covenant:7").map(|found| FoundRole { oid: 12, ..found }),
         database: database("covenant:7").map(|found| FoundDatabase { oid: 23, is_public, ..found }),
@@ -123,17 +123,21 @@ fn what_an_administrator_has_restored_is_taken_up_and_closed_to_others() {
 #[test]
 fn a_password_changes_only_where_that_is_asked_for() {
     let evidence = evidence();
-    let kept = Kept { has_credential: true, evidence: Some(&evidence), ..Kept::default() };
+    let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
     let asking = Wanted { rotation: Some("2"), ..wanted() };
     for (wanted, kept, next) in [
         (asking, kept, Ok(Action::StoreNext)),
-        (asking, Kept { has_next: true, rotation: Some("2"), ..kept }, Ok(Action::Rotate)),
-        (asking, Kept { rotation: Some("2"), ..kept }, Ok(Action::LogIn)),
-        (wanted(), Kept { has_next: true, ..kept }, Ok(Action::Rotate)),
+        (asking, StoredState { has_next: true, rotation: Some("2"), ..kept }, Ok(Action::Rotate)),
+        (asking, StoredState { rotation: Some("2"), ..kept }, Ok(Action::LogIn)),
+        (wanted(), StoredState { has_next: true, ..kept }, Ok(Action::Rotate)),
         (Wanted { rotation: Some(""), ..wanted() }, kept, Ok(Action::LogIn)),
-        (wanted(), Kept { has_credential: false, ..kept }, Err(Obstacle::CredentialLost)),
-        (asking, Kept { has_credential: false, rotation: Some("2"), ..kept }, Err(Obstacle::CredentialLost)),
-        (asking, Kept { has_credential: false, rotation: Some("1"), ..kept }, Ok(Action::StoreNext)),
+        (wanted(), StoredState { has_credential: false, ..kept }, Err(Blocker::CredentialLost)),
+        (
+            asking,
+            StoredState { has_credential: false, rotation: Some("2"), ..kept },
+            Err(Blocker::CredentialLost),
+        ),
+        (asking, StoredState { has_credential: false, rotation: Some("1"), ..kept }, Ok(Action::StoreNext)),
     ] {
         assert_eq!(wanted.next(&kept, &whole()), next, "{wanted:?} {kept:?}");
     }
@@ -142,11 +146,11 @@ fn a_password_changes_only_where_that_is_asked_for() {
 #[test]
 fn a_former_uid_takes_over_only_what_agrees() {
     let restored = Wanted { uid: "8", former_uid: Some("7"), ..wanted() };
-    assert_eq!(restored.next(&Kept::default(), &whole()), Ok(Action::TakeOver));
+    assert_eq!(restored.next(&StoredState::default(), &whole()), Ok(Action::TakeOver));
     let other_owner = Found { database: database("covenant:9"), ..whole() };
-    assert!(matches!(restored.next(&Kept::default(), &other_owner), Err(Obstacle::Foreign(_))));
+    assert!(matches!(restored.next(&StoredState::default(), &other_owner), Err(Blocker::Foreign(_))));
     let wrong = Wanted { former_uid: Some("6"), ..restored };
-    assert!(matches!(wrong.next(&Kept::default(), &whole()), Err(Obstacle::Foreign(_))));
+    assert!(matches!(wrong.next(&StoredState::default(), &whole()), Err(Blocker::Foreign(_))));
 }
 
 #[test]
@@ -154,11 +158,11 @@ fn a_drop_touches_only_what_the_marker_names() {
     let parked = Found {
         role: role("covenant:9"),
         database: database("covenant:9"),
-        parked_role: role("covenant:7"),
-        parked_database: database("covenant:7"),
+        renamed_role: role("covenant:7"),
+        renamed_database: database("covenant:7"),
         ..whole()
     };
-    let park = |with_database: bool| Leaving::Park {
+    let park = |with_database: bool| DropAction::Rename {
         with_database,
         evidence: ServerIdentity { database_oid: if with_database { 22 } else { 0 }, ..evidence() },
     };
@@ -166,13 +170,13 @@ fn a_drop_touches_only_what_the_marker_names() {
         (whole(), park(true)),
         (Found { database: None, ..whole() }, park(false)),
         (Found { database: database("covenant:9"), ..whole() }, park(false)),
-        (parked.clone(), Leaving::DropDatabase),
-        (Found { parked_database: None, ..parked.clone() }, Leaving::DropRole),
-        (Found { parked_database: None, parked_role: None, ..parked }, Leaving::Done),
-        (Found { role: None, ..whole() }, Leaving::Done),
-        (Found::default(), Leaving::Done),
+        (parked.clone(), DropAction::DropDatabase),
+        (Found { renamed_database: None, ..parked.clone() }, DropAction::DropRole),
+        (Found { renamed_database: None, renamed_role: None, ..parked }, DropAction::Done),
+        (Found { role: None, ..whole() }, DropAction::Done),
+        (Found::default(), DropAction::Done),
     ] {
-        assert_eq!(leave(UID, "shop", &found), next, "{found:?}");
+        assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
     }
 }
 

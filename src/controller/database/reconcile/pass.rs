@@ -84,7 +84,7 @@ impl<'a> Pass<'a> {
                 let extensions = shared.graph().extensions(&database).to_vec();
                 servers.work(shared, act, &database, &instance_of(&database)?, &extensions).await;
             }
-            (Act::LookAtServer, Object::Instance(instance), Some(servers)) => {
+            (Act::Inspect, Object::Instance(instance), Some(servers)) => {
                 servers.look(shared, &instance).await;
             }
             _ => {}

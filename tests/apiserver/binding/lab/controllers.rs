@@ -5,7 +5,9 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use covenant::binding::{Database, Instance, InstanceObservation, Observation, Proof};
+use covenant::controller::database::binding::{
+    Database, Instance, InstanceObservation, Observation, Verification,
+};
 use covenant::controller::{BindingProcess, Observe};
 use kube::Client;
 
@@ -47,7 +49,7 @@ impl Observe for Observer {
         let Some(instance_uid) = verified else { return Observation::NotObserved };
         let generation = database.metadata.generation;
         said.insert((database.metadata.uid.clone(), generation, instance_uid.clone()));
-        Observation::Verified { generation, instance_uid, proof: Proof::default() }
+        Observation::Verified { generation, instance_uid, proof: Verification::default() }
     }
 
     fn instance(&self, _: &Instance) -> InstanceObservation {

@@ -7,9 +7,9 @@ use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::TenantRef;
-use crate::controller::database::binding::observed::Tenant;
+use crate::controller::database::binding::objects::Tenant;
+use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::servers::Observation;
 use crate::controller::database::binding::step::{Act, Step, StepName, delete};
 use crate::controller::database::binding::texts;
 
@@ -81,7 +81,7 @@ fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Ste
                 Ready::yes(DatabaseReason::Bound, pass.with_rotation(texts::BOUND))
             }
             (Observation::NotYet, _) if is_current(pass) => return Ok(Step::Idle),
-            (Observation::Away { .. }, _)
+            (Observation::Unreachable { .. }, _)
                 if is_current(pass) && pass.database.reason() == Some(DatabaseReason::Bound) =>
             {
                 return Ok(pass.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));

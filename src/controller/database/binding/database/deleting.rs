@@ -7,9 +7,9 @@ use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::refs::TenantRef;
-use crate::controller::database::binding::observed::Tenant;
+use crate::controller::database::binding::objects::Tenant;
+use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::servers::Observation;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
 use crate::controller::database::binding::texts;
 
@@ -118,7 +118,9 @@ fn dropped(pass: &Pass<'_>, end: Step) -> Step {
         }
         (_, Err(obstacle)) => stay(obstacle.reason, way_out(&obstacle.message)),
         (Observation::Failed { reason, message }, _) => stay(*reason, way_out(message)),
-        (Observation::Away { message }, _) => stay(DatabaseReason::ServerUnreachable, way_out(message)),
+        (Observation::Unreachable { message }, _) => {
+            stay(DatabaseReason::ServerUnreachable, way_out(message))
+        }
         (Observation::NotYet, _) => stay(DatabaseReason::ServerNotObserved, way_out(texts::DROP_BEGINS)),
         _ => Step::Act(Act::Drop),
     }

@@ -11,7 +11,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::observed::Database;
+use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;

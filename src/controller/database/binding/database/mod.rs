@@ -13,9 +13,9 @@ use jiff::Timestamp;
 use super::claims::hold;
 use super::context::Context;
 use super::graph::Graph;
-use super::observed::{Database, Instance, Tenant};
+use super::objects::{Database, Instance, Tenant};
+use super::observation::Observation;
 use super::report::Ready;
-use super::servers::Observation;
 use super::step::{Act, Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::{DatabaseReason, TenantReason};
@@ -188,7 +188,7 @@ impl<'a> Pass<'a> {
     fn unverified(&self, unobserved: &str) -> Ready<DatabaseReason> {
         match &self.context.observation {
             Observation::Failed { reason, message } => Ready::no(*reason, texts::from_server(message)),
-            Observation::Away { message } => {
+            Observation::Unreachable { message } => {
                 Ready::no(DatabaseReason::ServerUnreachable, texts::from_server(message))
             }
             _ => Ready::no(DatabaseReason::ServerNotObserved, unobserved),
@@ -215,7 +215,7 @@ impl<'a> Pass<'a> {
         let note = match &self.context.observation {
             _ if !self.wants_rotation() => return message.to_owned(),
             _ if self.database.credential.is_some() => texts::IMPORT_IS_NOT_ROTATED.to_owned(),
-            Observation::Away { message } | Observation::Failed { message, .. } => {
+            Observation::Unreachable { message } | Observation::Failed { message, .. } => {
                 texts::rotation_waits(message)
             }
             _ => return message.to_owned(),

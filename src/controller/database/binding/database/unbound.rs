@@ -6,9 +6,9 @@ use super::{Party, Pass, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
-use crate::controller::database::binding::observed::Instance;
+use crate::controller::database::binding::objects::Instance;
+use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::servers::Observation;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName};
 use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
@@ -57,7 +57,7 @@ fn free(pass: &Pass<'_>, instance: &Instance) -> Result<Step, Step> {
             Ok(pass.begin(StepName::ReportStatus, DatabasePhase::Validating, reserve(pass, instance)?))
         }
         seen if seen.verifies(pass.database, instance) => available(pass, instance),
-        Observation::Away { .. } if is_current(pass, instance) => {
+        Observation::Unreachable { .. } if is_current(pass, instance) => {
             Ok(pass.stands(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
         // After a restart: what is stored stands for the eye; to bind, it is not enough.

@@ -3,7 +3,7 @@
 //!
 //! Whoever finds his own UID on the Database does not ask whether it is Available: it is his.
 
-use super::judge::{begin, has_fixed};
+use super::unbound::{begin, has_fixed};
 use super::{Pass, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
@@ -11,7 +11,7 @@ use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::claims::hold;
-use crate::controller::database::binding::observed::Database;
+use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{EventReason, Step, StepName, add_finalizer, delete};

@@ -6,9 +6,9 @@ use super::{Pass, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
-use crate::controller::database::binding::observed::Database;
+use crate::controller::database::binding::objects::Database;
+use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::servers::{Delivery, Observation};
 use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::texts;
 
@@ -64,7 +64,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
     {
         return bound(reason_for_the_team(*reason), texts::from_server(message));
     }
-    if let (Observation::NotYet | Observation::Away { .. }, Some(TenantPhase::Bound)) =
+    if let (Observation::NotYet | Observation::Unreachable { .. }, Some(TenantPhase::Bound)) =
         (&context.observation, pass.tenant.phase())
         && let Some(reason @ (TenantReason::DatabaseLost | TenantReason::CredentialRefused)) =
             pass.tenant.reason()
@@ -77,7 +77,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
         Delivery::NotYet => {
             let message = match &context.observation {
-                Observation::Away { message } => texts::waits_for_server(message),
+                Observation::Unreachable { message } => texts::waits_for_server(message),
                 _ => texts::binding_complete(&database.metadata.name),
             };
             return bound(TenantReason::BindingComplete, message);

@@ -1,22 +1,22 @@
 //! The plan for a Tenant.
 //!
 //! Who decides what: `release` a Tenant that is being deleted; `bound` one whose status names a Database; `bind` one whose
-//! identity a Database carries; `judge` one that nothing carries.
+//! identity a Database carries; `unbound` one that nothing carries.
 
 mod bind;
 mod bound;
-mod judge;
 mod release;
+mod unbound;
 
 use jiff::Timestamp;
 
 use super::claims::{Claim, Claims, Standing};
 use super::context::Context;
 use super::graph::Graph;
-use super::observed::{Database, Target, Tenant};
+use super::objects::{Database, Target, Tenant};
+use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
-use super::servers::Observation;
 use super::step::{Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::TenantReason;
@@ -48,7 +48,7 @@ fn decide(pass: &Pass<'_>) -> Result<Step, Step> {
     }
     match (tenant.recorded_database(), pass.carrying.as_slice()) {
         (Some(recorded), _) => bound::plan(pass, recorded),
-        (None, []) => judge::plan(pass),
+        (None, []) => unbound::plan(pass),
         (None, [one]) => bind::plan(pass, one),
         (None, _) => Err(pass.contradiction(None)),
     }

@@ -15,8 +15,8 @@ use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::controller::database::binding::database::{binding_left, record_release};
-use crate::controller::database::binding::observed::Database;
-use crate::controller::database::binding::servers::Withdrawal;
+use crate::controller::database::binding::objects::Database;
+use crate::controller::database::binding::observation::Withdrawal;
 use crate::controller::database::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::controller::database::binding::texts;
 

@@ -9,10 +9,10 @@ use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
-use crate::controller::database::binding::observed::tenant_database;
+use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{
-    Database, Instance, Metadata, Observation, Operation, Outcome, Proof, Resource, Status, Step, StepName,
-    Target, Tenant, Tried, Write,
+    Database, Instance, Metadata, Observation, Operation, Outcome, Resource, Status, Step, StepName, Target,
+    Tenant, Tried, Verification, Write,
 };
 
 pub(super) fn now() -> Timestamp {
@@ -246,7 +246,7 @@ impl DatabaseExt for Database {
 
 /// What a process that has verified `legacy` knows.
 pub(super) fn verified() -> Observation {
-    Observation::Verified { generation: 1, instance_uid: "i1".to_owned(), proof: Proof::default() }
+    Observation::Verified { generation: 1, instance_uid: "i1".to_owned(), proof: Verification::default() }
 }
 
 pub(super) fn tried(step: StepName, outcome: Outcome) -> Tried {

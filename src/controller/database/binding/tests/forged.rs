@@ -7,7 +7,7 @@ use super::tenants::{alone, claimed, role_taken, wanting_legacy, with};
 use super::world::*;
 use crate::api::names;
 use crate::controller::database::binding::claims::Standing;
-use crate::controller::database::binding::observed::tenant_database;
+use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{Database, Observation, Tenant};
 
 /// Both are as a complete binding leaves them, but for their statuses.

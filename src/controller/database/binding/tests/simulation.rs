@@ -7,8 +7,8 @@ use super::build::now;
 use super::model::Server;
 use crate::controller::database::binding::{
     Context, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation, Operation,
-    Outcome, Proof, Read, Resource, Step, StepName, Tried, Withdrawal, Write, plan_database, plan_instance,
-    plan_tenant,
+    Outcome, Read, Resource, Step, StepName, Tried, Verification, Withdrawal, Write, plan_database,
+    plan_instance, plan_tenant,
 };
 
 /// A small generator, so that a failure is repeated by its seed.
@@ -155,7 +155,7 @@ impl Simulation {
             Some(instance) => Observation::Verified {
                 generation,
                 instance_uid: instance.metadata.uid.clone(),
-                proof: Proof::default(),
+                proof: Verification::default(),
             },
             None => Observation::NotObserved,
         }

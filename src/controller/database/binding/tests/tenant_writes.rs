@@ -250,7 +250,8 @@ fn c05_e03_who_is_bound_is_told_what_can_be_done() {
 #[test]
 fn what_was_lost_stays_lost_while_nobody_can_look() {
     for reason in ["DatabaseLost", "CredentialRefused"] {
-        for observation in [Observation::NotYet, Observation::Away { message: "no answer".to_owned() }] {
+        for observation in [Observation::NotYet, Observation::Unreachable { message: "no answer".to_owned() }]
+        {
             let tenant = tenant().bound_to("tenant-t1", "d1").phase("Bound", reason);
             let delivery =
                 Delivery::Delivered { secret: "orders".to_owned(), credential_url: None, rotation: None };

@@ -6,7 +6,7 @@ use crate::api::names;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::observed::{Database, Tenant};
+use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::rules::text;
 
 pub(crate) fn instance_missing(name: &str) -> String {

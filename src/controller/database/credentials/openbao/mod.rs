@@ -10,7 +10,7 @@ use std::sync::Arc;
 use http::Method;
 use serde_json::{Value, json};
 
-use super::{Credential, Owner, StoreFault};
+use super::{Credential, Owner, StoreError};
 use crate::format::uri::escape;
 use crate::process::exit::StartError;
 pub use flags::OpenBaoFlags;
@@ -46,7 +46,7 @@ impl OpenBao {
     }
 
     /// The entry of the PostgreSQLDatabase with this UID, and its credential unless that is deleted or not written yet.
-    pub(super) async fn read(&self, uid: &str) -> Result<(Entry, Option<Credential>), StoreFault> {
+    pub(super) async fn read(&self, uid: &str) -> Result<(Entry, Option<Credential>), StoreError> {
         let (entry, secret) = self.get(self.own("data", uid)).await?;
         let credential = secret.map(|secret| match entry.owner() {
             Some(owner) if owner.uid == uid => record::read(&secret),
@@ -54,7 +54,7 @@ impl OpenBao {
         });
         let credential = credential.transpose().map_err(|wrong| {
             let remedy = "roll it back to a version that Covenant wrote, or delete it";
-            StoreFault::Refused(format!("{} {wrong}: {remedy}", entry.url))
+            StoreError::Refused(format!("{} {wrong}: {remedy}", entry.url))
         })?;
         Ok((entry, credential))
     }
@@ -64,7 +64,7 @@ impl OpenBao {
         &self,
         mount: &str,
         path: &str,
-    ) -> Result<(Entry, Credential), StoreFault> {
+    ) -> Result<(Entry, Credential), StoreError> {
         let (entry, secret) = self.get(format!("{mount}/data/{path}")).await?;
         let secret = secret.ok_or_else(|| "does not exist, or its latest version is deleted".to_owned());
         match secret.and_then(|secret| record::login(&secret)) {
@@ -79,7 +79,7 @@ impl OpenBao {
         entry: &Entry,
         owner: &Owner<'_>,
         credential: &Credential,
-    ) -> Result<Entry, StoreFault> {
+    ) -> Result<Entry, StoreError> {
         let body = json!({"options": {"cas": entry.version}, "data": record::data(owner, credential)});
         let reply = self.0.request(Method::POST, &escaped(&entry.key), Some(&body)).await?;
         // A mount of version 1 takes the write too, but ignores `cas` and gives no version.
@@ -90,14 +90,14 @@ impl OpenBao {
                 ..entry.clone()
             }),
             (400, _) if reply.summary().contains("check-and-set parameter did not match") => {
-                Err(StoreFault::Overtaken)
+                Err(StoreError::Conflict)
             }
             _ => Err(self.fault(&reply, "create and update", &entry.key)),
         }
     }
 
     /// Deletes all versions of the entry of the PostgreSQLDatabase with this UID.
-    pub(super) async fn remove(&self, uid: &str) -> Result<(), StoreFault> {
+    pub(super) async fn remove(&self, uid: &str) -> Result<(), StoreError> {
         // The read refuses an entry that is not ours.
         if self.read(uid).await?.0.version == 0 {
             return Ok(());
@@ -112,7 +112,7 @@ impl OpenBao {
     }
 
     /// The latest version of an entry, with `data` and `metadata` if it is there.
-    async fn get(&self, key: String) -> Result<(Entry, Option<Value>), StoreFault> {
+    async fn get(&self, key: String) -> Result<(Entry, Option<Value>), StoreError> {
         let path = escaped(&key);
         let mut reply = self.0.request(Method::GET, &path, None).await?;
         let version = reply.body.pointer("/data/metadata/version").and_then(Value::as_u64);
@@ -128,7 +128,7 @@ impl OpenBao {
         Ok((Entry { url: self.0.url(&path), key, version, owner }, secret))
     }
 
-    fn fault(&self, reply: &Reply, capability: &str, key: &str) -> StoreFault {
+    fn fault(&self, reply: &Reply, capability: &str, key: &str) -> StoreError {
         let remedy = if reply.status == 403 {
             format!("a policy of the role {} must allow that on {key}", self.0.flags.role)
         } else {

@@ -20,7 +20,7 @@ use tokio::sync::{Mutex, Semaphore};
 
 use super::OpenBaoFlags;
 use crate::api::raw;
-use crate::controller::database::credentials::{Password, StoreFault};
+use crate::controller::database::credentials::{Password, StoreError};
 use crate::process::exit::StartError;
 use crate::rules::text;
 
@@ -77,7 +77,7 @@ impl Session {
         method: Method,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<Reply, StoreFault> {
+    ) -> Result<Reply, StoreError> {
         let request = async {
             let _connection = self.connections.acquire().await;
             let token = self.token().await?;
@@ -94,7 +94,7 @@ impl Session {
     }
 
     /// The token, renewed if half of its lease is over. One that cannot be renewed is replaced by a login.
-    async fn token(&self) -> Result<Password, StoreFault> {
+    async fn token(&self) -> Result<Password, StoreError> {
         let mut held = self.token.lock().await;
         if let Some(old) = held.take_if(|token| token.since.elapsed() >= token.lease / 2) {
             *held = self.send(&Method::POST, "auth/token/renew-self", Some(&old.secret), None).await?.token();
@@ -106,11 +106,11 @@ impl Session {
         Ok(held.insert(token).secret.clone())
     }
 
-    async fn log_in(&self) -> Result<Token, StoreFault> {
+    async fn log_in(&self) -> Result<Token, StoreError> {
         let OpenBaoFlags { auth_mount, role, token_file, .. } = &self.flags;
         let jwt = tokio::fs::read_to_string(token_file).await.map(Password::new).map_err(|error| {
             let file = token_file.display();
-            StoreFault::Refused(format!(
+            StoreError::Refused(format!(
                 "the controller cannot read its --openbao-token-file {file}: {error}"
             ))
         })?;
@@ -136,7 +136,7 @@ impl Session {
         path: &str,
         token: Option<&Password>,
         body: Option<&Value>,
-    ) -> Result<Reply, StoreFault> {
+    ) -> Result<Reply, StoreError> {
         let exchange = async {
             let mut request = Request::builder().method(method).uri(self.url(path));
             if let Some(token) = token {
@@ -157,8 +157,8 @@ impl Session {
         })
     }
 
-    fn unreachable(&self, cause: &str) -> StoreFault {
-        StoreFault::Unavailable(format!(
+    fn unreachable(&self, cause: &str) -> StoreError {
+        StoreError::Unavailable(format!(
             "OpenBao at {} cannot be reached ({cause}): check the server, and the controller's --openbao-address, \
              --openbao-ca-file and NetworkPolicy",
             self.address
@@ -185,18 +185,18 @@ impl Reply {
     }
 
     /// The fault for an unwanted reply. `remedy` is for one that does not pass by itself.
-    pub(super) fn fault(&self, what: &str, remedy: &str) -> StoreFault {
+    pub(super) fn fault(&self, what: &str, remedy: &str) -> StoreError {
         let text = format!("{what} ({})", self.summary());
         let is_upgrading = text.contains("Upgrading from non-versioned");
         if is_upgrading || matches!(self.status, 412 | 429 | 500..) {
-            StoreFault::Unavailable(format!("{text}; it is tried again"))
+            StoreError::Unavailable(format!("{text}; it is tried again"))
         } else if self.status == 307 {
             // Tokens and passwords go to no other address than the configured one.
-            StoreFault::Unavailable(format!(
+            StoreError::Unavailable(format!(
                 "{text}: this standby does not forward requests; set --openbao-address to the active server"
             ))
         } else {
-            StoreFault::Refused(format!("{text}: {remedy}"))
+            StoreError::Refused(format!("{text}: {remedy}"))
         }
     }
 }

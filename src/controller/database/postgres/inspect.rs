@@ -6,15 +6,15 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, GenericClient, Row};
 
 use super::session::{SHORT, Session};
-use super::{Fault, FaultKind, statements};
+use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_instance::AvailableExtension;
 use crate::controller::database::provision::{
-    Found, FoundDatabase, FoundRole, MarkedRole, Survey, marker, parked_name,
+    Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marker,
 };
 
 impl Session {
     /// Looks at the whole server, as the administrator.
-    pub async fn survey(&self) -> Result<Survey, Fault> {
+    pub async fn server_info(&self) -> Result<ServerInfo, PgError> {
         let client = self.client.lock().await;
         let work = async {
             let server = client.query_typed_one(statements::SERVER, &[]).await?;
@@ -22,7 +22,7 @@ impl Session {
             let databases = client.query_typed(statements::DATABASES, &[]).await?;
             let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
             let extensions = client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?;
-            Ok(Survey {
+            Ok(ServerInfo {
                 server: self.system_identifier(&client).await?,
                 version: server.try_get(0)?,
                 version_number: server.try_get(1)?,
@@ -42,7 +42,7 @@ impl Session {
     }
 
     /// Looks for the database and role of the PostgreSQLDatabase with this UID, under their names and under the parked one.
-    pub async fn look(&self, database: &str, role: &str, uid: &str) -> Result<Found, Fault> {
+    pub async fn inspect(&self, database: &str, role: &str, uid: &str) -> Result<Found, PgError> {
         let client = self.client.lock().await;
         let action = format!("cannot look for database \"{database}\" and role \"{role}\"");
         let work = async {
@@ -53,19 +53,19 @@ impl Session {
     }
 
     /// The names of the extensions in the connected database.
-    pub async fn installed_extensions(&self) -> Result<BTreeSet<String>, Fault> {
+    pub async fn installed_extensions(&self) -> Result<BTreeSet<String>, PgError> {
         let client = self.client.lock().await;
         self.within(SHORT, "cannot read the extensions", names(&client, statements::INSTALLED_EXTENSIONS))
             .await
     }
 
     /// What tells this server from every other one, read once a session; empty where nobody may read it.
-    pub(super) async fn system_identifier(&self, client: &Client) -> Result<String, Fault> {
+    pub(super) async fn system_identifier(&self, client: &Client) -> Result<String, PgError> {
         let read = || async {
             match client.query_typed_one(statements::SYSTEM_IDENTIFIER, &[]).await {
                 Ok(row) => Ok(row.try_get(0)?),
-                Err(error) => match Fault::from(error) {
-                    Fault { kind: FaultKind::NotPermitted, .. } => Ok(String::new()),
+                Err(error) => match PgError::from(error) {
+                    PgError { kind: PgErrorKind::NotPermitted, .. } => Ok(String::new()),
                     fault => Err(fault),
                 },
             }
@@ -80,24 +80,24 @@ pub(super) async fn find(
     database: &str,
     role: &str,
     uid: &str,
-) -> Result<Found, Fault> {
-    let parked = parked_name(uid);
+) -> Result<Found, PgError> {
+    let parked = drop_name(uid);
     let names: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 3] =
         [(&database, Type::TEXT), (&role, Type::TEXT), (&parked, Type::TEXT)];
     let rows = client.query_typed(statements::LOOK, &names).await?;
     let [own, parked] = rows.as_slice() else {
-        return Err(Fault::new(FaultKind::Other, "the server's answer has not two rows"));
+        return Err(PgError::new(PgErrorKind::Other, "the server's answer has not two rows"));
     };
     Ok(Found {
         server: String::new(),
         role: found_role(own)?,
         database: found_database(own)?,
-        parked_role: found_role(parked)?,
-        parked_database: found_database(parked)?,
+        renamed_role: found_role(parked)?,
+        renamed_database: found_database(parked)?,
     })
 }
 
-async fn names(client: &Client, query: &str) -> Result<BTreeSet<String>, Fault> {
+async fn names(client: &Client, query: &str) -> Result<BTreeSet<String>, PgError> {
     let rows = client.query_typed(query, &[]).await?;
     Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
 }

@@ -11,7 +11,7 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, names};
-use crate::controller::database::binding::observed::{Database, Instance, Resource, Target, tenant_database};
+use crate::controller::database::binding::objects::{Database, Instance, Resource, Target, tenant_database};
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Operation, Step, StepName};

@@ -10,7 +10,7 @@ const LONGEST_MESSAGE: usize = 1024;
 
 /// What kind of failure it was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum FaultKind {
+pub enum PgErrorKind {
     /// No connection to the address and port, or the server closed it before the login was done.
     Unreachable,
     /// No answer in time. The statement was cancelled, and the session is closed.
@@ -54,16 +54,16 @@ pub enum FaultKind {
 /// A failure, with a message for people. It holds no password and no verifier, and it is the same at each try.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
-pub struct Fault {
+pub struct PgError {
     /// What to act on.
-    pub kind: FaultKind,
+    pub kind: PgErrorKind,
     /// What happened: at most 1 KiB, without control characters.
     pub message: String,
 }
 
-impl Fault {
+impl PgError {
     /// A failure with this message, cleaned and cut.
-    pub(super) fn new(kind: FaultKind, message: &str) -> Self {
+    pub(super) fn new(kind: PgErrorKind, message: &str) -> Self {
         // A server that quotes a statement must not bring the verifier into our log.
         let message = message.split("SCRAM-SHA-256$").next().unwrap_or_default();
         let words =
@@ -79,7 +79,7 @@ impl Fault {
     }
 
     /// A connection that could not be made, or that broke.
-    pub(super) fn broken(kind: FaultKind, error: &io::Error) -> Self {
+    pub(super) fn broken(kind: PgErrorKind, error: &io::Error) -> Self {
         match error.kind() {
             io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => {
                 Self::new(kind, "the server closed the connection")
@@ -92,7 +92,7 @@ impl Fault {
         let kind = kind_of(error.code());
         let mut message = error.message().to_owned();
         // Elsewhere these parts hold numbers that change from try to try.
-        if matches!(kind, FaultKind::DependedOn | FaultKind::NotPermitted) {
+        if matches!(kind, PgErrorKind::DependedOn | PgErrorKind::NotPermitted) {
             for part in [error.detail(), error.hint()].into_iter().flatten() {
                 message = format!("{message}; {part}");
             }
@@ -101,44 +101,44 @@ impl Fault {
     }
 }
 
-impl From<tokio_postgres::Error> for Fault {
+impl From<tokio_postgres::Error> for PgError {
     fn from(error: tokio_postgres::Error) -> Self {
         if let Some(answer) = error.as_db_error() {
             return Self::answered(answer);
         }
         if error.is_closed() {
-            return Self::new(FaultKind::Closed, "the server closed the connection");
+            return Self::new(PgErrorKind::Closed, "the server closed the connection");
         }
-        let Some(cause) = error.source() else { return Self::new(FaultKind::Other, &error.to_string()) };
+        let Some(cause) = error.source() else { return Self::new(PgErrorKind::Other, &error.to_string()) };
         let Some(failure) = cause.downcast_ref::<io::Error>() else {
-            return Self::new(FaultKind::Other, &format!("{error}: {cause}"));
+            return Self::new(PgErrorKind::Other, &format!("{error}: {cause}"));
         };
         match failure.get_ref().and_then(|inner| inner.downcast_ref::<Self>()) {
             Some(ours) => ours.clone(),
-            None => Self::broken(FaultKind::Closed, failure),
+            None => Self::broken(PgErrorKind::Closed, failure),
         }
     }
 }
 
 /// The kind that an SQLSTATE stands for.
-fn kind_of(code: &SqlState) -> FaultKind {
+fn kind_of(code: &SqlState) -> PgErrorKind {
     match code.code() {
-        "28P01" => FaultKind::PasswordRefused,
-        "28000" => FaultKind::LoginNotAllowed,
-        "57P03" => FaultKind::Starting,
-        "53300" => FaultKind::Full,
-        "25006" => FaultKind::ReadOnly,
-        "42501" => FaultKind::NotPermitted,
+        "28P01" => PgErrorKind::PasswordRefused,
+        "28000" => PgErrorKind::LoginNotAllowed,
+        "57P03" => PgErrorKind::Starting,
+        "53300" => PgErrorKind::Full,
+        "25006" => PgErrorKind::ReadOnly,
+        "42501" => PgErrorKind::NotPermitted,
         // Whoever loses a race for a name hits the unique index.
-        "42710" | "42P04" | "23505" => FaultKind::Exists,
-        "42704" | "3D000" => FaultKind::Missing,
-        "55006" => FaultKind::InUse,
-        "2BP01" => FaultKind::DependedOn,
-        "0A000" | "58P01" => FaultKind::NotAvailable,
-        "55000" => FaultKind::DatabaseClosed,
-        "57014" => FaultKind::TimedOut,
-        "57P01" | "57P02" => FaultKind::Closed,
-        _ => FaultKind::Other,
+        "42710" | "42P04" | "23505" => PgErrorKind::Exists,
+        "42704" | "3D000" => PgErrorKind::Missing,
+        "55006" => PgErrorKind::InUse,
+        "2BP01" => PgErrorKind::DependedOn,
+        "0A000" | "58P01" => PgErrorKind::NotAvailable,
+        "55000" => PgErrorKind::DatabaseClosed,
+        "57014" => PgErrorKind::TimedOut,
+        "57P01" | "57P02" => PgErrorKind::Closed,
+        _ => PgErrorKind::Other,
     }
 }
 
@@ -149,12 +149,12 @@ mod tests {
     #[test]
     fn a_message_is_short_and_holds_no_verifier_and_no_control_character() {
         let fault =
-            Fault::new(FaultKind::Other, "near\n\t\u{1b}[31m 'SCRAM-SHA-256$4096:salt$stored:server'");
+            PgError::new(PgErrorKind::Other, "near\n\t\u{1b}[31m 'SCRAM-SHA-256$4096:salt$stored:server'");
         assert_eq!(fault.message, "near [31m '");
-        let long = Fault::new(FaultKind::Other, &"ü".repeat(1000));
+        let long = PgError::new(PgErrorKind::Other, &"ü".repeat(1000));
         assert_eq!(long.message.len(), LONGEST_MESSAGE);
         assert_eq!(
-            Fault::new(FaultKind::Other, &format!("a{}", "ü".repeat(1000))).message.len(),
+            PgError::new(PgErrorKind::Other, &format!("a{}", "ü".repeat(1000))).message.len(),
             LONGEST_MESSAGE - 1
         );
     }

@@ -5,10 +5,10 @@ use crate::api::postgresql_database::ServerIdentity;
 
 /// The next thing to do. Each is safe to be done again.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Leaving {
+pub enum DropAction {
     /// Give the role, and the database that it owns, names that nobody else asks for. The numbers are those that were found, and
     /// are compared again in the same transaction.
-    Park {
+    Rename {
         /// Whether there is a database.
         with_database: bool,
         /// What identifies both.
@@ -23,20 +23,20 @@ pub enum Leaving {
 }
 
 /// Decides the next thing to do. Only what the marker says is ours is touched, so that what has the names by now stays.
-pub fn leave(uid: &str, role_name: &str, found: &Found) -> Leaving {
+pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction {
     let marker = Some(marker(uid));
-    if found.parked_database.as_ref().is_some_and(|database| database.owner_comment == marker) {
-        return Leaving::DropDatabase;
+    if found.renamed_database.as_ref().is_some_and(|database| database.owner_comment == marker) {
+        return DropAction::DropDatabase;
     }
-    if found.parked_role.as_ref().is_some_and(|role| role.comment == marker) {
-        return Leaving::DropRole;
+    if found.renamed_role.as_ref().is_some_and(|role| role.comment == marker) {
+        return DropAction::DropRole;
     }
     if found.role.as_ref().is_none_or(|role| role.comment != marker) {
-        return Leaving::Done;
+        return DropAction::Done;
     }
     let database = found.database.as_ref();
     let database = database.filter(|found| found.owner == role_name && found.owner_comment == marker);
     let evidence =
         ServerIdentity { database_oid: database.map_or(0, |database| database.oid), ..found.identity() };
-    Leaving::Park { with_database: database.is_some(), evidence }
+    DropAction::Rename { with_database: database.is_some(), evidence }
 }

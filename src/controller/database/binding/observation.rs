@@ -1,7 +1,7 @@
 //! What is known of servers and of delivery: the border to the data plane. The status of an object is no proof, so this is what a
 //! process has seen itself.
 
-use super::observed::{Database, Instance};
+use super::objects::{Database, Instance};
 use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
@@ -19,7 +19,7 @@ pub enum Observation {
     /// Nothing on the server stands in the way, and nothing was begun there: once that beginning is on record, it is made.
     Clear,
     /// Its server cannot be used now.
-    Away {
+    Unreachable {
         /// Why, for a person.
         message: String,
     },
@@ -30,7 +30,7 @@ pub enum Observation {
         /// The Instance that it was verified on.
         instance_uid: String,
         /// What was seen.
-        proof: Proof,
+        proof: Verification,
     },
     /// It was looked at and is not as it should be; the text may come from a server.
     Failed {
@@ -56,7 +56,7 @@ impl Observation {
 
 /// What was seen of a database that is as it should be.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Proof {
+pub struct Verification {
     /// What identifies it from now on.
     pub identity: Option<ServerIdentity>,
     /// The request for a new password that the present one answers.
