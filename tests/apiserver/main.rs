@@ -11,9 +11,9 @@ mod support;
 
 mod admission_facts;
 mod audit;
-mod beside;
 mod binding;
 mod certificates;
+mod claim_admission;
 mod controller;
 mod controlplane;
 mod crds;

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn g11_what_an_older_definition_lacks_is_named() {
+    fn what_an_older_crd_lacks_is_named() {
         let said = |change: &dyn Fn(&mut Value)| {
             let mut document = published();
             change(&mut document);

@@ -1,4 +1,4 @@
-//! P and C: the process ends, or an answer is lost, at any write of a binding.
+//! The process ends, or a response is lost, at any write of a binding.
 
 use std::sync::Arc;
 
@@ -62,7 +62,7 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     assert_eq!(lab.steps().len(), before, "a restart writes nothing: {:?}", lab.steps());
 }
 
-/// One test for each row, all of the same form.
+/// One test for each crash point, all of the same form.
 macro_rules! survives {
     ($($name:ident: $asks:ident, $at:literal, $fault:expr;)+) => {
         $(#[test]
@@ -73,23 +73,23 @@ macro_rules! survives {
 }
 
 survives! {
-    p01_killed_before_the_finalizer: New, "AddTenantFinalizer", |lab| lab.kill_at(false);
-    p02_killed_after_the_finalizer: New, "AddTenantFinalizer", |lab| lab.kill_at(true);
-    p03_killed_after_the_beginning: New, "BeginBinding", |lab| lab.kill_at(true);
-    p03_killed_after_the_beginning_of_an_existing_one: Existing, "BeginBinding", |lab| lab.kill_at(true);
-    p05_killed_after_the_binding: Existing, "BindDatabase", |lab| lab.kill_at(true);
-    p05_killed_after_the_binding_of_a_new_one: New, "BindDatabase", |lab| lab.kill_at(true);
-    p06_the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
-    p07_the_binding_never_arrives: Existing, "BindDatabase", |_| Fault::FailBefore;
-    p08_killed_after_the_record: New, "RecordBinding", |lab| lab.kill_at(true);
-    p09_killed_after_the_completion: New, "CompleteBinding", |lab| lab.kill_at(true);
-    p13_the_answer_to_the_creation_is_lost: New, "BindDatabase", |_| Fault::LoseReply;
+    killed_before_the_finalizer: New, "AddTenantFinalizer", |lab| lab.kill_at(false);
+    killed_after_the_finalizer: New, "AddTenantFinalizer", |lab| lab.kill_at(true);
+    killed_after_binding_began: New, "BeginBinding", |lab| lab.kill_at(true);
+    killed_after_binding_an_existing_one_began: Existing, "BeginBinding", |lab| lab.kill_at(true);
+    killed_after_the_binding: Existing, "BindDatabase", |lab| lab.kill_at(true);
+    killed_after_the_binding_of_a_new_one: New, "BindDatabase", |lab| lab.kill_at(true);
+    the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
+    the_binding_never_arrives: Existing, "BindDatabase", |_| Fault::FailBefore;
+    killed_after_the_record: New, "RecordBinding", |lab| lab.kill_at(true);
+    killed_after_the_completion: New, "CompleteBinding", |lab| lab.kill_at(true);
+    the_answer_to_the_creation_is_lost: New, "BindDatabase", |_| Fault::LoseReply;
     the_binding_is_answered_with_429: New, "BindDatabase", |_| Fault::Answer(429);
     the_completion_is_answered_with_500: New, "CompleteBinding", |_| Fault::Answer(500);
-    c01_killed_before_the_first_claim: New, "claim-database", |lab| lab.kill_at(false);
-    c02_killed_between_the_claims: New, "claim-database", |lab| lab.kill_at(true);
-    c02_the_answer_to_the_first_claim_is_lost: New, "claim-database", |_| Fault::LoseReply;
-    c03_killed_after_the_claims: New, "claim-role", |lab| lab.kill_at(true);
+    killed_before_the_first_claim: New, "claim-database", |lab| lab.kill_at(false);
+    killed_between_the_claims: New, "claim-database", |lab| lab.kill_at(true);
+    the_answer_to_the_first_claim_is_lost: New, "claim-database", |_| Fault::LoseReply;
+    killed_after_the_claims: New, "claim-role", |lab| lab.kill_at(true);
 }
 
 /// Something happens just before a write reaches the API server.
@@ -104,7 +104,7 @@ pub(super) fn just_before(lab: &Arc<Lab>, act: impl Fn(&Lab) + Send + Sync + 'st
 
 #[test]
 #[ignore = "slow"]
-fn p04_the_target_is_changed_before_the_beginning() {
+fn the_target_is_changed_before_binding_begins() {
     let lab = lab("p04", Asks::New);
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
@@ -120,7 +120,7 @@ fn p04_the_target_is_changed_before_the_beginning() {
 
 #[test]
 #[ignore = "slow"]
-fn p10_the_tenant_is_labelled_before_the_completion() {
+fn the_tenant_is_labelled_before_the_completion() {
     let lab = lab("p10", Asks::New);
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
@@ -152,7 +152,7 @@ fn vanishes_before_the_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
 
 #[test]
 #[ignore = "slow"]
-fn p11_the_tenant_is_gone_before_the_completion() {
+fn the_tenant_is_gone_before_the_completion() {
     let (lab, first) = vanishes_before_the_completion("p11", false);
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["spec"]["tenantRef"]["uid"], first);
@@ -161,7 +161,7 @@ fn p11_the_tenant_is_gone_before_the_completion() {
 
 #[test]
 #[ignore = "slow"]
-fn p12_the_tenant_is_another_one_before_the_completion() {
+fn the_tenant_is_recreated_before_the_completion() {
     let (lab, first) = vanishes_before_the_completion("p12", true);
     let second = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_ne!(uid(&second), first);
@@ -170,7 +170,7 @@ fn p12_the_tenant_is_another_one_before_the_completion() {
 }
 
 #[test]
-fn p14_somebody_has_made_a_database_of_that_name() {
+fn a_foreign_database_has_the_generated_name() {
     let lab = Arc::new(Lab::new("p14"));
     lab.instance("main");
     let tenant = lab.tenant("shop");
@@ -189,7 +189,7 @@ fn p14_somebody_has_made_a_database_of_that_name() {
 
 #[test]
 #[ignore = "slow"]
-fn p16_admission_denies_the_creation() {
+fn admission_denies_the_creation() {
     let lab = lab("p16", Asks::New);
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
@@ -211,7 +211,7 @@ fn p16_admission_denies_the_creation() {
 
 #[test]
 #[ignore = "slow"]
-fn p17_the_database_is_deleted_before_the_completion() {
+fn the_database_is_deleted_before_the_completion() {
     let lab = lab("p17", Asks::New);
     lab.rig.on(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
@@ -231,7 +231,7 @@ fn p17_the_database_is_deleted_before_the_completion() {
 
 #[test]
 #[ignore = "slow"]
-fn p18_the_status_of_the_database_cannot_be_written() {
+fn the_status_of_the_database_cannot_be_written() {
     let lab = lab("p18", Asks::New);
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
     ask(&lab, Asks::New);
@@ -241,7 +241,7 @@ fn p18_the_status_of_the_database_cannot_be_written() {
 
 #[test]
 #[ignore = "slow"]
-fn p21_a_restart_over_many_bound_pairs_writes_nothing() {
+fn a_restart_over_many_bound_pairs_writes_nothing() {
     let lab = lab("p21", Asks::New);
     for number in 0..50 {
         lab.tenant(&format!("shop{number}"));
@@ -264,7 +264,7 @@ fn p21_a_restart_over_many_bound_pairs_writes_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn p22_a_binding_made_by_hand_gets_all_that_it_lacks() {
+fn a_binding_made_by_hand_gets_all_that_it_lacks() {
     let lab = Arc::new(Lab::new("p22"));
     lab.instance("main");
     let tenant = lab.claimant("shop", "orders");
@@ -282,7 +282,7 @@ fn p22_a_binding_made_by_hand_gets_all_that_it_lacks() {
 
 #[test]
 #[ignore = "slow"]
-fn p23_the_tenant_is_deleted_before_the_finalizer() {
+fn the_tenant_is_deleted_before_the_finalizer() {
     let lab = lab("p23", Asks::New);
     let hold = json!({"metadata": {"finalizers": ["example.com/hold"]}});
     let go = just_before(&lab, move |lab| {
@@ -301,7 +301,7 @@ fn p23_the_tenant_is_deleted_before_the_finalizer() {
 }
 
 #[test]
-fn c04_two_tenants_race_for_one_name() {
+fn two_tenants_race_for_one_name() {
     let lab = lab("c04", Asks::New);
     // Both have judged the name free before either has taken it.
     lab.rig.on(2, Fault::Delay(std::time::Duration::from_millis(1500)), |write| {
@@ -335,7 +335,7 @@ fn c04_two_tenants_race_for_one_name() {
 
 #[test]
 #[ignore = "slow"]
-fn c05_a_claim_that_is_removed_by_hand_comes_back() {
+fn a_claim_that_is_removed_by_hand_comes_back() {
     let lab = lab("c05", Asks::New);
     ask(&lab, Asks::New);
     lab.until_bound("shop");
@@ -348,7 +348,7 @@ fn c05_a_claim_that_is_removed_by_hand_comes_back() {
 
 #[test]
 #[ignore = "slow"]
-fn c06_a_claim_whose_holder_is_gone_is_taken_over() {
+fn a_claim_whose_holder_is_gone_is_taken_over() {
     let lab = lab("c06", Asks::New);
     ask(&lab, Asks::New);
     lab.until_bound("shop");

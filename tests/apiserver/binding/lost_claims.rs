@@ -1,5 +1,5 @@
-//! Claims that are lost while nobody looks: a cluster is restored without its Leases, the controller moves to another namespace,
-//! somebody deletes them. They go back to whose they were.
+//! Claim Leases that are lost while the controller is down: a cluster is restored without them, the controller moves to
+//! another namespace, or an administrator deletes them. They go back to their Databases.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,7 +72,7 @@ fn a_database_that_waits_for_the_names_of_another_does_not_become_available() {
 
 #[test]
 #[ignore = "slow"]
-fn whoever_asks_before_the_claims_are_back_is_bound_in_the_end() {
+fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     let lab = with_orders("lost-early");
     lab.quiet();
     lab.kill();
@@ -87,7 +87,7 @@ fn whoever_asks_before_the_claims_are_back_is_bound_in_the_end() {
 /// With `--cascade=orphan` the claims of a Database stay when it goes, and are nobody's.
 #[test]
 #[ignore = "slow"]
-fn claims_that_were_left_as_orphans_go_to_whoever_waits_for_them() {
+fn orphaned_claims_go_to_the_waiting_database() {
     let (lab, database) = with_rival("lost-orphans");
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, &database, "Released");

@@ -1,4 +1,4 @@
-//! D13 to D15, D21: a namespace goes with its Tenants.
+//! A namespace is deleted with its Tenants.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::fault::Fault;
 use crate::support::eventually;
 
 #[test]
-fn d13_a_namespace_goes_with_all_its_tenants() {
+fn a_namespace_is_deleted_with_all_its_tenants() {
     let lab = Arc::new(Lab::running("d13"));
     lab.another_namespace("d13-going");
     for number in 0..5 {
@@ -38,7 +38,7 @@ fn events_sent(lab: &Lab, namespace: &str) -> usize {
 
 #[test]
 #[ignore = "slow"]
-fn d14_a_namespace_goes_while_nobody_looks() {
+fn a_namespace_is_deleted_while_the_controller_is_down() {
     let lab = Arc::new(Lab::running("d14"));
     lab.another_namespace("d14-going");
     lab.tenant("d14-going/bound");
@@ -60,7 +60,7 @@ fn d14_a_namespace_goes_while_nobody_looks() {
 
 #[test]
 #[ignore = "slow"]
-fn d15_a_namespace_goes_while_the_webhook_is_away() {
+fn a_namespace_is_deleted_while_the_webhook_is_down() {
     let lab = Arc::new(Lab::running("d15"));
     lab.another_namespace("d15-going");
     lab.tenant("d15-going/shop");
@@ -86,7 +86,7 @@ fn d15_a_namespace_goes_while_the_webhook_is_away() {
 
 #[test]
 #[ignore = "slow"]
-fn d21_a_namespace_goes_before_its_tenants_do() {
+fn a_namespace_is_gone_before_its_tenants() {
     let lab = Arc::new(Lab::running("d21"));
     lab.another_namespace("d21-going");
     lab.tenant("d21-going/bound");

@@ -1,4 +1,4 @@
-//! R: two parties want one Database.
+//! Two Tenants want one Database.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,7 +42,7 @@ fn holds_nothing(tenant: &Value) {
 }
 
 #[test]
-fn r01_r15_one_wins_and_the_other_is_told() {
+fn one_tenant_wins_and_the_other_reports_a_conflict() {
     let lab = with_orders("r01");
     let (winner, loser) = race(&lab, "shop", "store");
     lab.until_bound(&winner);
@@ -56,7 +56,7 @@ fn r01_r15_one_wins_and_the_other_is_told() {
 
 #[test]
 #[ignore = "slow"]
-fn r02_the_loser_goes_and_the_database_stays() {
+fn deleting_the_loser_leaves_the_database() {
     let lab = with_orders("r02");
     let (winner, loser) = race(&lab, "shop", "store");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
@@ -68,7 +68,7 @@ fn r02_the_loser_goes_and_the_database_stays() {
 }
 
 #[test]
-fn r03_r04_the_loser_gets_it_only_once_it_is_opened_again() {
+fn the_loser_gets_the_database_only_once_it_is_reopened() {
     let lab = with_orders("r03");
     let (winner, loser) = race(&lab, "shop", "store");
     let first = uid(&lab.get(TENANT, &winner));
@@ -88,7 +88,7 @@ fn r03_r04_the_loser_gets_it_only_once_it_is_opened_again() {
 
 #[test]
 #[ignore = "slow"]
-fn r05_the_winner_goes_with_the_database() {
+fn the_winner_is_deleted_with_the_database() {
     let lab = with_orders("r05");
     let (winner, loser) = race(&lab, "shop", "store");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
@@ -102,7 +102,7 @@ fn r05_the_winner_goes_with_the_database() {
 
 #[test]
 #[ignore = "slow"]
-fn r06_a_name_alone_is_no_identity() {
+fn a_name_alone_is_no_identity() {
     let lab = with_orders("r06");
     let (winner, loser) = race(&lab, "shop", "shop");
     lab.until_bound(&winner);
@@ -111,7 +111,7 @@ fn r06_a_name_alone_is_no_identity() {
 }
 
 #[test]
-fn r07_two_replicas_work_on_one_tenant() {
+fn two_replicas_work_on_one_tenant() {
     let lab = Arc::new(Lab::running("r07"));
     let second = lab.second();
     for number in 0..5 {
@@ -132,7 +132,7 @@ fn r07_two_replicas_work_on_one_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn r08_r09_what_was_judged_has_changed() {
+fn the_database_changes_after_it_was_validated() {
     let lab = with_orders("r08");
     let label = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
@@ -152,7 +152,7 @@ fn r08_r09_what_was_judged_has_changed() {
 
 #[test]
 #[ignore = "slow"]
-fn r08_it_is_not_bound_when_it_fits_no_longer() {
+fn a_database_that_no_longer_fits_is_not_bound() {
     let lab = with_orders("r08-unfit");
     let change = just_before(&lab, |lab| {
         *lab.observer.verified_mut() = Vec::new();
@@ -167,7 +167,7 @@ fn r08_it_is_not_bound_when_it_fits_no_longer() {
 
 #[test]
 #[ignore = "slow"]
-fn r10_the_instance_is_another_one_of_that_name() {
+fn the_instance_is_recreated_with_the_same_name() {
     let lab = with_orders("r10");
     let renew = just_before(&lab, |lab| {
         lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -185,7 +185,7 @@ fn r10_the_instance_is_another_one_of_that_name() {
 
 #[test]
 #[ignore = "slow"]
-fn r11_a_decision_rests_on_live_reads() {
+fn a_decision_rests_on_live_reads() {
     let lab = with_orders("r11");
     lab.rig.hold("postgresqldatabases");
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
@@ -199,7 +199,7 @@ fn r11_a_decision_rests_on_live_reads() {
 
 #[test]
 #[ignore = "slow"]
-fn r13_a_database_made_for_another_is_bound_from_its_first_moment() {
+fn a_database_made_for_another_is_bound_from_its_first_moment() {
     let lab = Arc::new(Lab::running("r13"));
     lab.rig.on(1, Fault::Delay(Duration::from_secs(2)), |write| point(write) == "CompleteBinding");
     let shop = lab.tenant("shop");
@@ -213,7 +213,7 @@ fn r13_a_database_made_for_another_is_bound_from_its_first_moment() {
 
 #[test]
 #[ignore = "slow"]
-fn r16_two_new_databases_want_one_name_on_the_server() {
+fn two_new_databases_want_one_name_on_the_server() {
     let lab = Arc::new(Lab::running("r16"));
     lab.rig.on(2, Fault::Delay(Duration::from_millis(1200)), |write| point(write) == "claim-database");
     let spec =
@@ -229,7 +229,7 @@ fn r16_two_new_databases_want_one_name_on_the_server() {
 
 #[test]
 #[ignore = "slow"]
-fn r14_the_database_is_deleted_before_it_is_bound() {
+fn the_database_is_deleted_before_it_is_bound() {
     let lab = with_orders("r14");
     let delete = just_before(&lab, |lab| lab.delete(DATABASE, "orders"));
     lab.rig.on(1, delete, |write| point(write) == "BindDatabase");
@@ -242,7 +242,7 @@ fn r14_the_database_is_deleted_before_it_is_bound() {
 
 #[test]
 #[ignore = "slow"]
-fn r14_the_database_is_deleted_before_the_tenant_records_it() {
+fn the_database_is_deleted_before_the_tenant_records_it() {
     let lab = with_orders("r14-bound");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
@@ -258,7 +258,7 @@ fn r14_the_database_is_deleted_before_the_tenant_records_it() {
 
 #[test]
 #[ignore = "slow"]
-fn r17_two_databases_name_one_tenant() {
+fn two_databases_name_one_tenant() {
     let lab = Arc::new(Lab::new("r17"));
     lab.instance("main");
     let shop = lab.claimant("shop", "orders");
@@ -284,7 +284,7 @@ fn r17_two_databases_name_one_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn r18_fifty_want_one() {
+fn fifty_tenants_race_for_one_database() {
     let lab = with_orders("r18");
     let names: Vec<String> = (0..50).map(|number| format!("shop{number}")).collect();
     for name in &names {

@@ -1,4 +1,4 @@
-//! F: Released, opened again, restored, and another identity under a known name.
+//! Released Databases: reopened, restored from a backup, or with another identity under a known name.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ fn refused(result: Result<impl std::fmt::Debug, kube::Error>, code: u16) -> Stri
 
 #[test]
 #[ignore = "slow"]
-fn f01_who_asks_for_a_released_one_waits_quietly() {
+fn a_tenant_that_asks_for_a_released_database_waits_quietly() {
     let (lab, _) = released("f01");
     lab.claimant("store", "orders");
     let store = lab.until_reason(TENANT, "store", "NotAvailable");
@@ -36,7 +36,7 @@ fn f01_who_asks_for_a_released_one_waits_quietly() {
 }
 
 #[test]
-fn f02_it_is_verified_before_it_is_available_again() {
+fn a_reopened_database_is_verified_before_it_is_available() {
     let (lab, first) = released("f02");
     let printed = message(&lab.get(DATABASE, "orders"));
     assert!(
@@ -57,7 +57,7 @@ fn f02_it_is_verified_before_it_is_available_again() {
 
 #[test]
 #[ignore = "slow"]
-fn f03_f07_the_edit_quotes_the_identity() {
+fn the_reopen_patch_tests_the_tenants_uid() {
     let (lab, first) = released("f03");
     let text = refused(lab.reopen("orders", "another"), 422);
     assert!(text.contains("the server rejected our request"), "{text}");
@@ -69,7 +69,7 @@ fn f03_f07_the_edit_quotes_the_identity() {
 
 #[test]
 #[ignore = "slow"]
-fn f04_a_live_tenant_keeps_it_whatever_was_edited() {
+fn a_live_tenant_keeps_its_database_whatever_was_edited() {
     // The webhook, which refuses this, is away here.
     let lab = with_orders("f04");
     lab.claimant("shop", "orders");
@@ -82,7 +82,7 @@ fn f04_a_live_tenant_keeps_it_whatever_was_edited() {
 }
 
 #[test]
-fn f06_only_who_has_the_verb_opens_it() {
+fn reopening_requires_the_reopen_verb() {
     let (lab, first) = released("f06");
     let edit = json!([
         {"op": "test", "path": "/spec/tenantRef/uid", "value": first},
@@ -98,7 +98,7 @@ fn f06_only_who_has_the_verb_opens_it() {
 
 #[test]
 #[ignore = "slow"]
-fn f08_what_is_wrong_by_now_stays_unavailable() {
+fn a_reopened_database_that_is_invalid_stays_unavailable() {
     let (lab, first) = released("f08");
     *lab.observer.verified_mut() = vec!["another instance".to_owned()];
     lab.reopen("orders", &first).unwrap();
@@ -115,7 +115,7 @@ fn backup(object: &Value) -> Value {
 }
 
 #[test]
-fn f09_objects_come_back_from_a_backup() {
+fn objects_come_back_from_a_backup() {
     let lab = with_orders("f09");
     lab.claimant("shop", "orders");
     let old = uid(&lab.until_bound("shop"));
@@ -148,7 +148,7 @@ fn f09_objects_come_back_from_a_backup() {
 
 #[test]
 #[ignore = "slow"]
-fn f10_a_restored_status_is_no_proof() {
+fn a_restored_status_is_not_trusted() {
     let lab = with_orders("f10");
     lab.kill();
     lab.claimant("shop", "orders");
@@ -169,7 +169,7 @@ fn f10_a_restored_status_is_no_proof() {
 
 #[test]
 #[ignore = "slow"]
-fn f11_another_instance_of_that_name_is_not_trusted() {
+fn another_instance_of_that_name_is_not_trusted() {
     let lab = with_orders("f11");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -201,7 +201,7 @@ fn f11_another_instance_of_that_name_is_not_trusted() {
 
 #[test]
 #[ignore = "slow"]
-fn f14_released_ones_cost_nothing() {
+fn released_databases_cause_no_requests() {
     let (lab, _) = released("f14");
     lab.check();
     let before = lab.rig.writes().len();
@@ -211,7 +211,7 @@ fn f14_released_ones_cost_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn f16_a_replace_without_the_binding_opens_it_too() {
+fn a_replace_without_the_binding_reopens_too() {
     let (lab, first) = released("f16");
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Available");
@@ -224,7 +224,7 @@ fn f16_a_replace_without_the_binding_opens_it_too() {
 
 #[test]
 #[ignore = "slow"]
-fn f17_the_tenant_comes_back_before_the_database() {
+fn the_tenant_comes_back_before_the_database() {
     let lab = Arc::new(Lab::running("f17"));
     lab.tenant("shop");
     let first = lab.until_bound("shop");

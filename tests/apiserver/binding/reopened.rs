@@ -1,4 +1,4 @@
-//! F: a Database is opened again too early, twice at once, while it goes, or before its release is on record.
+//! A Database is reopened too early, twice at once, while it is being deleted, or before its release is recorded.
 
 use std::sync::Arc;
 
@@ -48,7 +48,7 @@ fn denied(result: Result<(), kube::Error>) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn f04_a_tenant_that_is_still_going_keeps_it() {
+fn a_terminating_tenant_keeps_its_database() {
     let (lab, first) = bound("f04-going");
     with_more_finalizers(&lab, TENANT, "shop");
     lab.delete(TENANT, "shop");
@@ -78,7 +78,7 @@ fn f04_a_tenant_that_is_still_going_keeps_it() {
 
 #[test]
 #[ignore = "slow"]
-fn f05_one_that_is_being_deleted_is_not_opened() {
+fn a_terminating_database_is_not_reopened() {
     let (lab, first) = released("f05");
     with_more_finalizers(&lab, DATABASE, "orders");
     lab.delete(DATABASE, "orders");
@@ -97,7 +97,7 @@ fn f05_one_that_is_being_deleted_is_not_opened() {
 }
 
 #[test]
-fn f07_of_many_administrators_one_opens_it() {
+fn one_of_many_concurrent_reopens_succeeds() {
     let (lab, first) = released("f07");
     let results: Vec<_> = std::thread::scope(|scope| {
         let admins: Vec<_> = (0..8).map(|_| scope.spawn(|| lab.reopen("orders", &first))).collect();
@@ -129,7 +129,7 @@ fn f07_of_many_administrators_one_opens_it() {
 
 #[test]
 #[ignore = "slow"]
-fn f14_many_released_ones_are_not_asked_after() {
+fn many_released_databases_are_not_polled() {
     const COUNT: usize = 25;
     let lab = Arc::new(Lab::running("f14-many"));
     let name = |number: usize| format!("shop{number}");
@@ -154,7 +154,7 @@ fn f14_many_released_ones_are_not_asked_after() {
 
 #[test]
 #[ignore = "slow"]
-fn f15_before_its_release_is_on_record_it_is_not_opened() {
+fn a_database_is_not_reopened_before_its_release_is_recorded() {
     let (lab, first) = bound("f15");
     // The Tenant goes by force while nobody looks, and the webhook, which refuses what follows, is away.
     lab.kill();
@@ -181,7 +181,7 @@ fn f15_before_its_release_is_on_record_it_is_not_opened() {
 
 #[test]
 #[ignore = "slow"]
-fn f02_a_record_with_a_namespace_that_cannot_exist_holds_up_nothing() {
+fn a_record_with_a_namespace_that_cannot_exist_holds_up_nothing() {
     let (lab, first) = released("f02-odd");
     lab.kill();
     let record = json!({"namespace": "a b/c"});

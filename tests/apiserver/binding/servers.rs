@@ -1,4 +1,4 @@
-//! F, G and H, as far as they are about servers and need none: another server at the same address, one that never answers, one
+//! Scenarios about servers that need no real one: another server at the same address, one that never answers, one
 //! that says hostile things. What looks at servers is played by the test, at the port that the data plane will fill.
 
 use std::collections::HashMap;
@@ -215,7 +215,7 @@ fn nothing_is_trusted(world: &World, before: &[Value]) {
 }
 
 #[test]
-fn f12_another_server_at_the_endpoint_is_not_trusted() {
+fn another_server_at_the_endpoint_is_not_trusted() {
     let world = with_a_server("f12");
     let lab = &world.lab;
     let before = bindings(lab);
@@ -244,7 +244,7 @@ fn f12_another_server_at_the_endpoint_is_not_trusted() {
 
 #[test]
 #[ignore = "slow"]
-fn f13_the_same_data_under_another_identity_waits_for_an_administrator() {
+fn the_same_data_under_another_identity_waits_for_an_administrator() {
     let world = with_a_server("f13");
     let lab = &world.lab;
     let before = bindings(lab);
@@ -273,7 +273,7 @@ fn f13_the_same_data_under_another_identity_waits_for_an_administrator() {
 
 #[test]
 #[ignore = "slow"]
-fn g08_an_instance_that_never_answers_holds_up_only_its_own() {
+fn an_instance_that_never_answers_holds_up_only_its_own() {
     const COUNT: usize = 30;
     let world = World::new("g08");
     let lab = &world.lab;
@@ -332,7 +332,7 @@ fn is_plain(text: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn h09_what_servers_say_is_plain_and_bounded() {
+fn what_servers_say_is_plain_and_bounded() {
     let world = World::new("h09");
     let lab = &world.lab;
     lab.instance("main");

@@ -8,7 +8,7 @@ use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]
-fn g10_a_lease_of_another_clock_is_waited_for_by_our_own() {
+fn a_lease_of_another_clock_is_waited_for_by_our_own() {
     let cases = [("past", "1970-01-01T00:00:00.000000Z"), ("future", "2999-12-31T23:59:59.000000Z")];
     let waiting: Vec<_> = cases
         .into_iter()

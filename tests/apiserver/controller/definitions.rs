@@ -38,7 +38,7 @@ fn until_said(controller: &Controller, check: &str, words: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn g11_with_definitions_of_another_version_nothing_is_half_done() {
+fn with_crds_of_another_version_nothing_is_half_done() {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     for folder in ["namespace", "rbac"] {

@@ -207,7 +207,7 @@ fn named(prefix: &str, count: usize) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
-fn g01_a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
+fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
     let (own, _runtime, history) = prepared();
     let plane = own.as_static();
     let mut leader = Replica::start(plane, ACCOUNTS[0], "cut");
@@ -259,7 +259,7 @@ fn g01_a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
 /// it makes has a fixed name, and a Database that is made for a Tenant that has gone meanwhile is Released.
 #[test]
 #[ignore = "slow"]
-fn g01_what_the_network_kept_of_a_leader_that_was_cut_off_does_no_harm() {
+fn what_the_network_kept_of_a_leader_that_was_cut_off_does_no_harm() {
     let (own, _runtime, history) = prepared();
     let plane = own.as_static();
     let leader = Replica::start(plane, ACCOUNTS[0], "kept");

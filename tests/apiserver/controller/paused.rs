@@ -115,7 +115,7 @@ pub(super) fn plane_without_controller() -> OwnControlPlane {
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
-fn g01_a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
+fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
     let own = plane_without_controller();
     let plane = own.as_static();
 

@@ -1,4 +1,4 @@
-//! Rule 5 as a table: each write to a server and to the credentials, and each way in which it can go wrong. The end is always the
+//! Crash safety as a table: each write to a server and to the credentials, and each way in which it can go wrong. The end is always the
 //! same: what was asked for works, nothing is left over, and nothing of others was touched.
 
 use std::sync::{Arc, Weak};
@@ -106,7 +106,7 @@ pub fn killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
 
 #[test]
 #[ignore = "slow"]
-fn rule_05_any_statement_may_be_the_last_one() {
+fn any_statement_may_be_the_last_one() {
     for major in majors() {
         let (world, wire) = world(&format!("r05-{major}"), major);
         let restart = || world.start_if_killed();
@@ -126,7 +126,7 @@ fn rule_05_any_statement_may_be_the_last_one() {
 
 #[test]
 #[ignore = "slow"]
-fn rule_05_any_write_of_a_secret_may_be_the_last_one() {
+fn any_write_of_a_secret_may_be_the_last_one() {
     let (world, _wire) = world("r05-secrets", *majors().last().unwrap());
     let restart = || world.start_if_killed();
     for (method, path) in SECRETS {
@@ -150,7 +150,7 @@ fn names(write: &Write, part: &str) -> bool {
 }
 
 #[test]
-fn rule_05_a_second_leader_does_no_harm() {
+fn a_second_leader_does_no_harm() {
     for major in majors() {
         let (world, _wire) = world(&format!("r05-two-{major}"), major);
         let _second = world.second();

@@ -1,13 +1,13 @@
 //! Tenants with real databases: the controllers under test between a real API server and real PostgreSQL servers.
 //!
 //! `world` starts them, `rules` has a test for each of the rules that must always hold, `crashes` the one on
-//! crashes, with `wire` in front of the server, and `input` what people get wrong.
+//! crashes, with `wire` in front of the server, and `user_errors` what people get wrong.
 
 pub mod crashes;
 mod idle;
-mod input;
-mod many;
 mod rotation;
 mod rules;
+mod scale;
+mod user_errors;
 pub mod wire;
 pub mod world;

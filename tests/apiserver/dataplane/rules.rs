@@ -1,4 +1,4 @@
-//! The twelve rules of the data plane, each with the number and the words that it has in the architecture page.
+//! One test for each rule of the data plane in `docs/architecture.md`.
 
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ fn annotate(name: &str, value: &str) -> Value {
 }
 
 #[test]
-fn rule_01_evidence_before_writes() {
+fn the_attempt_is_recorded_before_any_write() {
     on_each("r01", |world| {
         world.sql("postgres", "CREATE ROLE taken LOGIN; CREATE DATABASE taken OWNER taken;");
         world.sql("postgres", "CREATE DATABASE foreign_one;");
@@ -45,7 +45,7 @@ fn rule_01_evidence_before_writes() {
 }
 
 #[test]
-fn rule_02_nothing_is_made_twice() {
+fn nothing_is_made_twice() {
     on_each("r02", |world| {
         world.tenant("shop", &new_database());
         let database = world.database_of("shop");
@@ -76,7 +76,7 @@ fn rule_02_nothing_is_made_twice() {
 }
 
 #[test]
-fn rule_03_a_drop_cannot_hit_a_successor() {
+fn a_drop_cannot_hit_a_successor() {
     on_each("r03", |world| {
         world.tenant("shop", &new_database());
         let database = world.database_of("shop");
@@ -106,7 +106,7 @@ fn rule_03_a_drop_cannot_hit_a_successor() {
 }
 
 #[test]
-fn rule_04_no_password_in_clear_text() {
+fn no_password_in_clear_text() {
     on_each("r04", |world| {
         let first = world.tenant("shop", &new_database());
         world.rotate("shop", "1");
@@ -128,7 +128,7 @@ fn rule_04_no_password_in_clear_text() {
 }
 
 #[test]
-fn rule_06_deleting_never_hangs_for_ever() {
+fn deleting_never_hangs_for_ever() {
     on_each("r06", |world| {
         for name in ["kept", "dropped"] {
             world.tenant(name, &new_database());
@@ -159,7 +159,7 @@ fn rule_06_deleting_never_hangs_for_ever() {
 }
 
 #[test]
-fn rule_07_another_server_stops_every_write() {
+fn another_server_stops_every_write() {
     on_each("r07", |world| {
         let before = world.tenant("shop", &new_database());
         let database = world.database_of("shop");
@@ -195,7 +195,7 @@ fn rule_07_another_server_stops_every_write() {
 }
 
 #[test]
-fn rule_07_a_restored_cluster_takes_its_databases_over() {
+fn a_restored_cluster_takes_its_databases_over() {
     on_each("r07b", |world| {
         let secret = world.tenant("shop", &new_database());
         let database = world.database_of("shop");
@@ -225,7 +225,7 @@ fn rule_07_a_restored_cluster_takes_its_databases_over() {
 }
 
 #[test]
-fn rule_08_a_rotation_delivers_a_password_that_was_proved() {
+fn a_rotation_delivers_a_verified_password() {
     on_each("r08", |world| {
         let before = world.tenant("shop", &new_database());
         world.rotate("shop", "monday");
@@ -250,7 +250,7 @@ fn rule_08_a_rotation_delivers_a_password_that_was_proved() {
 }
 
 #[test]
-fn rule_09_inside_a_teams_database_we_are_its_role() {
+fn inside_a_teams_database_we_are_its_role() {
     on_each("r09", |world| {
         let mut spec = new_database();
         spec["extensions"] = json!(["pg_trgm"]);
@@ -287,7 +287,7 @@ fn rule_09_inside_a_teams_database_we_are_its_role() {
 }
 
 #[test]
-fn rule_10_a_dead_server_holds_up_only_its_own_databases() {
+fn a_dead_server_holds_up_only_its_own_databases() {
     on_each("r10", |world| {
         let dead = server(18);
         world.instance("dead", &dead);
@@ -321,7 +321,7 @@ fn rule_10_a_dead_server_holds_up_only_its_own_databases() {
 }
 
 #[test]
-fn rule_11_what_the_team_does_is_reported_and_not_undone() {
+fn what_the_team_does_is_reported_and_not_undone() {
     on_each("r11", |world| {
         let secret = world.tenant("shop", &new_database());
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
@@ -354,7 +354,7 @@ pub fn import(world: &World) {
 }
 
 #[test]
-fn rule_12_an_import_is_dropped_by_its_own_role() {
+fn an_import_is_dropped_by_its_own_role() {
     on_each("r12", |world| {
         import(world);
         let secret = world.tenant("shop", &json!({"databaseRef": {"name": "old"}}));

@@ -81,7 +81,7 @@ fn bound(name: &str) {
 }
 
 #[test]
-fn h01_h04_only_who_may_bind_creates_a_bound_database_or_one_with_a_reserved_name() {
+fn only_who_may_bind_creates_a_bound_database_or_one_with_a_reserved_name() {
     install();
     let admin = resource_admin("bind-create");
     let refused = |object: &Value, name: &str, why: &str| {

@@ -91,7 +91,7 @@ fn told(holder: Holder) -> String {
 }
 
 #[test]
-fn c05_the_advice_fits_the_holder() {
+fn the_advice_fits_the_holder() {
     let rival = told(Holder::Rival("other".to_owned()));
     assert!(rival.contains("delete the PostgreSQLDatabase that is wrong"), "{rival}");
     // A Lease that somebody has written costs nobody a Database.
@@ -109,7 +109,7 @@ fn c05_the_advice_fits_the_holder() {
 }
 
 #[test]
-fn c05_a_tenant_can_tell_the_administrators_which_claim_it_is() {
+fn a_tenant_can_tell_the_administrators_which_claim_it_is() {
     let world = tenants::role_taken(tenants::alone(tenant()), Standing::Free);
     let text = message(&plan_tenant(&world, now()));
     let lease = lease_name(ClaimKind::Role, "i1", "orders");
@@ -117,7 +117,7 @@ fn c05_a_tenant_can_tell_the_administrators_which_claim_it_is() {
 }
 
 #[test]
-fn c05_who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
+fn who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
     let strange = "covenant-claim-0000";
     let world = DatabaseWorld {
         strange_claims: vec![strange],

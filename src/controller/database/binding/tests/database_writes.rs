@@ -26,7 +26,7 @@ fn the_release_by_the_tenant_is_what_the_database_would_show() {
 }
 
 #[test]
-fn e06_e07_what_a_tenant_leaves_is_what_the_database_would_show() {
+fn what_a_tenant_leaves_is_what_the_database_would_show() {
     for database in [unbound(made()), made().carrying("t2")] {
         let tenants = super::world::world(complete().deleting(), vec![database.clone().seen()]);
         let step = plan_tenant(&tenants, now());
@@ -42,7 +42,7 @@ fn e06_e07_what_a_tenant_leaves_is_what_the_database_would_show() {
 }
 
 #[test]
-fn e07_the_text_names_what_the_webhook_lets_through() {
+fn the_text_names_what_the_webhook_lets_through() {
     let text = |world| message(&plan_database(&world, now()));
     let recorded = text(with(made().carrying("t2").on_record("t1"), another()));
     let claimed = text(seen(made().seen_with(&["t2"]), Some(tenant())));
@@ -66,7 +66,7 @@ fn e07_the_text_names_what_the_webhook_lets_through() {
 }
 
 #[test]
-fn d22_nothing_is_dropped_where_two_name_one_tenant() {
+fn nothing_is_dropped_where_two_name_one_tenant() {
     let mut database = made();
     database.reclaim_policy = "Delete".to_owned();
     let captured = |siblings| {
@@ -79,7 +79,7 @@ fn d22_nothing_is_dropped_where_two_name_one_tenant() {
 }
 
 #[test]
-fn f02_the_record_is_archived_and_the_instance_remembered() {
+fn the_record_is_archived_and_the_instance_remembered() {
     let world = alone(unbound(made().released("Retain", true)));
     let step = plan_database(&world, now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Reopened");
@@ -102,7 +102,7 @@ fn the_released_text_prints_the_command_and_fits() {
 }
 
 #[test]
-fn h09_text_from_a_server_is_plain() {
+fn text_from_a_server_is_plain() {
     let world = DatabaseWorld {
         observation: Observation::Failed {
             reason: DatabaseReason::Provisioning,
@@ -115,7 +115,7 @@ fn h09_text_from_a_server_is_plain() {
 }
 
 #[test]
-fn e09_an_import_that_goes_is_said_to_be_kept() {
+fn an_import_that_goes_is_said_to_be_kept() {
     let step = plan_database(&alone(available().deleting()), now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "DatabaseRetained");
     let step = plan_database(&alone(unbound(made()).deleting()), now());

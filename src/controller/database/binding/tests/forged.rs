@@ -16,7 +16,7 @@ fn both_emptied() -> TenantWorld {
 }
 
 #[test]
-fn n9_a_binding_whose_both_statuses_were_emptied_is_put_back_at_once() {
+fn a_binding_whose_both_statuses_were_emptied_is_put_back_at_once() {
     assert_eq!(tenant_step(&both_emptied()), "CompleteBinding Bound/BindingComplete");
     // Through Binding it would look as if it had never been complete, and a Database that is deleted just then would go.
     let gone = TenantWorld { instance: None, ..both_emptied() };
@@ -34,7 +34,7 @@ fn n9_a_binding_whose_both_statuses_were_emptied_is_put_back_at_once() {
 /// from a backup; so it cannot be refused what those get. It gets just what a new Tenant gets that asks for the same, which
 /// whoever made it could make at any time.
 #[test]
-fn n9_e04_an_emptied_tenant_gets_what_a_new_one_would_get() {
+fn an_emptied_tenant_gets_what_a_new_one_would_get() {
     let free_legacy = || available().seen();
     let worlds: [fn(Tenant) -> TenantWorld; 10] = [
         alone,
@@ -68,7 +68,7 @@ fn n9_e04_an_emptied_tenant_gets_what_a_new_one_would_get() {
 /// deleted: this is what a crash before CompleteBinding leaves (P17, R14), when that Database has to go. So the object goes. What was begun
 /// on a server does not: it is on record, and then only the end of the Tenant lets it go.
 #[test]
-fn e02_a_forged_status_may_cost_the_object_and_nothing_on_a_server() {
+fn a_forged_status_may_cost_the_object_and_nothing_on_a_server() {
     let forged = || tenant().binding().phase("Binding", "DatabaseDeleting");
     let step = |database| shown(&plan_database(&databases::with(database, forged()), now()));
     assert_eq!(step(made().on_record("t1").deleting()), "RemoveDatabaseFinalizer");
@@ -76,7 +76,7 @@ fn e02_a_forged_status_may_cost_the_object_and_nothing_on_a_server() {
 }
 
 #[test]
-fn h02_a_record_that_names_another_database_is_a_conflict_on_both_sides() {
+fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     let forged = tenant().bound_to("legacy", "d9");
     let own = || made().on_record("t1").seen();
     // Whether the other one is there or not: the data of this Tenant is, so nothing is lost.
@@ -103,7 +103,7 @@ fn h02_a_record_that_names_another_database_is_a_conflict_on_both_sides() {
 /// `spec.tenantRef` was put back past the webhook with the right UID and the names of somebody else. A read at that place finds
 /// nobody; but the Tenant lives.
 #[test]
-fn e07_n6_a_tenant_at_another_place_is_not_gone() {
+fn a_tenant_at_another_place_is_not_gone() {
     let mut database = made().on_record("t1");
     database.reclaim_policy = "Delete".to_owned();
     database.tenant_ref.as_mut().unwrap().name = "elsewhere".to_owned();

@@ -34,7 +34,7 @@ fn observed(instance: Instance, observation: InstanceObservation) -> Step {
 }
 
 #[test]
-fn e14_stays_while_something_refers_to_it() {
+fn an_instance_stays_while_something_refers_to_it() {
     for (databases, waiting) in [(&["a"][..], None), (&[], Some(tenant())), (&["a", "c"], Some(tenant()))] {
         assert_eq!(shown(&deleting(databases, waiting)), "ReportStatus Deleting/DeletionBlocked");
     }
@@ -49,7 +49,7 @@ fn e14_stays_while_something_refers_to_it() {
 }
 
 #[test]
-fn e16_a_lost_or_deleting_tenant_does_not_block() {
+fn a_lost_or_deleting_tenant_does_not_block() {
     for tenant in
         [tenant().deleting(), tenant().phase("Lost", "DatabaseLost"), tenant().bound_to("tenant-t1", "d1")]
     {
@@ -78,7 +78,7 @@ fn it_is_protected_first_and_then_shown_as_it_was_observed() {
 }
 
 #[test]
-fn f12_f13_another_server_is_not_trusted_before_a_person_confirms_it() {
+fn another_server_is_not_trusted_before_a_person_confirms_it() {
     let known = |confirmed: Option<&str>| {
         let mut instance = protected();
         instance.status.system_identifier = Some("7001".to_owned());
@@ -120,7 +120,7 @@ fn f12_f13_another_server_is_not_trusted_before_a_person_confirms_it() {
 }
 
 #[test]
-fn h09_what_a_server_calls_itself_is_plain_and_fits_the_definition() {
+fn what_a_server_calls_itself_is_plain_and_fits_the_definition() {
     let observation = InstanceObservation::Ready {
         generation: 1,
         version: format!("17\u{1b}[2J\n{}", "x".repeat(500)),

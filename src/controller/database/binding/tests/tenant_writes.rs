@@ -20,7 +20,7 @@ fn done(mut world: TenantWorld, step: &Step) -> TenantWorld {
 }
 
 #[test]
-fn p02_the_finalizer_is_in_the_list_once_and_others_stay() {
+fn the_finalizer_is_in_the_list_once_and_others_stay() {
     let mut tenant = tenant();
     tenant.metadata.finalizers.push("foreign/one".to_owned());
     let step = plan_tenant(&alone(tenant), now());
@@ -32,7 +32,7 @@ fn p02_the_finalizer_is_in_the_list_once_and_others_stay() {
 }
 
 #[test]
-fn p04_the_names_that_are_fixed_are_those_of_the_spec_that_was_read() {
+fn the_names_that_are_fixed_are_those_of_the_spec_that_was_read() {
     let mut tenant = tenant().binding();
     tenant.status.database = Some("before".to_owned());
     let world = alone(tenant);
@@ -43,7 +43,7 @@ fn p04_the_names_that_are_fixed_are_those_of_the_spec_that_was_read() {
 }
 
 #[test]
-fn p09_p21_after_the_completion_nothing_more_is_written() {
+fn after_the_completion_nothing_more_is_written() {
     let world = claimed(with(tenant().binding(), made()));
     let step = plan_tenant(&world, now());
     let event = write(&step).event.as_ref().unwrap();
@@ -58,7 +58,7 @@ fn p09_p21_after_the_completion_nothing_more_is_written() {
 }
 
 #[test]
-fn p10_after_a_409_the_newer_version_is_written() {
+fn after_a_409_the_newer_version_is_written() {
     let mut tenant = tenant().binding();
     tenant.metadata.resource_version = "8".to_owned();
     let step = plan_tenant(&claimed(with(tenant, made())), now());
@@ -67,14 +67,14 @@ fn p10_after_a_409_the_newer_version_is_written() {
 }
 
 #[test]
-fn p14_the_text_names_the_fields_and_nothing_is_written_to_the_squatter() {
+fn the_text_names_the_fields_and_nothing_is_written_to_the_squatter() {
     let squatter = Database { login_role: "x".to_owned(), tenant_ref: None, ..made() };
     let text = message(&plan_tenant(&with(tenant(), squatter), now()));
     assert!(text.contains("differs in spec.tenantRef, spec.loginRole"), "{text}");
 }
 
 #[test]
-fn p16_a_refusal_that_was_said_is_not_written_again() {
+fn a_refusal_that_was_said_is_not_written_again() {
     let world = after(StepName::CreateDatabase, refused(), alone(tenant().binding()));
     let step = plan_tenant(&world, now());
     assert!(message(&step).contains("exceeded quota"));
@@ -85,7 +85,7 @@ fn p16_a_refusal_that_was_said_is_not_written_again() {
 }
 
 #[test]
-fn r08_r09_the_binding_is_guarded_by_the_version_that_was_judged() {
+fn the_binding_is_guarded_by_the_version_that_was_judged() {
     let step = plan_tenant(&wanting_legacy(tenant_for_legacy().binding(), available()), now());
     let Operation::Update { object, tenant_ref: Some(bound), finalizers } = &write(&step).operation else {
         panic!()
@@ -114,7 +114,7 @@ fn the_binding_for_a_new_database_carries_everything_in_its_first_write() {
 }
 
 #[test]
-fn r16_the_conflict_is_said_once_and_names_nobody() {
+fn the_conflict_is_said_once_and_names_nobody() {
     let world = role_taken(with(tenant().binding(), made().deleting()), Standing::Free);
     let step = plan_tenant(&world, now());
     let text = message(&step);
@@ -141,7 +141,7 @@ fn release(step: &Step) -> (String, Option<bool>) {
 }
 
 #[test]
-fn d04_d06_d12_what_the_release_captures() {
+fn what_the_release_captures() {
     let policy =
         |policy: &str, database: Database| Database { reclaim_policy: policy.to_owned(), ..database };
     let complete = tenant().bound_to("tenant-t1", "d1").deleting();
@@ -164,7 +164,7 @@ fn d04_d06_d12_what_the_release_captures() {
 }
 
 #[test]
-fn d22_only_the_database_on_record_is_ever_deleted() {
+fn only_the_database_on_record_is_ever_deleted() {
     let delete = |database: Database| Database { reclaim_policy: "Delete".to_owned(), ..database };
     let tenant = tenant().bound_to("tenant-t1", "d1").deleting();
     let (other, own) = (delete(legacy().carrying("t1")), delete(made()));
@@ -178,7 +178,7 @@ fn d22_only_the_database_on_record_is_ever_deleted() {
 }
 
 #[test]
-fn d20_d23_other_finalizers_stay_in_the_list() {
+fn other_finalizers_stay_in_the_list() {
     let mut tenant = tenant().binding().deleting();
     tenant.metadata.finalizers.push("foregroundDeletion".to_owned());
     let step = plan_tenant(&alone(tenant), now());
@@ -217,7 +217,7 @@ fn what_was_delivered_goes_before_the_release() {
 }
 
 #[test]
-fn f01_h05_h06_one_text_whatever_the_cause() {
+fn one_text_whatever_the_cause() {
     let text = |world: &TenantWorld| message(&plan_tenant(world, now()));
     let missing = text(&alone(tenant_for_legacy()));
     assert!(missing.starts_with(
@@ -230,7 +230,7 @@ fn f01_h05_h06_one_text_whatever_the_cause() {
 }
 
 #[test]
-fn c05_e03_who_is_bound_is_told_what_can_be_done() {
+fn who_is_bound_is_told_what_can_be_done() {
     let taken = role_taken(bound(), Standing::Held);
     let lost = message(&plan_tenant(&taken, now()));
     // The target is fixed, so that no other name can be chosen.

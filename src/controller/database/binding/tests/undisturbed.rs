@@ -50,7 +50,7 @@ fn an_available_database_takes_five_writes_and_a_release_three() {
 }
 
 #[test]
-fn d04_a_half_made_database_leaves_nothing_behind() {
+fn a_half_made_database_leaves_nothing_behind() {
     let mut simulation = quiet(false);
     simulation.server.create_tenant(tenant());
     simulation.longest_pass = 1;
@@ -65,7 +65,7 @@ fn d04_a_half_made_database_leaves_nothing_behind() {
 }
 
 #[test]
-fn r03_r04_a_loser_binds_once_the_database_is_free_again() {
+fn a_loser_binds_once_the_database_is_free_again() {
     let mut simulation = quiet(true);
     simulation.server.create_database(legacy());
     settle(&mut simulation);
@@ -90,7 +90,7 @@ fn r03_r04_a_loser_binds_once_the_database_is_free_again() {
 }
 
 #[test]
-fn r18_fifty_tenants_for_one_database() {
+fn fifty_tenants_for_one_database() {
     let mut simulation = quiet(true);
     simulation.server.create_database(legacy());
     settle(&mut simulation);
@@ -109,7 +109,7 @@ fn r18_fifty_tenants_for_one_database() {
 }
 
 #[test]
-fn r16_two_tenants_for_one_name_on_the_server() {
+fn two_tenants_for_one_name_on_the_server() {
     let mut simulation = quiet(false);
     let mut second = tenant();
     second.metadata.namespace = "other".to_owned();

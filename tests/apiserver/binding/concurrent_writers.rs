@@ -1,4 +1,4 @@
-//! P and R: somebody else writes what the controllers are about to write, or changes it on its way.
+//! Another client writes what the controllers are about to write, or admission changes it on its way.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +22,7 @@ fn made_for_shop(lab: &Lab) -> (String, Value) {
 
 #[test]
 #[ignore = "slow"]
-fn r12_p13_it_exists_already_and_is_its_own() {
+fn the_tenants_own_database_already_exists() {
     let lab = Arc::new(Lab::running("r12"));
     let make = just_before(&lab, |lab| {
         let (name, spec) = made_for_shop(lab);
@@ -49,7 +49,7 @@ fn r12_p13_it_exists_already_and_is_its_own() {
 
 #[test]
 #[ignore = "slow"]
-fn p15_it_exists_already_and_is_its_own_and_goes() {
+fn the_tenants_own_database_already_exists_and_is_being_deleted() {
     let lab = Arc::new(Lab::running("p15"));
     let make = just_before(&lab, |lab| {
         let (name, spec) = made_for_shop(lab);
@@ -74,7 +74,7 @@ fn p15_it_exists_already_and_is_its_own_and_goes() {
 }
 
 #[test]
-fn p20_a_label_that_admission_adds_is_no_obstacle() {
+fn a_label_that_admission_adds_does_not_block_binding() {
     let lab = Arc::new(Lab::running("p20-label"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["metadata"]["labels"]["cost-centre"] = json!("a"));
@@ -88,7 +88,7 @@ fn p20_a_label_that_admission_adds_is_no_obstacle() {
 
 #[test]
 #[ignore = "slow"]
-fn p20_what_admission_has_changed_counts_as_it_is_stored() {
+fn what_admission_has_changed_counts_as_it_is_stored() {
     let lab = Arc::new(Lab::running("p20"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["spec"]["database"] = json!("another"));
@@ -104,7 +104,7 @@ fn p20_what_admission_has_changed_counts_as_it_is_stored() {
 
 #[test]
 #[ignore = "slow"]
-fn p20_an_existing_one_from_which_admission_keeps_the_binding_is_not_bound() {
+fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let lab = with_orders("p20-existing");
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["spec"].as_object_mut().unwrap().remove("tenantRef");
@@ -124,7 +124,7 @@ fn p20_an_existing_one_from_which_admission_keeps_the_binding_is_not_bound() {
 
 #[test]
 #[ignore = "slow"]
-fn p02_a_finalizer_that_admission_takes_off_makes_no_storm() {
+fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     let lab = Arc::new(Lab::running("p02-off"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["metadata"].as_object_mut().unwrap().remove("finalizers");

@@ -1,5 +1,5 @@
-//! E02, E03, D04, D06, C05, N9: records that were emptied or forged past the rules, and what a deletion does then: a Database stays while its
-//! Tenant lives, and is deleted only where its Tenant says that the binding was never complete.
+//! Records that were emptied or forged past the rules, and what a deletion does then: a Database stays while its Tenant
+//! exists, and is deleted only where its Tenant says that the binding was never complete.
 
 use std::sync::Arc;
 
@@ -37,14 +37,14 @@ fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn e02_deleted_while_the_record_of_its_tenant_is_empty() {
+fn database_deleted_while_its_tenants_record_is_empty() {
     let (lab, name) = bound_to_a_new_one("e02-record");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     stays_until_its_tenant_goes(&lab, &name);
 }
 
 #[test]
-fn e02_deleted_while_both_status_are_empty() {
+fn database_deleted_while_both_statuses_are_empty() {
     let (lab, name) = bound_to_a_new_one("e02-both");
     lab.patch_status(TENANT, "shop", &Value::Null);
     lab.patch_status(DATABASE, &name, &Value::Null);
@@ -52,7 +52,7 @@ fn e02_deleted_while_both_status_are_empty() {
 }
 
 #[test]
-fn n9_an_emptied_record_is_put_back() {
+fn an_emptied_record_is_put_back() {
     let (lab, name) = bound_to_a_new_one("n9-record");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
@@ -68,7 +68,7 @@ fn n9_an_emptied_record_is_put_back() {
 
 #[test]
 #[ignore = "slow"]
-fn d04_a_tenant_whose_record_was_emptied_keeps_its_database_when_it_goes() {
+fn a_tenant_whose_record_was_emptied_keeps_its_database_when_it_goes() {
     let (lab, name) = bound_to_a_new_one("d04-emptied");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.delete(TENANT, "shop");
@@ -80,7 +80,7 @@ fn d04_a_tenant_whose_record_was_emptied_keeps_its_database_when_it_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn d06_a_forged_record_of_release_deletes_nothing() {
+fn a_forged_record_of_release_deletes_nothing() {
     let (lab, name) = bound_to_a_new_one("d06-forged");
     lab.start();
     lab.delete(TENANT, "shop");
@@ -99,10 +99,10 @@ fn d06_a_forged_record_of_release_deletes_nothing() {
     );
 }
 
-/// F1: nothing of the binding is left but what the Database says, and there is no Instance to compare it with.
+/// Nothing of the binding is left but what the Database says, and there is no Instance to compare it with.
 #[test]
 #[ignore = "slow"]
-fn d06_a_tenant_whose_status_was_emptied_keeps_its_database_when_it_goes_without_an_instance() {
+fn a_tenant_whose_status_was_emptied_keeps_its_database_when_it_goes_without_an_instance() {
     let (lab, name) = bound_to_a_new_one("d06-emptied");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
@@ -152,10 +152,9 @@ fn claim_comes_back(lab: &Lab, lease: &str, name: &str, before: &str) {
     lab.quiet();
 }
 
-/// F2.
 #[test]
 #[ignore = "slow"]
-fn n9_a_status_that_was_emptied_while_somebody_took_a_claim_costs_no_database() {
+fn an_emptied_status_and_a_stolen_claim_cost_no_database() {
     let (lab, name) = bound_to_a_new_one("n9-claim");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
@@ -170,10 +169,10 @@ fn n9_a_status_that_was_emptied_while_somebody_took_a_claim_costs_no_database() 
     claim_comes_back(&lab, &lease, &name, &before);
 }
 
-/// F6: both sides say it, and the Tenant keeps what it has.
+/// Both sides say it, and the Tenant keeps what it has.
 #[test]
 #[ignore = "slow"]
-fn c05_a_claim_that_somebody_else_has_is_a_conflict_on_both_sides() {
+fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     let (lab, name) = bound_to_a_new_one("c05-both");
     let before = uid(&lab.get(DATABASE, &name));
     lab.start();
@@ -193,10 +192,10 @@ fn c05_a_claim_that_somebody_else_has_is_a_conflict_on_both_sides() {
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
 }
 
-/// F5: who says Pending is asked what it holds.
+/// Who says Pending is asked what it holds.
 #[test]
 #[ignore = "slow"]
-fn e02_deleted_while_the_status_of_its_tenant_says_pending() {
+fn database_deleted_while_its_tenants_status_says_pending() {
     let (lab, name) = bound_to_a_new_one("e02-pending");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Pending", "databaseRef": null, "conditions": null}));
@@ -216,10 +215,10 @@ fn e02_deleted_while_the_status_of_its_tenant_says_pending() {
     lab.until_gone(DATABASE, &name);
 }
 
-/// F3: neither side says any more what it was bound to.
+/// Neither side says any more what it was bound to.
 #[test]
 #[ignore = "slow"]
-fn e03_a_tenant_whose_record_was_emptied_gets_no_other_database() {
+fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     let (lab, name) = bound_to_a_new_one("e03-emptied");
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, &name);
@@ -239,10 +238,10 @@ fn e03_a_tenant_whose_record_was_emptied_gets_no_other_database() {
     lab.until_bound("shop");
 }
 
-/// The limit: of a status that was emptied as a whole nothing is left but our finalizer, as after a crash that followed AddTenantFinalizer (P02).
+/// The limit: of a status that was emptied as a whole nothing is left but our finalizer, as after a crash that followed AddTenantFinalizer.
 #[test]
 #[ignore = "slow"]
-fn e03_a_tenant_whose_whole_status_was_emptied_is_like_one_that_was_killed_after_the_finalizer() {
+fn a_tenant_whose_whole_status_was_emptied_is_like_one_that_was_killed_after_the_finalizer() {
     let (lab, name) = bound_to_a_new_one("e03-whole");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -258,7 +257,7 @@ fn e03_a_tenant_whose_whole_status_was_emptied_is_like_one_that_was_killed_after
 
 #[test]
 #[ignore = "slow"]
-fn e04_a_lost_tenant_whose_record_was_emptied_takes_nothing_of_that_name() {
+fn a_lost_tenant_whose_record_was_emptied_takes_nothing_of_that_name() {
     let lab = with_orders("e04-emptied");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -293,7 +292,7 @@ fn e04_a_lost_tenant_whose_record_was_emptied_takes_nothing_of_that_name() {
 /// the end of its Database.
 #[test]
 #[ignore = "slow"]
-fn d06_kept_where_the_status_of_its_tenant_was_forged() {
+fn database_is_retained_when_its_tenants_status_was_forged() {
     let (lab, name) = bound_to_a_new_one("d06-forged");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Binding", "databaseRef": null}));
@@ -306,10 +305,10 @@ fn d06_kept_where_the_status_of_its_tenant_was_forged() {
     lab.quiet();
 }
 
-/// C05: a Lease that somebody has written or changed names no Database. The message says so, and the way out that it names works.
+/// A Lease that somebody has written or changed names no Database. The message says so, and the way out that it names works.
 #[test]
 #[ignore = "slow"]
-fn c05_a_claim_that_names_no_database_holds_things_up_until_it_is_deleted() {
+fn a_claim_that_names_no_database_holds_things_up_until_it_is_deleted() {
     let (lab, name) = bound_to_a_new_one("c05-nameless");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let edit = json!({

@@ -1,4 +1,4 @@
-//! E: a Database or an Instance is deleted, or lost.
+//! A Database or an Instance is deleted, or lost.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ fn bound(id: &str) -> Arc<Lab> {
 }
 
 #[test]
-fn e02_a_bound_database_is_deleted_past_the_webhook() {
+fn a_bound_database_is_deleted_past_the_webhook() {
     let lab = bound("e02");
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
@@ -33,7 +33,7 @@ fn e02_a_bound_database_is_deleted_past_the_webhook() {
 
 #[test]
 #[ignore = "slow"]
-fn e03_e04_a_database_that_is_lost_is_lost() {
+fn a_lost_database_is_not_replaced() {
     let lab = bound("e03");
     lab.kill();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -57,7 +57,7 @@ fn e03_e04_a_database_that_is_lost_is_lost() {
 
 #[test]
 #[ignore = "slow"]
-fn e05_the_database_is_another_one_before_the_completion() {
+fn the_database_is_recreated_before_the_completion() {
     let lab = with_orders("e05");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
@@ -74,7 +74,7 @@ fn e05_the_database_is_another_one_before_the_completion() {
 
 #[test]
 #[ignore = "slow"]
-fn e08_e09_a_database_that_nobody_uses_may_go() {
+fn an_unused_database_can_be_deleted() {
     let lab = with_orders("e08");
     lab.delete(DATABASE, "orders");
     lab.until_gone(DATABASE, "orders");
@@ -92,7 +92,7 @@ fn e08_e09_a_database_that_nobody_uses_may_go() {
 
 #[test]
 #[ignore = "slow"]
-fn e13_what_a_store_believes_is_asked_again() {
+fn cached_state_is_confirmed_by_a_live_read() {
     let lab = bound("e13");
     lab.rig.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
@@ -110,7 +110,7 @@ fn e13_what_a_store_believes_is_asked_again() {
 
 #[test]
 #[ignore = "slow"]
-fn e13_a_record_that_no_store_shows_yet_counts() {
+fn a_record_that_is_not_cached_yet_counts() {
     let lab = with_orders("e13-record");
     let hold = just_before(&lab, |lab| lab.rig.hold("postgresqltenants"));
     lab.rig.on(1, hold, |write| point(write) == "CompleteBinding");
@@ -129,7 +129,7 @@ fn e13_a_record_that_no_store_shows_yet_counts() {
 }
 
 #[test]
-fn e14_e15_an_instance_stays_while_it_is_referred_to() {
+fn an_instance_stays_while_it_is_referred_to() {
     let lab = bound("e14");
     lab.claimant("lost", "orders");
     lab.tenant("waits");
@@ -158,7 +158,7 @@ fn e14_e15_an_instance_stays_while_it_is_referred_to() {
 
 #[test]
 #[ignore = "slow"]
-fn e09_a_released_import_is_said_to_be_kept() {
+fn a_released_import_is_reported_as_retained() {
     let lab = Arc::new(Lab::running("e09"));
     lab.verified();
     let mut spec = Lab::database_spec("orders");
@@ -186,7 +186,7 @@ fn e09_a_released_import_is_said_to_be_kept() {
 
 #[test]
 #[ignore = "slow"]
-fn e09_the_longest_name_has_events_too() {
+fn the_longest_name_has_events_too() {
     let lab = Arc::new(Lab::running("e09-long"));
     lab.verified();
     let name = format!("{}.{}", "a".repeat(126), "b".repeat(126));
@@ -207,7 +207,7 @@ fn e09_the_longest_name_has_events_too() {
 
 #[test]
 #[ignore = "slow"]
-fn e16_who_waits_holds_an_instance_and_who_goes_does_not() {
+fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     let lab = Arc::new(Lab::running("e16-waits"));
     lab.tenant("shop");
     lab.until_bound("shop");
@@ -248,7 +248,7 @@ fn e16_who_waits_holds_an_instance_and_who_goes_does_not() {
 
 #[test]
 #[ignore = "slow"]
-fn e16_a_tenant_that_lost_its_database_holds_no_instance() {
+fn a_tenant_that_lost_its_database_holds_no_instance() {
     let lab = Arc::new(Lab::running("e16"));
     lab.tenant("shop");
     let shop = lab.until_bound("shop");

@@ -1,5 +1,5 @@
-//! H02, R17: somebody writes a Tenant's record, or gives it a second Database. Both sides say so at once, without waiting for
-//! something else to happen to them, and both are well again when it is put right.
+//! A Tenant's record is forged, or it is given a second Database. Both sides report it at once, and both recover when it
+//! is fixed.
 
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ fn is_well(lab: &Lab, name: &str) {
 }
 
 #[test]
-fn h02_a_record_that_names_another_database_is_said_on_both_sides() {
+fn a_record_that_names_another_database_is_said_on_both_sides() {
     let (lab, name) = with_bound_shop("h02-both");
     let before = lab.get(TENANT, "shop")["status"]["databaseRef"].clone();
     let other = uid(&lab.database("other"));
@@ -43,7 +43,7 @@ fn h02_a_record_that_names_another_database_is_said_on_both_sides() {
 
 #[test]
 #[ignore = "slow"]
-fn r17_a_second_database_is_noticed_by_the_first() {
+fn a_second_database_is_noticed_by_the_first() {
     let (lab, name) = with_bound_shop("r17-second");
     let mut spec = Lab::database_spec("goods");
     let shop = uid(&lab.get(TENANT, "shop"));

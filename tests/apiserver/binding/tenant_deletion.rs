@@ -1,4 +1,4 @@
-//! D: a Tenant is deleted, at any moment of a binding and in any manner.
+//! A Tenant is deleted, at any moment of a binding and in any manner.
 
 use std::sync::Arc;
 
@@ -25,27 +25,27 @@ fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
 }
 
 #[test]
-fn d01_before_the_finalizer() {
+fn deleted_before_the_finalizer_is_added() {
     let lab = deleted_after("d01", "AddTenantFinalizer", false);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
-fn d02_after_the_finalizer() {
+fn deleted_after_the_finalizer_is_added() {
     let lab = deleted_after("d02", "AddTenantFinalizer", true);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
-fn d03_after_the_beginning() {
+fn deleted_after_binding_has_begun() {
     let lab = deleted_after("d03", "BeginBinding", true);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
-fn d04_after_the_binding_of_a_new_one() {
+fn deleted_after_a_new_database_is_bound() {
     let lab = deleted_after("d04-new", "BindDatabase", true);
     eventually("the Database that was never used is gone", || lab.all(DATABASE).is_empty().then_some(()));
     eventually("its claims go with it", || lab.claims().is_empty().then_some(()));
@@ -53,7 +53,7 @@ fn d04_after_the_binding_of_a_new_one() {
 
 #[test]
 #[ignore = "slow"]
-fn d04_after_the_binding_of_an_existing_one() {
+fn deleted_after_an_existing_database_is_bound() {
     let lab = with_orders("d04-existing");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     let shop = lab.claimant("shop", "orders");
@@ -68,7 +68,7 @@ fn d04_after_the_binding_of_an_existing_one() {
 
 #[test]
 #[ignore = "slow"]
-fn d05_between_judgement_and_the_binding() {
+fn deleted_between_validation_and_binding() {
     let lab = with_orders("d05");
     let delete = just_before(&lab, |lab| lab.delete(TENANT, "shop"));
     lab.rig.on(1, delete, |write| point(write) == "BindDatabase");
@@ -81,7 +81,7 @@ fn d05_between_judgement_and_the_binding() {
 
 #[test]
 #[ignore = "slow"]
-fn d05_the_binding_lands_after_its_tenant_is_gone() {
+fn the_binding_lands_after_its_tenant_is_gone() {
     let lab = with_orders("d05-gone");
     let vanish = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -98,7 +98,7 @@ fn d05_the_binding_lands_after_its_tenant_is_gone() {
 }
 
 #[test]
-fn d06_bound_and_kept() {
+fn policy_retain_keeps_the_database() {
     let lab = with_orders("d06");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
@@ -119,7 +119,7 @@ fn d06_bound_and_kept() {
 }
 
 #[test]
-fn d07_bound_and_to_be_deleted() {
+fn policy_delete_deletes_the_database() {
     let lab = with_orders("d07");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
@@ -151,24 +151,24 @@ fn released_over_a_kill(id: &str, at: &'static str) {
 
 #[test]
 #[ignore = "slow"]
-fn d08_killed_after_the_release() {
+fn killed_after_the_release() {
     released_over_a_kill("d08-x3", "RecordRelease");
 }
 
 #[test]
-fn d08_killed_after_the_farewell() {
+fn killed_after_the_tenants_finalizer_is_removed() {
     released_over_a_kill("d08-x4", "RemoveTenantFinalizer");
 }
 
 #[test]
 #[ignore = "slow"]
-fn d08_killed_after_the_deletion() {
+fn killed_after_the_database_is_deleted() {
     released_over_a_kill("d08-x5", "DeleteDatabase");
 }
 
 #[test]
 #[ignore = "slow"]
-fn d09_d16_by_force() {
+fn deleted_by_force() {
     let lab = with_orders("d09");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
@@ -184,7 +184,7 @@ fn d09_d16_by_force() {
 }
 
 #[test]
-fn d10_made_again_with_the_same_name() {
+fn deleted_and_recreated_with_the_same_name() {
     let lab = with_orders("d10");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -207,7 +207,7 @@ fn d10_made_again_with_the_same_name() {
 
 #[test]
 #[ignore = "slow"]
-fn d11_the_policy_is_fixed_once_the_release_is_on_record() {
+fn the_policy_is_fixed_once_the_release_is_on_record() {
     let lab = with_orders("d11");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -223,7 +223,7 @@ fn d11_the_policy_is_fixed_once_the_release_is_on_record() {
 
 #[test]
 #[ignore = "slow"]
-fn d12_the_last_policy_before_the_record_counts() {
+fn the_last_policy_before_the_record_counts() {
     let lab = with_orders("d12");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -239,7 +239,7 @@ fn d12_the_last_policy_before_the_record_counts() {
 
 #[test]
 #[ignore = "slow"]
-fn d17_a_server_that_is_down_holds_up_nobody() {
+fn a_server_that_is_down_does_not_block_deletion() {
     // The Instance's address leads nowhere in all of these; here it is gone as well.
     let lab = with_orders("d17");
     lab.claimant("shop", "orders");
@@ -253,7 +253,7 @@ fn d17_a_server_that_is_down_holds_up_nobody() {
 
 #[test]
 #[ignore = "slow"]
-fn d19_a_tenant_in_conflict_never_owned_anything() {
+fn a_tenant_in_conflict_never_owned_anything() {
     let lab = with_orders("d19");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -269,7 +269,7 @@ fn d19_a_tenant_in_conflict_never_owned_anything() {
 
 #[test]
 #[ignore = "slow"]
-fn d20_d23_any_propagation_is_the_same() {
+fn every_propagation_policy_has_the_same_result() {
     for policy in [PropagationPolicy::Foreground, PropagationPolicy::Orphan] {
         let lab =
             with_orders(if policy == PropagationPolicy::Orphan { "d20-orphan" } else { "d20-foreground" });
@@ -288,7 +288,7 @@ fn d20_d23_any_propagation_is_the_same() {
 
 #[test]
 #[ignore = "slow"]
-fn d22_two_databases_name_a_tenant_that_goes() {
+fn two_databases_name_a_deleted_tenant() {
     let lab = Arc::new(Lab::new("d22"));
     lab.instance("main");
     let shop = lab.claimant("shop", "orders");
@@ -314,7 +314,7 @@ fn d22_two_databases_name_a_tenant_that_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn d22_only_the_database_on_record_is_deleted() {
+fn only_the_database_on_record_is_deleted() {
     let lab = with_orders("d22-bound");
     let delete = json!({"spec": {"reclaimPolicy": "Delete"}});
     lab.patch(DATABASE, "orders", &delete).unwrap();
@@ -375,7 +375,7 @@ fn the_release_that_is_refused_keeps_the_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn d08_a_policy_that_keeps_a_tenant_is_named() {
+fn a_policy_that_keeps_a_tenant_is_named() {
     let lab = Arc::new(Lab::running("d08-policy"));
     lab.tenant("shop");
     lab.until_bound("shop");

@@ -1,5 +1,4 @@
-//! Rows of the design's table of scenarios in which the webhook and the controller act together; a test's name begins with
-//! the row's ID.
+//! Scenarios of the binding protocol in which the webhook and the controller act together.
 
 use std::sync::Arc;
 
@@ -93,7 +92,7 @@ fn bound(cluster: &Cluster, namespace: &str) -> String {
 }
 
 #[test]
-fn f04_a_tenant_that_is_being_deleted_still_keeps_it() {
+fn a_terminating_tenant_still_keeps_its_database() {
     let cluster = cluster();
     let shop = cluster.namespace("f04");
     let controller = cluster.start_controller();
@@ -125,7 +124,7 @@ fn f04_a_tenant_that_is_being_deleted_still_keeps_it() {
 
 #[test]
 #[ignore = "slow"]
-fn f15_before_the_release_is_on_record_it_is_not_opened() {
+fn reopening_is_refused_before_the_release_is_recorded() {
     let cluster = cluster();
     let shop = cluster.namespace("f15");
     let controller = cluster.start_controller();
@@ -150,7 +149,7 @@ fn f15_before_the_release_is_on_record_it_is_not_opened() {
 /// stays as it was fixed.
 #[test]
 #[ignore = "slow"]
-fn p24_a_webhook_that_lags_behind_is_waited_for() {
+fn a_webhook_that_lags_behind_is_waited_for() {
     let cluster = cluster();
     let shop = cluster.namespace("p24");
     let uid = cluster.created(&instance("main"));
@@ -188,7 +187,7 @@ fn p24_a_webhook_that_lags_behind_is_waited_for() {
 /// Whoever may make Databases must not read another one's credential through an import.
 #[test]
 #[ignore = "slow"]
-fn h07_the_place_of_a_credential_belongs_to_one_database() {
+fn a_credential_location_belongs_to_one_database() {
     let cluster = cluster();
     let shop = cluster.namespace("h07");
     cluster.create(&instance("main")).success();

@@ -1,4 +1,4 @@
-//! E06, E07: `spec.tenantRef` is taken off a bound Database, or put to another Tenant, past the webhook.
+//! `spec.tenantRef` is removed from a bound Database, or moved to another Tenant, past the webhook.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -66,7 +66,7 @@ fn is_put_back(lab: &Lab) {
 }
 
 #[test]
-fn e06_the_binding_is_taken_off_past_the_webhook() {
+fn removed_past_the_webhook() {
     let lab = bound("e06");
     let whole = carried(&lab);
     carry(&lab, &Value::Null);
@@ -81,7 +81,7 @@ fn e06_the_binding_is_taken_off_past_the_webhook() {
     lab.check();
 }
 
-/// N2: CompleteBinding is held up until somebody else has the Database, or for as long as its sender waits for the answer.
+/// CompleteBinding is held up until somebody else has the Database, or for as long as its sender waits for the answer.
 fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
     let lab = with_orders(id);
     let taken_off = just_before(&lab, move |lab| {
@@ -107,19 +107,19 @@ fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
 
 #[test]
 #[ignore = "slow"]
-fn e06_taken_off_while_the_completion_is_under_way() {
+fn removed_while_the_binding_completes() {
     taken_off_while_the_completion_is_under_way("e06-under-way", false);
 }
 
 #[test]
 #[ignore = "slow"]
-fn e06_taken_off_and_emptied_while_the_completion_is_under_way() {
+fn removed_and_status_emptied_while_the_binding_completes() {
     taken_off_while_the_completion_is_under_way("e06-all-off", true);
 }
 
 #[test]
 #[ignore = "slow"]
-fn e06_taken_off_and_its_tenant_goes() {
+fn removed_and_the_tenant_is_deleted() {
     let lab = bound("e06-goes");
     carry(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
@@ -129,7 +129,7 @@ fn e06_taken_off_and_its_tenant_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn e06_taken_off_before_the_record_and_its_tenant_goes() {
+fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
     let lab = bound_before_the_record("e06-before-w3");
     carry(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
@@ -140,7 +140,7 @@ fn e06_taken_off_before_the_record_and_its_tenant_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn e06_taken_off_and_the_record_emptied_and_its_tenant_goes() {
+fn removed_with_its_record_and_the_tenant_is_deleted() {
     let lab = bound("e06-emptied");
     lab.kill();
     carry(&lab, &Value::Null);
@@ -153,7 +153,7 @@ fn e06_taken_off_and_the_record_emptied_and_its_tenant_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn e06_its_tenant_goes_while_nobody_looks() {
+fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     let lab = bound("e06-unseen");
     lab.kill();
     carry(&lab, &Value::Null);
@@ -171,7 +171,7 @@ fn e06_its_tenant_goes_while_nobody_looks() {
 }
 
 #[test]
-fn e07_the_binding_cannot_be_given_to_another() {
+fn cannot_be_moved_to_another_tenant() {
     let lab = bound("e07");
     let other = json!({"spec": {"tenantRef": {"namespace": "a", "name": "b", "uid": "c"}}});
     let Err(kube::Error::Api(status)) = lab.patch(DATABASE, "orders", &other) else { panic!("it is taken") };
@@ -233,7 +233,7 @@ fn shop_goes_first(lab: &Lab) {
 
 #[test]
 #[ignore = "slow"]
-fn e07_given_to_another_and_put_back() {
+fn moved_to_another_tenant_and_restored() {
     let lab = bound("e07-two");
     given_to_another(&lab);
     is_put_back_to_shop(&lab);
@@ -241,7 +241,7 @@ fn e07_given_to_another_and_put_back() {
 
 #[test]
 #[ignore = "slow"]
-fn e07_given_to_another_before_the_record_and_put_back() {
+fn moved_before_it_is_recorded_and_restored() {
     let lab = bound_before_the_record("e07-before-w3");
     given_to_another(&lab);
     is_put_back_to_shop(&lab);
@@ -249,7 +249,7 @@ fn e07_given_to_another_before_the_record_and_put_back() {
 
 #[test]
 #[ignore = "slow"]
-fn e07_given_to_another_and_the_recorded_tenant_goes() {
+fn moved_and_the_recorded_tenant_is_deleted() {
     let lab = bound("e07-goes");
     given_to_another(&lab);
     shop_goes_first(&lab);
@@ -257,7 +257,7 @@ fn e07_given_to_another_and_the_recorded_tenant_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn e07_given_to_another_before_the_record_and_the_recorded_tenant_goes() {
+fn moved_before_it_is_recorded_and_the_first_tenant_is_deleted() {
     let lab = bound_before_the_record("e07-goes-w3");
     given_to_another(&lab);
     shop_goes_first(&lab);
@@ -265,7 +265,7 @@ fn e07_given_to_another_before_the_record_and_the_recorded_tenant_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn e07_given_to_another_that_goes() {
+fn moved_to_a_tenant_that_is_then_deleted() {
     let lab = bound("e07-thief");
     given_to_another(&lab);
     let thief = uid(&lab.get(TENANT, "thief"));
@@ -282,7 +282,7 @@ fn e07_given_to_another_that_goes() {
 
 #[test]
 #[ignore = "slow"]
-fn e07_given_to_another_and_the_object_goes() {
+fn moved_and_the_database_is_deleted() {
     let lab = bound("e07-object");
     given_to_another(&lab);
     lab.delete(TENANT, "shop");

@@ -1,4 +1,4 @@
-//! D18, D23: what was delivered to a Tenant goes with it, whatever has become of the operator that made Secrets of it. The
+//! What was delivered to a Tenant is deleted with it, whatever has become of the operator that made Secrets of it. The
 //! controllers of a lab deliver nothing, so the tests do it in their place.
 
 use std::sync::Arc;
@@ -52,7 +52,7 @@ fn of(uid: &str) -> Value {
 }
 
 #[test]
-fn d18_d23_what_was_delivered_goes_first() {
+fn delivered_objects_are_deleted_before_the_tenant() {
     let (lab, tenant) = delivered("d18");
     lab.external_secret("of-another", &of("0000"));
     lab.external_secret("of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
@@ -78,7 +78,7 @@ fn d18_d23_what_was_delivered_goes_first() {
 
 #[test]
 #[ignore = "slow"]
-fn d18_what_may_not_be_removed_holds_up_nobody() {
+fn a_forbidden_removal_does_not_block_deletion() {
     let (lab, tenant) = delivered("d18-refused");
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
@@ -90,7 +90,7 @@ fn d18_what_may_not_be_removed_holds_up_nobody() {
 
 #[test]
 #[ignore = "slow"]
-fn d08_killed_after_the_removal() {
+fn killed_after_the_removal() {
     let (lab, tenant) = delivered("d08-x2");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
@@ -123,7 +123,7 @@ fn its_admission_is_away(lab: &Lab) {
 
 #[test]
 #[ignore = "slow"]
-fn d18_its_operators_admission_is_away() {
+fn the_operators_webhook_is_unreachable() {
     let (lab, tenant) = delivered("d18-away");
     its_admission_is_away(&lab);
     lab.delete(TENANT, "shop");
@@ -135,7 +135,7 @@ fn d18_its_operators_admission_is_away() {
 
 #[test]
 #[ignore = "slow"]
-fn d18_refused_while_the_tenant_cannot_go() {
+fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
     let (lab, _) = delivered("d18-both");
     let refused = lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     let unanswered =

@@ -78,7 +78,7 @@ fn a_database_is_reopened_only_with_a_record_of_its_release_and_when_its_tenant_
     eventually("the database is re-opened", || reopen().is_success().then_some(()));
 }
 
-/// E07: `spec.tenantRef` was moved to another Tenant while the webhook was away. The way back that the Conflict names is open.
+/// `spec.tenantRef` was moved to another Tenant while the webhook was away. The way back that the Conflict names is open.
 #[test]
 #[ignore = "slow"]
 fn what_was_put_there_past_the_rules_is_removed_and_put_back() {

@@ -1,5 +1,4 @@
-//! N6, N9, G13: what cannot be read, what was emptied and what a later rule forbids gives nobody anything, and holds nobody
-//! for ever.
+//! An object that cannot be read, was emptied, or breaks a later rule grants nothing and blocks nothing for ever.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,7 +39,7 @@ fn look_again(lab: &Lab, kind: &str, name: &str, number: usize) {
 }
 
 #[test]
-fn n6_a_tenant_that_cannot_be_read_is_not_gone() {
+fn a_tenant_that_cannot_be_read_is_not_gone() {
     let lab = with_orders("n6-tenant");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -57,7 +56,7 @@ fn n6_a_tenant_that_cannot_be_read_is_not_gone() {
 
 #[test]
 #[ignore = "slow"]
-fn n6_a_database_that_cannot_be_read_is_not_lost() {
+fn a_database_that_cannot_be_read_is_not_lost() {
     let lab = with_orders("n6-database");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -74,7 +73,7 @@ fn n6_a_database_that_cannot_be_read_is_not_lost() {
 
 #[test]
 #[ignore = "slow"]
-fn n6_a_list_that_fails_is_not_empty() {
+fn a_list_that_fails_is_not_empty() {
     let lab = with_orders("n6-list");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -102,7 +101,7 @@ fn n6_a_list_that_fails_is_not_empty() {
 
 #[test]
 #[ignore = "slow"]
-fn n6_a_claim_that_cannot_be_read_is_not_free() {
+fn a_claim_that_cannot_be_read_is_not_free() {
     let lab = Arc::new(Lab::running("n6-claim"));
     lab.tenant("shop");
     lab.until_bound("shop");
@@ -134,7 +133,7 @@ fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
 }
 
 #[test]
-fn n9_records_that_were_emptied_give_nobody_more() {
+fn emptied_records_grant_nothing() {
     let lab = with_orders("n9");
     lab.claimant("shop", "orders");
     let bound = lab.until_bound("shop");
@@ -161,7 +160,7 @@ fn n9_records_that_were_emptied_give_nobody_more() {
 
 #[test]
 #[ignore = "slow"]
-fn n9_a_free_database_that_was_emptied_is_verified_again() {
+fn a_free_database_that_was_emptied_is_verified_again() {
     let lab = with_orders("n9-free");
     *lab.observer.verified_mut() = Vec::new();
     emptied(&lab, &[(DATABASE, "orders")]);
@@ -177,7 +176,7 @@ fn n9_a_free_database_that_was_emptied_is_verified_again() {
 
 #[test]
 #[ignore = "slow"]
-fn g13_what_a_later_rule_forbids_can_still_be_told_and_go() {
+fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let lab = Arc::new(Lab::running("g13"));
     // Long enough that with a longer Instance the name of what is delivered would be too long.
     let long = "s".repeat(200);
@@ -216,7 +215,7 @@ fn g13_what_a_later_rule_forbids_can_still_be_told_and_go() {
 
 #[test]
 #[ignore = "slow"]
-fn the_judge_knows_what_the_controllers_have_written() {
+fn the_invariant_checker_knows_the_controllers_writes() {
     let lab = Arc::new(Lab::running("judge"));
     let shop = lab.tenant("shop");
     lab.until_bound("shop");

@@ -60,7 +60,7 @@ fn bound_text(database: &str) -> String {
 
 /// With a real controller, which binds the Tenant; its writes of status and finalizers never come to the webhook.
 #[test]
-fn e01_what_the_controller_has_bound_is_protected_until_its_tenant_goes() {
+fn what_the_controller_has_bound_is_protected_until_its_tenant_goes() {
     let cluster = cluster();
     let shop = cluster.namespace("protected");
     let controller = cluster.start_controller();

@@ -1,4 +1,4 @@
-//! G and H: outages, replicas and noise; careless and hostile writers.
+//! Admission outages, several replicas, and writers that are careless or lack a permission.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]
-fn g02_two_replicas_without_an_election_bind_and_release_once() {
+fn two_replicas_without_an_election_bind_and_release_once() {
     let lab = Arc::new(Lab::running("g02"));
     let second = lab.second();
     let shop = lab.tenant("shop");
@@ -26,7 +26,7 @@ fn g02_two_replicas_without_an_election_bind_and_release_once() {
 
 #[test]
 #[ignore = "slow"]
-fn g03_admission_is_away_while_binding() {
+fn binding_survives_an_admission_outage() {
     let lab = Arc::new(Lab::running("g03"));
     let rule = lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
@@ -42,7 +42,7 @@ fn g03_admission_is_away_while_binding() {
 
 #[test]
 #[ignore = "slow"]
-fn g04_admission_denies_the_binding_of_an_existing_one() {
+fn admission_denies_the_binding_of_an_existing_database() {
     let lab = Arc::new(Lab::running("g04"));
     lab.verified();
     lab.database("orders");
@@ -64,7 +64,7 @@ fn g04_admission_denies_the_binding_of_an_existing_one() {
 
 #[test]
 #[ignore = "slow"]
-fn g09_what_an_administrator_reads_does_not_change_by_itself() {
+fn what_an_administrator_reads_does_not_change_by_itself() {
     let lab = Arc::new(Lab::running("g09"));
     lab.tenant("shop");
     lab.until_bound("shop");
@@ -78,7 +78,7 @@ fn g09_what_an_administrator_reads_does_not_change_by_itself() {
 }
 
 #[test]
-fn h01_nobody_but_the_controller_makes_a_bound_database() {
+fn only_the_controller_creates_a_bound_database() {
     let lab = Arc::new(Lab::running("h01"));
     let mut spec = Lab::database_spec("orders");
     spec["tenantRef"] = json!({"namespace": "a", "name": "b", "uid": "c"});
@@ -92,7 +92,7 @@ fn h01_nobody_but_the_controller_makes_a_bound_database() {
 
 #[test]
 #[ignore = "slow"]
-fn h02_a_forged_record_of_a_tenant_grants_nothing() {
+fn a_forged_record_of_a_tenant_grants_nothing() {
     let lab = Arc::new(Lab::running("h02"));
     lab.tenant("shop");
     let bound = lab.until_bound("shop");
@@ -110,7 +110,7 @@ fn h02_a_forged_record_of_a_tenant_grants_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn h03_a_forged_status_of_a_database_makes_it_no_more_available() {
+fn a_forged_status_of_a_database_makes_it_no_more_available() {
     let lab = Arc::new(Lab::running("h03"));
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "ServerNotObserved");
@@ -130,7 +130,7 @@ fn h03_a_forged_status_of_a_database_makes_it_no_more_available() {
 
 #[test]
 #[ignore = "slow"]
-fn h05_names_cannot_be_probed() {
+fn names_cannot_be_probed() {
     let lab = Arc::new(Lab::running("h05"));
     lab.verified();
     for name in ["taken", "spare"] {
@@ -159,7 +159,7 @@ fn h05_names_cannot_be_probed() {
 
 #[test]
 #[ignore = "slow"]
-fn h06_the_administrator_is_told_who_the_other_is() {
+fn a_conflict_names_the_other_tenant_to_the_administrator() {
     let lab = Arc::new(Lab::running("h06"));
     lab.tenant("shop");
     let bound = lab.until_bound("shop");
@@ -170,7 +170,7 @@ fn h06_the_administrator_is_told_who_the_other_is() {
 }
 
 #[test]
-fn h08_a_spec_beyond_its_bounds_is_refused_by_the_definition() {
+fn a_spec_beyond_its_bounds_is_refused_by_the_crd() {
     let lab = Arc::new(Lab::running("h08"));
     let many: Vec<String> = (0..1000).map(|number| format!("extension_{number}")).collect();
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}, "extensions": many});
@@ -181,7 +181,7 @@ fn h08_a_spec_beyond_its_bounds_is_refused_by_the_definition() {
 
 #[test]
 #[ignore = "slow"]
-fn h10_a_role_of_another_database_is_not_given_twice() {
+fn a_role_of_another_database_is_not_given_twice() {
     let lab = Arc::new(Lab::running("h10"));
     lab.tenant("shop");
     lab.until_bound("shop");

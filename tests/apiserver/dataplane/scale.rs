@@ -32,7 +32,7 @@ fn connections(world: &World) -> u32 {
 
 #[test]
 #[ignore = "slow"]
-fn rule_10_many_tenants_beside_a_dead_and_a_slow_server() {
+fn many_tenants_beside_a_dead_and_a_slow_server() {
     let major = *majors().last().unwrap();
     let world = World::new("many", major);
     let dead = server(major);
@@ -118,7 +118,7 @@ impl Drop for Talkative {
 }
 
 #[test]
-fn rule_04_nothing_that_is_said_has_a_password() {
+fn no_output_contains_a_password() {
     on_each("canary", |world| {
         world.kill();
         let controller = Talkative::start(world);

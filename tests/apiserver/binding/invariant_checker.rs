@@ -1,4 +1,4 @@
-//! The judge of the invariants, judged: stories that keep them, and for each invariant one that breaks it.
+//! Tests of the invariant checker: histories that keep the invariants, and for each invariant one that breaks it.
 
 use std::collections::{HashMap, HashSet};
 
@@ -189,7 +189,7 @@ fn each_invariant_is_seen_to_be_broken() {
 }
 
 #[test]
-fn a_database_is_dropped_only_with_leave() {
+fn a_database_is_dropped_only_with_policy_delete() {
     let go = json!({"metadata": {"deletionTimestamp": "now"}});
     let kept = || Story::begin().binds("t").records().completes().goes();
     kept().releases("Delete").ends().database(go.clone(), true).breaks(&[]);

@@ -1,4 +1,4 @@
-//! G10 and G12: another clock, and another version of the controller before or after this one.
+//! Clock skew, and another version of the controller before or after this one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ fn dated(lab: &Lab, kind: &str, name: &str, time: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn g10_times_of_another_clock_change_nothing() {
+fn clock_skew_changes_nothing() {
     for (id, time) in [("g10-past", "1970-01-01T00:00:00Z"), ("g10-future", "2999-12-31T23:59:59Z")] {
         let lab = with_orders(id);
         lab.claimant("shop", "orders");
@@ -74,7 +74,7 @@ fn claim_name(what: &str, instance: &str, name: &str) -> String {
 
 /// Every name here is written out: what one version has stored the next one must find.
 #[test]
-fn g12_the_names_that_versions_share_stay() {
+fn the_names_that_versions_share_stay() {
     let lab = Arc::new(Lab::running("g12-names"));
     lab.tenant("shop");
     let tenant = lab.until_bound("shop");
@@ -110,7 +110,7 @@ fn g12_the_names_that_versions_share_stay() {
 /// A later version has been here, has added what this one does not know, and was taken back; both run for a while.
 #[test]
 #[ignore = "slow"]
-fn g12_a_change_of_versions_moves_nothing_and_loses_nothing() {
+fn a_change_of_versions_moves_nothing_and_loses_nothing() {
     let lab = Arc::new(Lab::running("g12"));
     let theirs = "database.ayatori.ddupan.top/of-a-later-version";
     for number in 0..5 {

@@ -1,13 +1,13 @@
-//! Claims beside each other on a real API server: the webhook as a process, with the stores that its own watches keep, and
+//! Admission of Tenants and Databases against each other, on a real API server: the webhook as a process with its caches, and
 //! everything else as shipped.
 //!
 //! Databases and Instances have no namespace, so each of these tests has an empty cluster for itself.
 
 mod bindings;
+mod caches;
 mod deletions;
 mod duplicates;
 mod protocol;
-mod stores;
 
 use std::path::Path;
 
