@@ -141,9 +141,12 @@ fn the_words_of_a_contract_stand_in_their_order() {
     let key = &spec["requiredKeys"]["items"]["properties"];
     let workload = &spec["workloadRefs"]["items"]["properties"];
     assert_eq!(key["format"]["enum"], serde_json::json!(["None", "JSON", "URI", "PEM"]));
-    assert_eq!(workload["consumption"]["enum"], serde_json::json!(["EnvVars", "Volume", "Any"]));
-    assert_eq!(workload["kind"]["enum"], serde_json::json!(["Deployment", "StatefulSet", "DaemonSet"]));
-    assert_eq!(workload["apiVersion"]["enum"], serde_json::json!(["apps/v1"]));
+    assert_eq!(workload["consumption"]["enum"], serde_json::json!(["EnvVars", "Volume", "Any", "ImagePull"]));
+    assert_eq!(
+        workload["kind"]["enum"],
+        serde_json::json!(["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"])
+    );
+    assert_eq!(workload["apiVersion"]["enum"], serde_json::json!(["apps/v1", "batch/v1"]));
     assert!(spec["injection"]["properties"]["mode"]["enum"].is_null());
 }
 

@@ -1436,11 +1436,10 @@ crds/secretcontracts.yaml: |
           description: >-
             A contract about one Secret of its namespace: which keys it must hold and what
             their values must look like, which ExternalSecret produces it, which workloads
-            must consume it, and how old it may be. Whether it is kept stands in the condition
-            Ready.
+            must consume it, and how old it may be. The condition Ready reports the result.
           properties:
             spec:
-              description: The rules that a Secret must satisfy, and what else must be true of it.
+              description: The rules that a Secret must satisfy.
               properties:
                 externalSecretRef:
                   description: >-
@@ -1458,8 +1457,8 @@ crds/secretcontracts.yaml: |
                     name:
                       description: >-
                         Name of the ExternalSecret in the contract's namespace. Required; a DNS
-                        subdomain of at most 253 characters. It must produce the very Secret that `secretRef`
-                        names, or ExternalSecretReady is False.
+                        subdomain of at most 253 characters. It must produce the Secret that `secretRef` names,
+                        or ExternalSecretReady is False.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1469,8 +1468,8 @@ crds/secretcontracts.yaml: |
                   type: object
                 injection:
                   description: >-
-                    How workloads would be changed to consume the Secret. Omitted: not at all. No
-                    effect on Ready.
+                    Reserved for adding the Secret to workloads. Omitted: workloads are not
+                    changed. No effect on Ready.
                   properties:
                     mode:
                       description: >-
@@ -1482,13 +1481,21 @@ crds/secretcontracts.yaml: |
                   type: object
                 policy:
                   description: >-
-                    Which of the optional checks count in Ready. Omitted: none of them does; their
-                    conditions are reported all the same.
+                    Which of the optional checks count in Ready. Omitted: none. Their conditions
+                    are reported either way.
                   properties:
                     requireExternalSecretReady:
                       description: >-
                         Whether ExternalSecretReady counts in Ready. Omitted: false. True needs
                         `externalSecretRef`.
+                      type: boolean
+                    requirePlausibleValues:
+                      description: >-
+                        Whether an implausible value makes KeysValid False, which also blocks restarts:
+                        SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line
+                        that ends in a line break, and an expired or mismatched certificate in a TLS
+                        Secret. Applies to the keys of `requiredKeys`, or to all keys if there are none.
+                        Omitted: false; such values get a note.
                       type: boolean
                     requireRotationPolicy:
                       description: >-
@@ -1505,7 +1512,7 @@ crds/secretcontracts.yaml: |
                   description: >-
                     The rules of the Secret's keys, at most 256, each `name` once. Omitted or
                     empty: the Secret only has to exist. Counts in Ready through KeysValid. Keys of the
-                    Secret that no rule names are not judged.
+                    Secret that no rule names are not checked.
                   items:
                     description: The rules of one key of the Secret.
                     properties:
@@ -1513,10 +1520,18 @@ crds/secretcontracts.yaml: |
                         description: >-
                           The environment variable in which workloads must receive the key. A letter or
                           `_`, then letters, digits and `_`; at most 253 characters; unique in the list,
-                          also against keys whose own name is used as the variable. Omitted: any variable will
-                          do, through `envFrom` one with a portable name. Counts only in
-                          WorkloadsConfigured, and not where a mounted file will do.
+                          also against keys whose own name is used as the variable. Omitted: any variable is
+                          accepted. Counts only in WorkloadsConfigured, and not where a mounted file
+                          satisfies the contract.
                         maxLength: 253
+                        minLength: 1
+                        type: string
+                      forbiddenPattern:
+                        description: >-
+                          Regular expression in Go syntax that must match nowhere in the decoded value,
+                          for example `^sk_test_`. 1 to 1024 bytes. Omitted: no rule. A value that matches
+                          makes KeysValid False; one larger than 1 MiB is not read and makes it Unknown.
+                        maxLength: 1024
                         minLength: 1
                         type: string
                       format:
@@ -1533,21 +1548,31 @@ crds/secretcontracts.yaml: |
                         type: string
                       maxLength:
                         description: >-
-                          Most bytes of the decoded value, 0 to 1048576 and no less than `minLength`; 0
-                          needs `nonEmpty: false`. Omitted: no upper bound. A longer value makes KeysValid
-                          False.
+                          Maximum length of the decoded value in bytes, 0 to 1048576 and no less than
+                          `minLength`; 0 needs `nonEmpty: false`. Omitted: no upper bound. A longer value
+                          makes KeysValid False.
                         format: int64
                         maximum: 1048576
                         minimum: 0
                         type: integer
                       minLength:
                         description: >-
-                          Fewest bytes of the decoded value, 0 to 1048576 and no more than `maxLength`.
-                          Omitted: no lower bound. A shorter value makes KeysValid False.
+                          Minimum length of the decoded value in bytes, 0 to 1048576 and no more than
+                          `maxLength`. Omitted: no lower bound. A shorter value makes KeysValid False.
                         format: int64
                         maximum: 1048576
                         minimum: 0
                         type: integer
+                      minValidity:
+                        description: >-
+                          How long every PEM certificate in the value must still be valid: a Go duration
+                          such as `720h`, from `0s` (not expired) to 87600h, ten years. Not with the
+                          formats JSON and URI. Omitted: no rule. KeysValid turns False when a certificate has
+                          less time left, even if the Secret does not change, and if the value has no
+                          readable certificate.
+                        maxLength: 64
+                        minLength: 1
+                        type: string
                       name:
                         description: >-
                           The key in the Secret's data. Required and unique in the list; letters, digits,
@@ -1558,8 +1583,8 @@ crds/secretcontracts.yaml: |
                       nonEmpty:
                         description: >-
                           Whether a present key must hold at least one byte. Omitted: true. Nothing is
-                          trimmed: a blank is a byte. May not be true together with `maxLength: 0`. An empty
-                          value makes KeysValid False and is not judged further.
+                          trimmed: a space counts. May not be true together with `maxLength: 0`. An empty
+                          value makes KeysValid False, and its other rules are skipped.
                         type: boolean
                       pattern:
                         description: >-
@@ -1573,8 +1598,8 @@ crds/secretcontracts.yaml: |
                       required:
                         description: >-
                           Whether the key must be present. Omitted: true. An absent key then makes
-                          KeysValid False; with false an absent key is skipped, but a present one is still judged
-                          by all its rules.
+                          KeysValid False; with false an absent key is skipped, but a present one must still
+                          satisfy all its rules.
                         type: boolean
                     required:
                     - name
@@ -1593,8 +1618,8 @@ crds/secretcontracts.yaml: |
                     maxAge:
                       description: >-
                         How long after its declared rotation time the content may be used: a Go
-                        duration such as `720h` or `24h30m` (days and weeks are not units of it), longer than
-                        zero and at most 87600h, ten years. Omitted: no limit. An older Secret makes
+                        duration such as `720h` or `24h30m` (it has no unit for days or weeks), longer than zero
+                        and at most 87600h, ten years. Omitted: no limit. An older Secret makes
                         RotationPolicySatisfied False.
                       maxLength: 64
                       minLength: 1
@@ -1603,7 +1628,7 @@ crds/secretcontracts.yaml: |
                       description: >-
                         Whether the workloads of `workloadRefs` are restarted when a key of
                         `requiredKeys` changes, or any key if there are none. Omitted: false. True needs
-                        `workloadRefs`, and the right to patch them. No effect on Ready: see PodsCurrent.
+                        `workloadRefs`, and permission to patch them. No effect on Ready: see PodsCurrent.
                       type: boolean
                     rotatedAtAnnotation:
                       description: >-
@@ -1618,13 +1643,21 @@ crds/secretcontracts.yaml: |
                 secretRef:
                   description: >-
                     The Secret that the contract is about, in the contract's own namespace.
-                    Required. Counts in Ready through SecretExists. It may be changed later; many contracts
-                    may name one Secret, and each is judged alone.
+                    Required. Counts in Ready through SecretExists. Mutable. Several contracts may name one
+                    Secret; each is evaluated independently.
                   properties:
                     name:
                       description: >-
                         Name of the Secret. Required; a DNS subdomain of at most 253 characters. While
                         there is no such Secret, SecretExists and Ready are False.
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                    type:
+                      description: >-
+                        The type that the Secret must have, for example
+                        `kubernetes.io/dockerconfigjson`. A Secret without a type has `Opaque`. Omitted: any type. Another type makes
+                        KeysValid False.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1640,19 +1673,23 @@ crds/secretcontracts.yaml: |
                     description: A workload that must consume the Secret.
                     properties:
                       apiVersion:
-                        description: Group and version of the workload. Required; `apps/v1`.
+                        description: >-
+                          Group and version of the workload. Required; `batch/v1` for a CronJob or Job,
+                          else `apps/v1`.
                         enum:
                         - apps/v1
+                        - batch/v1
                         type: string
                       consumption:
                         description: >-
-                          How the containers must consume the Secret: EnvVars (environment variables),
-                          Volume (mounted files), or Any (either way, key by key). Omitted: Any. Decides
-                          WorkloadsConfigured.
+                          How the workload must consume the Secret: EnvVars (environment variables),
+                          Volume (mounted files), Any (either of these, key by key), or ImagePull (listed in
+                          `imagePullSecrets`; never restarted). Omitted: Any. Decides WorkloadsConfigured.
                         enum:
                         - EnvVars
                         - Volume
                         - Any
+                        - ImagePull
                         type: string
                       containers:
                         description: >-
@@ -1669,21 +1706,26 @@ crds/secretcontracts.yaml: |
                         x-kubernetes-list-type: set
                       includeInitContainers:
                         description: >-
-                          Whether init containers, native sidecars among them, are judged too: all of
+                          Whether init containers, including native sidecars, are checked too: all of
                           them, or those that `containers` lists. Omitted: false; listing an init container
                           then makes WorkloadsConfigured False.
                         type: boolean
                       kind:
-                        description: Kind of the workload. Required; Deployment, StatefulSet or DaemonSet.
+                        description: >-
+                          Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or
+                          Job. CronJobs and Jobs are checked and never restarted.
                         enum:
                         - Deployment
                         - StatefulSet
                         - DaemonSet
+                        - CronJob
+                        - Job
                         type: string
                       name:
                         description: >-
                           Name of the workload in the contract's namespace. Required; a DNS subdomain of
-                          at most 253 characters. While it does not exist WorkloadsConfigured is False.
+                          at most 253 characters. While it does not exist WorkloadsConfigured is False,
+                          except for a Job: finished Jobs are usually deleted.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -1703,7 +1745,7 @@ crds/secretcontracts.yaml: |
               - secretRef
               type: object
             status:
-              description: The last evaluation of the contract, written by Covenant alone.
+              description: The last evaluation of the contract, written only by Covenant.
               properties:
                 conditions:
                   description: >-
@@ -1802,11 +1844,11 @@ crds/secretcontracts.yaml: |
                       type: boolean
                   type: object
                 lastCheckedTime:
-                  description: When something new was last evaluated, or a scheduled check was last made.
+                  description: When the result last changed, or the last periodic check ran.
                   format: date-time
                   type: string
                 missingKeyCount:
-                  description: How many required keys are missing, also beyond those listed.
+                  description: How many required keys are missing, including those not listed.
                   format: int64
                   minimum: 0
                   type: integer
@@ -1835,7 +1877,7 @@ crds/secretcontracts.yaml: |
                       maxLength: 253
                       type: string
                     resourceVersion:
-                      description: The resource version whose content was judged.
+                      description: The resource version whose content was evaluated.
                       maxLength: 128
                       type: string
                     uid:
@@ -1844,10 +1886,10 @@ crds/secretcontracts.yaml: |
                       type: string
                   type: object
                 truncated:
-                  description: Whether one of the lists above was cut at 64 entries.
+                  description: Whether one of the lists above was truncated to 64 entries.
                   type: boolean
                 violationCount:
-                  description: How many violations there are, also beyond those listed.
+                  description: How many violations there are, including those not listed.
                   format: int64
                   minimum: 0
                   type: integer
@@ -1863,17 +1905,18 @@ crds/secretcontracts.yaml: |
                         maxLength: 253
                         type: string
                       message:
-                        description: What a person should know. It never holds any part of the value.
+                        description: Human-readable details. They never contain any part of the value.
                         maxLength: 1024
                         type: string
                       reason:
-                        description: One word from a closed list that says why, for tools.
+                        description: Machine-readable reason; `covenant explain` describes it.
                         maxLength: 64
                         type: string
                       rule:
                         description: >-
-                          The rule that is broken: nonEmpty, minLength, maxLength, pattern or format, or
-                          representation for a value that cannot be an environment variable.
+                          The rule that is broken: nonEmpty, minLength, maxLength, pattern,
+                          forbiddenPattern, format or minValidity; representation for a value that cannot be an
+                          environment variable; plausibility for `policy.requirePlausibleValues`.
                         maxLength: 63
                         type: string
                     type: object
@@ -1881,7 +1924,7 @@ crds/secretcontracts.yaml: |
                   type: array
                   x-kubernetes-list-type: atomic
                 workloadFindingCount:
-                  description: How many workload findings there are, also beyond those listed.
+                  description: How many workload findings there are, including those not listed.
                   format: int64
                   minimum: 0
                   type: integer
@@ -1893,7 +1936,7 @@ crds/secretcontracts.yaml: |
                     description: A container that does not consume the Secret as the contract asks.
                     properties:
                       container:
-                        description: Name of the container; empty where the pod template has none at all.
+                        description: Name of the container; empty if the finding is about the whole pod template.
                         maxLength: 63
                         type: string
                       key:
@@ -1905,7 +1948,7 @@ crds/secretcontracts.yaml: |
                         maxLength: 63
                         type: string
                       message:
-                        description: What a person should know, with the next step where there is one.
+                        description: Human-readable details, with the next step if there is one.
                         maxLength: 1024
                         type: string
                       name:
@@ -1913,7 +1956,7 @@ crds/secretcontracts.yaml: |
                         maxLength: 253
                         type: string
                       reason:
-                        description: One word from a closed list that says why, for tools.
+                        description: Machine-readable reason; `covenant explain` describes it.
                         maxLength: 64
                         type: string
                     type: object
@@ -1921,7 +1964,9 @@ crds/secretcontracts.yaml: |
                   type: array
                   x-kubernetes-list-type: atomic
                 workloads:
-                  description: For each entry of `spec.workloadRefs`, whether its Pods have that content.
+                  description: >-
+                    For each entry of `spec.workloadRefs`, whether its Pods have that content.
+                    CronJobs, Jobs and workloads with `consumption: ImagePull` are left out.
                   items:
                     description: Whether the Pods of one workload have the Secret's content.
                     properties:
@@ -1930,7 +1975,7 @@ crds/secretcontracts.yaml: |
                         maxLength: 63
                         type: string
                       message:
-                        description: What a person should know.
+                        description: Human-readable details.
                         maxLength: 1024
                         type: string
                       name:
@@ -2543,12 +2588,13 @@ policies/contract-author.yaml: |
   # Who may declare a contract: only a person who may `get` what it names.
   #
   # A contract is an oracle. Whoever can write one without being able to read the Secret could find a value out with
-  # `pattern`, bit by bit. So the author is asked for `get` on the Secret whenever a contract is made, or the Secret, a key
-  # rule or the rotation part changes; and on the ExternalSecret and the workloads that an edit brings in. Held by the API
+  # `pattern`, bit by bit. So the author is asked for `get` on the Secret whenever a contract is made, or secretRef, a key
+  # rule, the rotation part or policy.requirePlausibleValues changes; and on the ExternalSecret and the workloads that an edit brings in. Held by the API
   # server itself with the author's own rights, so it cannot be down; and it says the same whether or not the Secret exists.
   #
   # A contract with rotation.restartOnChange makes the controller patch workloads. So whoever creates or changes one is asked for
-  # `patch` on all of them. That includes reading: the answer to a patch is the object.
+  # `patch` on all of them. That includes reading: the answer to a patch is the object. CronJobs and Jobs are never restarted, so
+  # `get` is enough for them.
   #
   # The form follows from measured limits of the API server: an expression may hold one or two calls of the authorizer before
   # its cost limit ends it, so there is one validation, with one call, for each object that a contract can name; a
@@ -2582,7 +2628,8 @@ policies/contract-author.yaml: |
           && (request.operation == 'CREATE'
           || object.?spec.?secretRef != oldObject.?spec.?secretRef
           || object.?spec.?requiredKeys != oldObject.?spec.?requiredKeys
-          || object.?spec.?rotation != oldObject.?spec.?rotation)
+          || object.?spec.?rotation != oldObject.?spec.?rotation
+          || object.?spec.?policy.?requirePlausibleValues != oldObject.?spec.?policy.?requirePlausibleValues)
           ? [object.spec.secretRef.name] : []
       - name: externalSecretsAsked
         expression: >-
@@ -2591,21 +2638,24 @@ policies/contract-author.yaml: |
           ? [object.spec.externalSecretRef.name] : []
       - name: restarts
         expression: object.?spec.?rotation.?restartOnChange.orValue(false)
-      - name: workloadVerb
-        expression: "variables.restarts ? 'patch' : 'get'"
       # Without restarts, an entry that the old contract held in the same words is not asked about again.
       - name: workloadsAsked
         expression: >-
-          request.operation == 'CREATE' || variables.restarts
+          (request.operation == 'CREATE' || variables.restarts
           ? object.?spec.?workloadRefs.orValue([])
-          : object.?spec.?workloadRefs.orValue([]).filter(w, !(w in oldObject.?spec.?workloadRefs.orValue([])))
+          : object.?spec.?workloadRefs.orValue([]).filter(w, !(w in oldObject.?spec.?workloadRefs.orValue([]))))
+          .map(w, {
+          'group': w.kind in ['CronJob', 'Job'] ? 'batch' : 'apps',
+          'resource': string(w.kind).lowerAscii() + 's',
+          'name': string(w.name),
+          'verb': variables.restarts && !(w.kind in ['CronJob', 'Job']) ? 'patch' : 'get'})
       - name: refusal
         expression: >-
           'user "' + request.userInfo.username + '" must be allowed to get each of: '
           + (variables.secretsAsked.map(name, 'secrets "' + name + '"')
           + variables.externalSecretsAsked.map(name, 'externalsecrets.external-secrets.io "' + name + '"')
-          + variables.workloadsAsked.map(w, w.kind.lowerAscii() + 's.apps "' + w.name + '"')).join(', ')
-          + (variables.restarts ? '; and to patch each workload, because rotation.restartOnChange is true' : '')
+          + variables.workloadsAsked.map(w, w.resource + '.' + w.group + ' "' + w.name + '"')).join(', ')
+          + (variables.workloadsAsked.exists(w, w.verb == 'patch') ? '; and to patch each workload of the group apps, because rotation.restartOnChange is true' : '')
     validations:
       - expression: >-
           size(variables.secretsAsked) == 0
@@ -2621,97 +2671,97 @@ policies/contract-author.yaml: |
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 0
-          || authorizer.group('apps').resource(variables.workloadsAsked[0].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[0].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[0].group).resource(variables.workloadsAsked[0].resource).namespace(request.namespace).name(variables.workloadsAsked[0].name).check(variables.workloadsAsked[0].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 1
-          || authorizer.group('apps').resource(variables.workloadsAsked[1].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[1].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[1].group).resource(variables.workloadsAsked[1].resource).namespace(request.namespace).name(variables.workloadsAsked[1].name).check(variables.workloadsAsked[1].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 2
-          || authorizer.group('apps').resource(variables.workloadsAsked[2].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[2].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[2].group).resource(variables.workloadsAsked[2].resource).namespace(request.namespace).name(variables.workloadsAsked[2].name).check(variables.workloadsAsked[2].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 3
-          || authorizer.group('apps').resource(variables.workloadsAsked[3].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[3].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[3].group).resource(variables.workloadsAsked[3].resource).namespace(request.namespace).name(variables.workloadsAsked[3].name).check(variables.workloadsAsked[3].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 4
-          || authorizer.group('apps').resource(variables.workloadsAsked[4].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[4].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[4].group).resource(variables.workloadsAsked[4].resource).namespace(request.namespace).name(variables.workloadsAsked[4].name).check(variables.workloadsAsked[4].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 5
-          || authorizer.group('apps').resource(variables.workloadsAsked[5].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[5].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[5].group).resource(variables.workloadsAsked[5].resource).namespace(request.namespace).name(variables.workloadsAsked[5].name).check(variables.workloadsAsked[5].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 6
-          || authorizer.group('apps').resource(variables.workloadsAsked[6].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[6].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[6].group).resource(variables.workloadsAsked[6].resource).namespace(request.namespace).name(variables.workloadsAsked[6].name).check(variables.workloadsAsked[6].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 7
-          || authorizer.group('apps').resource(variables.workloadsAsked[7].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[7].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[7].group).resource(variables.workloadsAsked[7].resource).namespace(request.namespace).name(variables.workloadsAsked[7].name).check(variables.workloadsAsked[7].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 8
-          || authorizer.group('apps').resource(variables.workloadsAsked[8].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[8].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[8].group).resource(variables.workloadsAsked[8].resource).namespace(request.namespace).name(variables.workloadsAsked[8].name).check(variables.workloadsAsked[8].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 9
-          || authorizer.group('apps').resource(variables.workloadsAsked[9].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[9].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[9].group).resource(variables.workloadsAsked[9].resource).namespace(request.namespace).name(variables.workloadsAsked[9].name).check(variables.workloadsAsked[9].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 10
-          || authorizer.group('apps').resource(variables.workloadsAsked[10].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[10].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[10].group).resource(variables.workloadsAsked[10].resource).namespace(request.namespace).name(variables.workloadsAsked[10].name).check(variables.workloadsAsked[10].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 11
-          || authorizer.group('apps').resource(variables.workloadsAsked[11].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[11].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[11].group).resource(variables.workloadsAsked[11].resource).namespace(request.namespace).name(variables.workloadsAsked[11].name).check(variables.workloadsAsked[11].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 12
-          || authorizer.group('apps').resource(variables.workloadsAsked[12].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[12].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[12].group).resource(variables.workloadsAsked[12].resource).namespace(request.namespace).name(variables.workloadsAsked[12].name).check(variables.workloadsAsked[12].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 13
-          || authorizer.group('apps').resource(variables.workloadsAsked[13].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[13].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[13].group).resource(variables.workloadsAsked[13].resource).namespace(request.namespace).name(variables.workloadsAsked[13].name).check(variables.workloadsAsked[13].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 14
-          || authorizer.group('apps').resource(variables.workloadsAsked[14].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[14].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[14].group).resource(variables.workloadsAsked[14].resource).namespace(request.namespace).name(variables.workloadsAsked[14].name).check(variables.workloadsAsked[14].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
       - expression: >-
           size(variables.workloadsAsked) <= 15
-          || authorizer.group('apps').resource(variables.workloadsAsked[15].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[15].name).check(variables.workloadVerb).allowed()
+          || authorizer.group(variables.workloadsAsked[15].group).resource(variables.workloadsAsked[15].resource).namespace(request.namespace).name(variables.workloadsAsked[15].name).check(variables.workloadsAsked[15].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
         reason: Forbidden
@@ -3165,6 +3215,10 @@ rbac/controller-secrets.yaml: |
       verbs: [get, list, watch, delete]
     - apiGroups: [apps]
       resources: [deployments, statefulsets, daemonsets]
+      verbs: [get, list, watch]
+    # Watched only once a contract names one.
+    - apiGroups: [batch]
+      resources: [cronjobs, jobs]
       verbs: [get, list, watch]
     # To see which Pods started before their Secret changed.
     - apiGroups: [""]

@@ -48,11 +48,10 @@ spec:
         description: >-
           A contract about one Secret of its namespace: which keys it must hold and what
           their values must look like, which ExternalSecret produces it, which workloads
-          must consume it, and how old it may be. Whether it is kept stands in the condition
-          Ready.
+          must consume it, and how old it may be. The condition Ready reports the result.
         properties:
           spec:
-            description: The rules that a Secret must satisfy, and what else must be true of it.
+            description: The rules that a Secret must satisfy.
             properties:
               externalSecretRef:
                 description: >-
@@ -70,8 +69,8 @@ spec:
                   name:
                     description: >-
                       Name of the ExternalSecret in the contract's namespace. Required; a DNS
-                      subdomain of at most 253 characters. It must produce the very Secret that `secretRef`
-                      names, or ExternalSecretReady is False.
+                      subdomain of at most 253 characters. It must produce the Secret that `secretRef` names,
+                      or ExternalSecretReady is False.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -81,8 +80,8 @@ spec:
                 type: object
               injection:
                 description: >-
-                  How workloads would be changed to consume the Secret. Omitted: not at all. No
-                  effect on Ready.
+                  Reserved for adding the Secret to workloads. Omitted: workloads are not
+                  changed. No effect on Ready.
                 properties:
                   mode:
                     description: >-
@@ -94,13 +93,21 @@ spec:
                 type: object
               policy:
                 description: >-
-                  Which of the optional checks count in Ready. Omitted: none of them does; their
-                  conditions are reported all the same.
+                  Which of the optional checks count in Ready. Omitted: none. Their conditions
+                  are reported either way.
                 properties:
                   requireExternalSecretReady:
                     description: >-
                       Whether ExternalSecretReady counts in Ready. Omitted: false. True needs
                       `externalSecretRef`.
+                    type: boolean
+                  requirePlausibleValues:
+                    description: >-
+                      Whether an implausible value makes KeysValid False, which also blocks restarts:
+                      SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line
+                      that ends in a line break, and an expired or mismatched certificate in a TLS
+                      Secret. Applies to the keys of `requiredKeys`, or to all keys if there are none.
+                      Omitted: false; such values get a note.
                     type: boolean
                   requireRotationPolicy:
                     description: >-
@@ -117,7 +124,7 @@ spec:
                 description: >-
                   The rules of the Secret's keys, at most 256, each `name` once. Omitted or
                   empty: the Secret only has to exist. Counts in Ready through KeysValid. Keys of the
-                  Secret that no rule names are not judged.
+                  Secret that no rule names are not checked.
                 items:
                   description: The rules of one key of the Secret.
                   properties:
@@ -125,10 +132,18 @@ spec:
                       description: >-
                         The environment variable in which workloads must receive the key. A letter or
                         `_`, then letters, digits and `_`; at most 253 characters; unique in the list,
-                        also against keys whose own name is used as the variable. Omitted: any variable will
-                        do, through `envFrom` one with a portable name. Counts only in
-                        WorkloadsConfigured, and not where a mounted file will do.
+                        also against keys whose own name is used as the variable. Omitted: any variable is
+                        accepted. Counts only in WorkloadsConfigured, and not where a mounted file
+                        satisfies the contract.
                       maxLength: 253
+                      minLength: 1
+                      type: string
+                    forbiddenPattern:
+                      description: >-
+                        Regular expression in Go syntax that must match nowhere in the decoded value,
+                        for example `^sk_test_`. 1 to 1024 bytes. Omitted: no rule. A value that matches
+                        makes KeysValid False; one larger than 1 MiB is not read and makes it Unknown.
+                      maxLength: 1024
                       minLength: 1
                       type: string
                     format:
@@ -145,21 +160,31 @@ spec:
                       type: string
                     maxLength:
                       description: >-
-                        Most bytes of the decoded value, 0 to 1048576 and no less than `minLength`; 0
-                        needs `nonEmpty: false`. Omitted: no upper bound. A longer value makes KeysValid
-                        False.
+                        Maximum length of the decoded value in bytes, 0 to 1048576 and no less than
+                        `minLength`; 0 needs `nonEmpty: false`. Omitted: no upper bound. A longer value
+                        makes KeysValid False.
                       format: int64
                       maximum: 1048576
                       minimum: 0
                       type: integer
                     minLength:
                       description: >-
-                        Fewest bytes of the decoded value, 0 to 1048576 and no more than `maxLength`.
-                        Omitted: no lower bound. A shorter value makes KeysValid False.
+                        Minimum length of the decoded value in bytes, 0 to 1048576 and no more than
+                        `maxLength`. Omitted: no lower bound. A shorter value makes KeysValid False.
                       format: int64
                       maximum: 1048576
                       minimum: 0
                       type: integer
+                    minValidity:
+                      description: >-
+                        How long every PEM certificate in the value must still be valid: a Go duration
+                        such as `720h`, from `0s` (not expired) to 87600h, ten years. Not with the
+                        formats JSON and URI. Omitted: no rule. KeysValid turns False when a certificate has
+                        less time left, even if the Secret does not change, and if the value has no
+                        readable certificate.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
                     name:
                       description: >-
                         The key in the Secret's data. Required and unique in the list; letters, digits,
@@ -170,8 +195,8 @@ spec:
                     nonEmpty:
                       description: >-
                         Whether a present key must hold at least one byte. Omitted: true. Nothing is
-                        trimmed: a blank is a byte. May not be true together with `maxLength: 0`. An empty
-                        value makes KeysValid False and is not judged further.
+                        trimmed: a space counts. May not be true together with `maxLength: 0`. An empty
+                        value makes KeysValid False, and its other rules are skipped.
                       type: boolean
                     pattern:
                       description: >-
@@ -185,8 +210,8 @@ spec:
                     required:
                       description: >-
                         Whether the key must be present. Omitted: true. An absent key then makes
-                        KeysValid False; with false an absent key is skipped, but a present one is still judged
-                        by all its rules.
+                        KeysValid False; with false an absent key is skipped, but a present one must still
+                        satisfy all its rules.
                       type: boolean
                   required:
                   - name
@@ -205,8 +230,8 @@ spec:
                   maxAge:
                     description: >-
                       How long after its declared rotation time the content may be used: a Go
-                      duration such as `720h` or `24h30m` (days and weeks are not units of it), longer than
-                      zero and at most 87600h, ten years. Omitted: no limit. An older Secret makes
+                      duration such as `720h` or `24h30m` (it has no unit for days or weeks), longer than zero
+                      and at most 87600h, ten years. Omitted: no limit. An older Secret makes
                       RotationPolicySatisfied False.
                     maxLength: 64
                     minLength: 1
@@ -215,7 +240,7 @@ spec:
                     description: >-
                       Whether the workloads of `workloadRefs` are restarted when a key of
                       `requiredKeys` changes, or any key if there are none. Omitted: false. True needs
-                      `workloadRefs`, and the right to patch them. No effect on Ready: see PodsCurrent.
+                      `workloadRefs`, and permission to patch them. No effect on Ready: see PodsCurrent.
                     type: boolean
                   rotatedAtAnnotation:
                     description: >-
@@ -230,13 +255,21 @@ spec:
               secretRef:
                 description: >-
                   The Secret that the contract is about, in the contract's own namespace.
-                  Required. Counts in Ready through SecretExists. It may be changed later; many contracts
-                  may name one Secret, and each is judged alone.
+                  Required. Counts in Ready through SecretExists. Mutable. Several contracts may name one
+                  Secret; each is evaluated independently.
                 properties:
                   name:
                     description: >-
                       Name of the Secret. Required; a DNS subdomain of at most 253 characters. While
                       there is no such Secret, SecretExists and Ready are False.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                  type:
+                    description: >-
+                      The type that the Secret must have, for example
+                      `kubernetes.io/dockerconfigjson`. A Secret without a type has `Opaque`. Omitted: any type. Another type makes
+                      KeysValid False.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -252,19 +285,23 @@ spec:
                   description: A workload that must consume the Secret.
                   properties:
                     apiVersion:
-                      description: Group and version of the workload. Required; `apps/v1`.
+                      description: >-
+                        Group and version of the workload. Required; `batch/v1` for a CronJob or Job,
+                        else `apps/v1`.
                       enum:
                       - apps/v1
+                      - batch/v1
                       type: string
                     consumption:
                       description: >-
-                        How the containers must consume the Secret: EnvVars (environment variables),
-                        Volume (mounted files), or Any (either way, key by key). Omitted: Any. Decides
-                        WorkloadsConfigured.
+                        How the workload must consume the Secret: EnvVars (environment variables),
+                        Volume (mounted files), Any (either of these, key by key), or ImagePull (listed in
+                        `imagePullSecrets`; never restarted). Omitted: Any. Decides WorkloadsConfigured.
                       enum:
                       - EnvVars
                       - Volume
                       - Any
+                      - ImagePull
                       type: string
                     containers:
                       description: >-
@@ -281,21 +318,26 @@ spec:
                       x-kubernetes-list-type: set
                     includeInitContainers:
                       description: >-
-                        Whether init containers, native sidecars among them, are judged too: all of
+                        Whether init containers, including native sidecars, are checked too: all of
                         them, or those that `containers` lists. Omitted: false; listing an init container
                         then makes WorkloadsConfigured False.
                       type: boolean
                     kind:
-                      description: Kind of the workload. Required; Deployment, StatefulSet or DaemonSet.
+                      description: >-
+                        Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or
+                        Job. CronJobs and Jobs are checked and never restarted.
                       enum:
                       - Deployment
                       - StatefulSet
                       - DaemonSet
+                      - CronJob
+                      - Job
                       type: string
                     name:
                       description: >-
                         Name of the workload in the contract's namespace. Required; a DNS subdomain of
-                        at most 253 characters. While it does not exist WorkloadsConfigured is False.
+                        at most 253 characters. While it does not exist WorkloadsConfigured is False,
+                        except for a Job: finished Jobs are usually deleted.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -315,7 +357,7 @@ spec:
             - secretRef
             type: object
           status:
-            description: The last evaluation of the contract, written by Covenant alone.
+            description: The last evaluation of the contract, written only by Covenant.
             properties:
               conditions:
                 description: >-
@@ -414,11 +456,11 @@ spec:
                     type: boolean
                 type: object
               lastCheckedTime:
-                description: When something new was last evaluated, or a scheduled check was last made.
+                description: When the result last changed, or the last periodic check ran.
                 format: date-time
                 type: string
               missingKeyCount:
-                description: How many required keys are missing, also beyond those listed.
+                description: How many required keys are missing, including those not listed.
                 format: int64
                 minimum: 0
                 type: integer
@@ -447,7 +489,7 @@ spec:
                     maxLength: 253
                     type: string
                   resourceVersion:
-                    description: The resource version whose content was judged.
+                    description: The resource version whose content was evaluated.
                     maxLength: 128
                     type: string
                   uid:
@@ -456,10 +498,10 @@ spec:
                     type: string
                 type: object
               truncated:
-                description: Whether one of the lists above was cut at 64 entries.
+                description: Whether one of the lists above was truncated to 64 entries.
                 type: boolean
               violationCount:
-                description: How many violations there are, also beyond those listed.
+                description: How many violations there are, including those not listed.
                 format: int64
                 minimum: 0
                 type: integer
@@ -475,17 +517,18 @@ spec:
                       maxLength: 253
                       type: string
                     message:
-                      description: What a person should know. It never holds any part of the value.
+                      description: Human-readable details. They never contain any part of the value.
                       maxLength: 1024
                       type: string
                     reason:
-                      description: One word from a closed list that says why, for tools.
+                      description: Machine-readable reason; `covenant explain` describes it.
                       maxLength: 64
                       type: string
                     rule:
                       description: >-
-                        The rule that is broken: nonEmpty, minLength, maxLength, pattern or format, or
-                        representation for a value that cannot be an environment variable.
+                        The rule that is broken: nonEmpty, minLength, maxLength, pattern,
+                        forbiddenPattern, format or minValidity; representation for a value that cannot be an
+                        environment variable; plausibility for `policy.requirePlausibleValues`.
                       maxLength: 63
                       type: string
                   type: object
@@ -493,7 +536,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               workloadFindingCount:
-                description: How many workload findings there are, also beyond those listed.
+                description: How many workload findings there are, including those not listed.
                 format: int64
                 minimum: 0
                 type: integer
@@ -505,7 +548,7 @@ spec:
                   description: A container that does not consume the Secret as the contract asks.
                   properties:
                     container:
-                      description: Name of the container; empty where the pod template has none at all.
+                      description: Name of the container; empty if the finding is about the whole pod template.
                       maxLength: 63
                       type: string
                     key:
@@ -517,7 +560,7 @@ spec:
                       maxLength: 63
                       type: string
                     message:
-                      description: What a person should know, with the next step where there is one.
+                      description: Human-readable details, with the next step if there is one.
                       maxLength: 1024
                       type: string
                     name:
@@ -525,7 +568,7 @@ spec:
                       maxLength: 253
                       type: string
                     reason:
-                      description: One word from a closed list that says why, for tools.
+                      description: Machine-readable reason; `covenant explain` describes it.
                       maxLength: 64
                       type: string
                   type: object
@@ -533,7 +576,9 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               workloads:
-                description: For each entry of `spec.workloadRefs`, whether its Pods have that content.
+                description: >-
+                  For each entry of `spec.workloadRefs`, whether its Pods have that content.
+                  CronJobs, Jobs and workloads with `consumption: ImagePull` are left out.
                 items:
                   description: Whether the Pods of one workload have the Secret's content.
                   properties:
@@ -542,7 +587,7 @@ spec:
                       maxLength: 63
                       type: string
                     message:
-                      description: What a person should know.
+                      description: Human-readable details.
                       maxLength: 1024
                       type: string
                     name:

@@ -1,12 +1,13 @@
 # Who may declare a contract: only a person who may `get` what it names.
 #
 # A contract is an oracle. Whoever can write one without being able to read the Secret could find a value out with
-# `pattern`, bit by bit. So the author is asked for `get` on the Secret whenever a contract is made, or the Secret, a key
-# rule or the rotation part changes; and on the ExternalSecret and the workloads that an edit brings in. Held by the API
+# `pattern`, bit by bit. So the author is asked for `get` on the Secret whenever a contract is made, or secretRef, a key
+# rule, the rotation part or policy.requirePlausibleValues changes; and on the ExternalSecret and the workloads that an edit brings in. Held by the API
 # server itself with the author's own rights, so it cannot be down; and it says the same whether or not the Secret exists.
 #
 # A contract with rotation.restartOnChange makes the controller patch workloads. So whoever creates or changes one is asked for
-# `patch` on all of them. That includes reading: the answer to a patch is the object.
+# `patch` on all of them. That includes reading: the answer to a patch is the object. CronJobs and Jobs are never restarted, so
+# `get` is enough for them.
 #
 # The form follows from measured limits of the API server: an expression may hold one or two calls of the authorizer before
 # its cost limit ends it, so there is one validation, with one call, for each object that a contract can name; a
@@ -40,7 +41,8 @@ spec:
         && (request.operation == 'CREATE'
         || object.?spec.?secretRef != oldObject.?spec.?secretRef
         || object.?spec.?requiredKeys != oldObject.?spec.?requiredKeys
-        || object.?spec.?rotation != oldObject.?spec.?rotation)
+        || object.?spec.?rotation != oldObject.?spec.?rotation
+        || object.?spec.?policy.?requirePlausibleValues != oldObject.?spec.?policy.?requirePlausibleValues)
         ? [object.spec.secretRef.name] : []
     - name: externalSecretsAsked
       expression: >-
@@ -49,21 +51,24 @@ spec:
         ? [object.spec.externalSecretRef.name] : []
     - name: restarts
       expression: object.?spec.?rotation.?restartOnChange.orValue(false)
-    - name: workloadVerb
-      expression: "variables.restarts ? 'patch' : 'get'"
     # Without restarts, an entry that the old contract held in the same words is not asked about again.
     - name: workloadsAsked
       expression: >-
-        request.operation == 'CREATE' || variables.restarts
+        (request.operation == 'CREATE' || variables.restarts
         ? object.?spec.?workloadRefs.orValue([])
-        : object.?spec.?workloadRefs.orValue([]).filter(w, !(w in oldObject.?spec.?workloadRefs.orValue([])))
+        : object.?spec.?workloadRefs.orValue([]).filter(w, !(w in oldObject.?spec.?workloadRefs.orValue([]))))
+        .map(w, {
+        'group': w.kind in ['CronJob', 'Job'] ? 'batch' : 'apps',
+        'resource': string(w.kind).lowerAscii() + 's',
+        'name': string(w.name),
+        'verb': variables.restarts && !(w.kind in ['CronJob', 'Job']) ? 'patch' : 'get'})
     - name: refusal
       expression: >-
         'user "' + request.userInfo.username + '" must be allowed to get each of: '
         + (variables.secretsAsked.map(name, 'secrets "' + name + '"')
         + variables.externalSecretsAsked.map(name, 'externalsecrets.external-secrets.io "' + name + '"')
-        + variables.workloadsAsked.map(w, w.kind.lowerAscii() + 's.apps "' + w.name + '"')).join(', ')
-        + (variables.restarts ? '; and to patch each workload, because rotation.restartOnChange is true' : '')
+        + variables.workloadsAsked.map(w, w.resource + '.' + w.group + ' "' + w.name + '"')).join(', ')
+        + (variables.workloadsAsked.exists(w, w.verb == 'patch') ? '; and to patch each workload of the group apps, because rotation.restartOnChange is true' : '')
   validations:
     - expression: >-
         size(variables.secretsAsked) == 0
@@ -79,97 +84,97 @@ spec:
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 0
-        || authorizer.group('apps').resource(variables.workloadsAsked[0].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[0].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[0].group).resource(variables.workloadsAsked[0].resource).namespace(request.namespace).name(variables.workloadsAsked[0].name).check(variables.workloadsAsked[0].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 1
-        || authorizer.group('apps').resource(variables.workloadsAsked[1].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[1].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[1].group).resource(variables.workloadsAsked[1].resource).namespace(request.namespace).name(variables.workloadsAsked[1].name).check(variables.workloadsAsked[1].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 2
-        || authorizer.group('apps').resource(variables.workloadsAsked[2].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[2].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[2].group).resource(variables.workloadsAsked[2].resource).namespace(request.namespace).name(variables.workloadsAsked[2].name).check(variables.workloadsAsked[2].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 3
-        || authorizer.group('apps').resource(variables.workloadsAsked[3].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[3].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[3].group).resource(variables.workloadsAsked[3].resource).namespace(request.namespace).name(variables.workloadsAsked[3].name).check(variables.workloadsAsked[3].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 4
-        || authorizer.group('apps').resource(variables.workloadsAsked[4].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[4].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[4].group).resource(variables.workloadsAsked[4].resource).namespace(request.namespace).name(variables.workloadsAsked[4].name).check(variables.workloadsAsked[4].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 5
-        || authorizer.group('apps').resource(variables.workloadsAsked[5].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[5].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[5].group).resource(variables.workloadsAsked[5].resource).namespace(request.namespace).name(variables.workloadsAsked[5].name).check(variables.workloadsAsked[5].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 6
-        || authorizer.group('apps').resource(variables.workloadsAsked[6].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[6].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[6].group).resource(variables.workloadsAsked[6].resource).namespace(request.namespace).name(variables.workloadsAsked[6].name).check(variables.workloadsAsked[6].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 7
-        || authorizer.group('apps').resource(variables.workloadsAsked[7].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[7].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[7].group).resource(variables.workloadsAsked[7].resource).namespace(request.namespace).name(variables.workloadsAsked[7].name).check(variables.workloadsAsked[7].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 8
-        || authorizer.group('apps').resource(variables.workloadsAsked[8].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[8].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[8].group).resource(variables.workloadsAsked[8].resource).namespace(request.namespace).name(variables.workloadsAsked[8].name).check(variables.workloadsAsked[8].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 9
-        || authorizer.group('apps').resource(variables.workloadsAsked[9].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[9].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[9].group).resource(variables.workloadsAsked[9].resource).namespace(request.namespace).name(variables.workloadsAsked[9].name).check(variables.workloadsAsked[9].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 10
-        || authorizer.group('apps').resource(variables.workloadsAsked[10].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[10].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[10].group).resource(variables.workloadsAsked[10].resource).namespace(request.namespace).name(variables.workloadsAsked[10].name).check(variables.workloadsAsked[10].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 11
-        || authorizer.group('apps').resource(variables.workloadsAsked[11].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[11].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[11].group).resource(variables.workloadsAsked[11].resource).namespace(request.namespace).name(variables.workloadsAsked[11].name).check(variables.workloadsAsked[11].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 12
-        || authorizer.group('apps').resource(variables.workloadsAsked[12].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[12].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[12].group).resource(variables.workloadsAsked[12].resource).namespace(request.namespace).name(variables.workloadsAsked[12].name).check(variables.workloadsAsked[12].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 13
-        || authorizer.group('apps').resource(variables.workloadsAsked[13].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[13].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[13].group).resource(variables.workloadsAsked[13].resource).namespace(request.namespace).name(variables.workloadsAsked[13].name).check(variables.workloadsAsked[13].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 14
-        || authorizer.group('apps').resource(variables.workloadsAsked[14].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[14].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[14].group).resource(variables.workloadsAsked[14].resource).namespace(request.namespace).name(variables.workloadsAsked[14].name).check(variables.workloadsAsked[14].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden
     - expression: >-
         size(variables.workloadsAsked) <= 15
-        || authorizer.group('apps').resource(variables.workloadsAsked[15].kind.lowerAscii() + 's').namespace(request.namespace).name(variables.workloadsAsked[15].name).check(variables.workloadVerb).allowed()
+        || authorizer.group(variables.workloadsAsked[15].group).resource(variables.workloadsAsked[15].resource).namespace(request.namespace).name(variables.workloadsAsked[15].name).check(variables.workloadsAsked[15].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
       reason: Forbidden

@@ -35,6 +35,10 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets]
     verbs: [get, list, watch]
+  # Watched only once a contract names one.
+  - apiGroups: [batch]
+    resources: [cronjobs, jobs]
+    verbs: [get, list, watch]
   # To see which Pods started before their Secret changed.
   - apiGroups: [""]
     resources: [pods]

@@ -63,14 +63,10 @@ async fn workload(
     namespace: &str,
     reference: &EffectiveWorkload<'_>,
 ) -> Lookup<WorkloadFacts> {
-    let resource = match reference.kind {
-        Some(WorkloadKind::Deployment) => "deployments",
-        Some(WorkloadKind::StatefulSet) => "statefulsets",
-        Some(WorkloadKind::DaemonSet) => "daemonsets",
-        // SHAPE has refused every other kind.
-        Some(WorkloadKind::Unknown(_)) | None => return Lookup::NotServed,
-    };
-    let path = format!("/apis/apps/v1/namespaces/{namespace}/{resource}");
+    // Validation has refused every unknown kind.
+    let resource = reference.kind.and_then(|kind| Some((kind.api_version(), kind.plural()?)));
+    let Some((api_version, plural)) = resource else { return Lookup::NotServed };
+    let path = format!("/apis/{api_version}/namespaces/{namespace}/{plural}");
     let found = objects::read(client, &path, reference.name.unwrap_or_default()).await;
     found.map(|object| WorkloadFacts::of_object(&object))
 }

@@ -13,6 +13,7 @@ pub mod json;
 pub mod name;
 pub mod pem;
 pub mod rfc3339;
+pub mod shell;
 pub mod uri;
 
 pub use name::{dns_label, dns_subdomain, qualified_name, secret_key};

@@ -203,14 +203,16 @@ mod tests {
             violation("a", ViolationRule::MaxLength),
             violation("B", ViolationRule::NonEmpty),
         ];
-        let finding = |container: &str, key: Option<&str>, reason| state::WorkloadFinding {
-            kind: "Deployment".into(),
-            name: "web".into(),
-            container: container.into(),
-            key: key.map(str::to_owned),
-            reason,
-            fault: "m".into(),
-        };
+        let finding =
+            |container: &str, key: Option<&str>, reason: WorkloadFindingReason| state::WorkloadFinding {
+                kind: "Deployment".into(),
+                name: "web".into(),
+                container: container.into(),
+                key: key.map(str::to_owned),
+                reason,
+                fault: "m".into(),
+                remedy: reason.next_step(),
+            };
         found.workload_findings = vec![
             finding("b", Some("a"), WorkloadFindingReason::Shadowed),
             finding("b", None, WorkloadFindingReason::ContainerNotFound),

@@ -6,24 +6,24 @@ closed_words! {
     /// The six conditions of a contract, in the order in which Ready looks for its reason.
     pub enum ContractCondition {
         /// True: the Secret named by `spec.secretRef` was read. False: it does not exist.
-        /// Unknown: it could not be read, or was not looked for yet. Always counts in Ready.
+        /// Unknown: it could not be read, or was not evaluated yet. Always counts in Ready.
         SecretExists,
-        /// True: every key rule holds, or there are none. False: a required key is missing or a present key breaks a
-        /// rule. Unknown: there is no Secret to judge, or its content could not be evaluated. Always counts in Ready.
+        /// True: every key rule holds, or there are none. False: the Secret has the wrong type, a required key is missing, or
+        /// a present key breaks a rule. Unknown: there is no Secret, or its content could not be evaluated. Always counts in Ready.
         KeysValid,
-        /// True: the ExternalSecret is ready and produces this very Secret, or none is declared (NotConfigured).
-        /// False: it is missing, going, not ready, produces something else, or the Secret is gone or not its own.
-        /// Unknown: it or the Secret cannot be read, or its report is missing or out of date. Counts in Ready only
+        /// True: the ExternalSecret is ready and produces this Secret, or none is declared (NotConfigured).
+        /// False: it is missing, being deleted, not ready, or produces another Secret, or the Secret is missing or not owned by it.
+        /// Unknown: it or the Secret cannot be read, or its status is missing or out of date. Counts in Ready only
         /// with `policy.requireExternalSecretReady`.
         ExternalSecretReady,
         /// True: the pod template of every declared workload references each required key in every selected container,
         /// or no workload is declared (NotConfigured). It does not say that pods run. False: a workload is missing,
-        /// going, lacks a reference, or cannot start its containers with this Secret. Unknown: a workload cannot be read. Counts in Ready only with
+        /// being deleted, lacks a reference, or cannot start its containers with this Secret. Unknown: a workload cannot be read. Counts in Ready only with
         /// `policy.requireWorkloadReference`.
         WorkloadsConfigured,
         /// True: the rotation time declared on the Secret is within `rotation.maxAge`, or there is no limit
-        /// (NotConfigured). False: it is older, missing, malformed, or in the future. Unknown: there is no Secret to
-        /// look at. Counts in Ready only with `policy.requireRotationPolicy`.
+        /// (NotConfigured). False: it is older, missing, malformed, or in the future. Unknown: there is no
+        /// Secret. Counts in Ready only with `policy.requireRotationPolicy`.
         RotationPolicySatisfied,
         /// True: every condition that counts is True for the current generation. False: at least one that counts is
         /// False, or the spec is invalid. Unknown: none is False, but at least one that counts is Unknown or belongs
@@ -52,41 +52,44 @@ closed_words! {
         /// True: the contract does not configure this optional check, so it cannot fail.
         NotConfigured,
         /// Ready False, the others Unknown: the stored spec breaks a rule that admission would refuse today. Nothing is
-        /// checked until the spec is mended.
+        /// checked until the spec is fixed.
         InvalidSpec
             => "correct the fields that are named; covenant check finds all faults before they are applied",
         /// Unknown: the spec asks for something that this version does not know, for example a newer format.
-        NotSupported => "use words that this version knows, or update Covenant",
+        NotSupported => "use values that this version supports, or update Covenant",
         /// Unknown: the API server does not let Covenant read the object that is declared. This says nothing about the
         /// object; bind the role that allows the read.
         AccessDenied
             => "an administrator can bind the ClusterRole covenant-controller-secrets in this namespace",
-        /// Unknown: the API server could not be asked, or answered with an error. It is tried again.
-        APIError => "it is tried again; if this stays, the controller's log says more",
+        /// Unknown: the API server could not be reached, or returned an error. The request is retried.
+        APIError => "it is retried; if this persists, see the controller's log",
         /// Unknown, and only in the answer of `covenant check`, never in a cluster: what the contract declares is not
         /// among the files that were given, so nothing is known of it; or it lacks what only a cluster writes.
         NotInInput => "give it to covenant check too, or let --server look it up in your cluster",
         /// SecretExists True: the Secret was read.
         SecretFound,
-        /// SecretExists True: the Secret was read but is being deleted. Its content is judged until it is gone.
+        /// SecretExists True: the Secret was read but is being deleted. Its content is evaluated until it is gone.
         SecretTerminating => "create it again when it is gone",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
         SecretNotFound => "create it or correct spec.secretRef.name",
         /// KeysValid True: every declared key rule holds for the Secret that was read.
         RulesSatisfied,
-        /// KeysValid True: the contract declares no key rules; only the Secret's existence is asked for.
+        /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
         NoRules,
         /// KeysValid False: required keys are missing, or present keys break a rule. `status.missingKeys` and
         /// `status.violations` name them.
         KeysInvalid => "correct the Secret where it is made, or the rules",
         /// KeysValid Unknown: a pattern or format had to read more than the limits allow, and nothing else of the
-        /// contract is definitely broken. WorkloadsConfigured Unknown: a pod template has so many entries that judging it
-        /// would hold up other contracts.
+        /// contract is definitely broken. WorkloadsConfigured Unknown: a pod template has so many entries that evaluating it
+        /// would delay other contracts.
         EvaluationLimitExceeded => "simplify the patterns or shorten the values",
         /// KeysValid Unknown: the Secret has a type that this installation does not evaluate, for example a service
         /// account token.
         TypeNotPermitted => "name a Secret of another type",
+        /// KeysValid False: the Secret does not have the type in `spec.secretRef.type`. Kubernetes does not let the type
+        /// of an existing Secret change.
+        TypeMismatch => "delete the Secret and create it with that type, or correct spec.secretRef.type",
         /// ExternalSecretReady True: the ExternalSecret reports Ready for its current generation and produces this
         /// Secret.
         ExternalSecretReady,
@@ -97,7 +100,7 @@ closed_words! {
         /// ExternalSecretReady False: the ExternalSecret is being deleted.
         ExternalSecretTerminating
             => "create it again when it is gone, or correct spec.externalSecretRef.name",
-        /// ExternalSecretReady Unknown: its report is for an older generation, is overdue, or cannot be understood.
+        /// ExternalSecretReady Unknown: its status is for an older generation, is overdue, or cannot be parsed.
         ExternalSecretStale => "check that the External Secrets Operator is running and supported",
         /// ExternalSecretReady False: the ExternalSecret is set to produce another Secret, or none.
         TargetMismatch
@@ -140,18 +143,24 @@ closed_words! {
 }
 
 closed_words! {
-    /// What a present key breaks: the field of its rule, or `representation`.
+    /// What a present key breaks: the field of its rule, `representation` or `plausibility`.
     pub enum ViolationRule {
+        /// The rule `forbiddenPattern`: the value matches.
+        ForbiddenPattern = "forbiddenPattern",
         /// The rule `format`: the value is not what the format asks for.
         Format = "format",
         /// The rule `maxLength`: the decoded value has more bytes.
         MaxLength = "maxLength",
         /// The rule `minLength`: the decoded value has fewer bytes.
         MinLength = "minLength",
+        /// The rule `minValidity`: a certificate in the value expires sooner, or the value has no readable certificate.
+        MinValidity = "minValidity",
         /// The rule `nonEmpty`: the decoded value has no bytes. No other rule of the key is reported beside it.
         NonEmpty = "nonEmpty",
         /// The rule `pattern`: the value does not match.
         Pattern = "pattern",
+        /// `policy.requirePlausibleValues`: the value is almost certainly a mistake, such as a placeholder.
+        Plausibility = "plausibility",
         /// No field: the value cannot be given to a container as an environment variable, though a declared workload
         /// takes it as one, because it holds a zero byte or has more than 128 KiB with the name of the variable.
         Representation = "representation",
@@ -173,6 +182,13 @@ closed_words! {
         PatternMismatch,
         /// The value holds a zero byte or is too long, and cannot be an environment variable.
         NotRepresentable => "consume it as a file of a volume",
+        /// The value matches `forbiddenPattern`.
+        PatternForbidden,
+        /// A certificate in the value is not valid for another `minValidity`, or the value has no readable certificate.
+        ValidityTooShort => "renew the certificate",
+        /// The value is SOPS ciphertext, a placeholder, a single line that ends in a line break, or an expired or
+        /// mismatched certificate, and `policy.requirePlausibleValues` is true.
+        Implausible => "correct the value where the Secret is made",
     }
 }
 
@@ -180,6 +196,9 @@ impl ViolationRule {
     /// The reason that an entry for this rule carries.
     pub const fn reason(self) -> ViolationReason {
         match self {
+            Self::ForbiddenPattern => ViolationReason::PatternForbidden,
+            Self::MinValidity => ViolationReason::ValidityTooShort,
+            Self::Plausibility => ViolationReason::Implausible,
             Self::Format => ViolationReason::FormatInvalid,
             Self::MaxLength => ViolationReason::TooLong,
             Self::MinLength => ViolationReason::TooShort,
@@ -205,11 +224,14 @@ closed_words! {
         MandatoryReference => "mark the reference as optional, or require the key",
         /// The volumes and mounts of a container contradict each other or its variables, so it cannot start.
         MountFails => "correct the volumes and volumeMounts of the pod template",
+        /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
+        NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson",
         /// A required key is referenced only in ways that are marked optional, so the container would start without it.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",
-        /// No reference of the container brings the required key to it.
+        /// No reference of the container brings the required key to it. With `consumption: ImagePull`: the pod template
+        /// does not list the Secret in `imagePullSecrets`.
         ReferenceMissing
             => "bring it there with secretKeyRef, envFrom or a volume, or list only the containers that need the \
                 Secret in spec.workloadRefs[].containers",

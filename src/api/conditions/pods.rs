@@ -4,7 +4,7 @@ use super::ConditionStatus;
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// The condition that a contract has if it names workloads.
+    /// The condition that a contract has if it names a workload that can be restarted.
     pub enum PodsCondition {
         /// True: no Pod of the declared workloads runs with replaced content of the Secret. False: some do, or a restart
         /// has not finished. Unknown: Covenant cannot tell. Never counts in Ready.
@@ -18,7 +18,7 @@ closed_words! {
         /// False: the rollout that Covenant started makes no progress. The contract's other workloads are not restarted
         /// until it finishes or the Secret changes again.
         RolloutStuck => "find out why the new Pods are not available; if the new content is the cause, correct the Secret",
-        /// False: somebody removed Covenant's annotation from the pod template before all Pods were replaced. Covenant
+        /// False: Covenant's annotation was removed from the pod template before all Pods were replaced. Covenant
         /// does not try again for this change.
         RestartReverted => "restart the workload yourself",
         /// False: Pods are outdated, and a restart is not possible or would do harm. The message says why, and what to do.

@@ -12,13 +12,15 @@ use crate::api::raw::{self, Indexed};
 use crate::api::words::open_words;
 
 /// The values that `spec.workloadRefs[].apiVersion` may have.
-pub const WORKLOAD_API_VERSIONS: &[&str] = &["apps/v1"];
+pub const WORKLOAD_API_VERSIONS: &[&str] = &["apps/v1", "batch/v1"];
 
 /// A contract's `spec` with every default filled in.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveContract<'a> {
     /// `secretRef.name`; absent only in an invalid contract.
     pub secret_name: Option<&'a str>,
+    /// `secretRef.type`; none = any type.
+    pub secret_type: Option<&'a str>,
     /// `requiredKeys` in written order.
     pub keys: Vec<EffectiveKey<'a>>,
     /// `externalSecretRef`, if declared.
@@ -54,8 +56,12 @@ pub struct EffectiveKey<'a> {
     pub max_length: Option<i64>,
     /// Go regular expression that must match somewhere in the value; none = no rule.
     pub pattern: Option<&'a str>,
+    /// Go regular expression that must match nowhere in the value; none = no rule.
+    pub forbidden_pattern: Option<&'a str>,
     /// The value's format, by default None.
     pub format: Format<'a>,
+    /// Go duration for which every certificate in the value must still be valid, as written; none = no rule.
+    pub min_validity: Option<&'a str>,
     /// The environment variable the key must arrive in; none = no mapping.
     pub env_name: Option<&'a str>,
 }
@@ -74,7 +80,7 @@ pub struct EffectiveExternalSecret<'a> {
 pub struct EffectiveWorkload<'a> {
     /// Place in the written list.
     pub index: usize,
-    /// `apps/v1`; absent only in an invalid contract.
+    /// `apps/v1` or `batch/v1`; absent only in an invalid contract.
     pub api_version: Option<&'a str>,
     /// The workload's kind; absent only in an invalid contract.
     pub kind: Option<WorkloadKind<'a>>,
@@ -90,6 +96,7 @@ pub struct EffectiveWorkload<'a> {
 
 /// Which optional checks count in Ready.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the API")]
 pub struct EffectivePolicy {
     /// ExternalSecretReady counts.
     pub require_external_secret_ready: bool,
@@ -97,6 +104,8 @@ pub struct EffectivePolicy {
     pub require_workload_reference: bool,
     /// RotationPolicySatisfied counts.
     pub require_rotation_policy: bool,
+    /// An implausible value makes KeysValid False, instead of a note.
+    pub require_plausible_values: bool,
 }
 
 open_words! {
@@ -122,6 +131,8 @@ open_words! {
         Volume = "Volume",
         /// Either way, key by key.
         Any = "Any",
+        /// The kubelet pulls the Pod's images with it; no container needs it.
+        ImagePull = "ImagePull",
     }
 }
 
@@ -134,6 +145,34 @@ open_words! {
         StatefulSet = "StatefulSet",
         /// A DaemonSet.
         DaemonSet = "DaemonSet",
+        /// A CronJob.
+        CronJob = "CronJob",
+        /// A Job.
+        Job = "Job",
+    }
+}
+
+impl WorkloadKind<'_> {
+    /// Whether its Pods run to completion. Each run reads the Secret anew, so it is never restarted.
+    pub const fn is_batch(self) -> bool {
+        matches!(self, Self::CronJob | Self::Job)
+    }
+
+    /// The group and version that serve a known kind.
+    pub const fn api_version(self) -> &'static str {
+        if self.is_batch() { "batch/v1" } else { "apps/v1" }
+    }
+
+    /// The resource of a known kind: `deployments`.
+    pub const fn plural(self) -> Option<&'static str> {
+        match self {
+            Self::Deployment => Some("deployments"),
+            Self::StatefulSet => Some("statefulsets"),
+            Self::DaemonSet => Some("daemonsets"),
+            Self::CronJob => Some("cronjobs"),
+            Self::Job => Some("jobs"),
+            Self::Unknown(_) => None,
+        }
     }
 }
 
@@ -157,6 +196,7 @@ impl<'a> EffectiveContract<'a> {
         let policy = raw::object(spec, "policy");
         Self {
             secret_name: raw::text(raw::object(spec, "secretRef"), "name"),
+            secret_type: raw::text(raw::object(spec, "secretRef"), "type"),
             keys: raw::items(spec, "requiredKeys")
                 .take(limits::KEYS)
                 .filter_map(EffectiveKey::of_item)
@@ -181,6 +221,7 @@ impl<'a> EffectiveContract<'a> {
                     .unwrap_or(false),
                 require_workload_reference: raw::flag(policy, "requireWorkloadReference").unwrap_or(false),
                 require_rotation_policy: raw::flag(policy, "requireRotationPolicy").unwrap_or(false),
+                require_plausible_values: raw::flag(policy, "requirePlausibleValues").unwrap_or(false),
             },
         }
     }
@@ -203,12 +244,19 @@ impl<'a> EffectiveKey<'a> {
             max_length: raw::integer(key, "maxLength"),
             pattern: raw::text(key, "pattern"),
             format: raw::text(key, "format").map_or(Format::None, Format::from_word),
+            forbidden_pattern: raw::text(key, "forbiddenPattern"),
+            min_validity: raw::text(key, "minValidity"),
             env_name: raw::text(key, "envName"),
         })
     }
 }
 
 impl<'a> EffectiveWorkload<'a> {
+    /// Whether its Pods can run on with replaced content: only such a workload counts in PodsCurrent and is restarted.
+    pub fn is_restartable(&self) -> bool {
+        !self.kind.is_some_and(WorkloadKind::is_batch) && self.consumption != Consumption::ImagePull
+    }
+
     fn of_item(item: Indexed<&'a Value>) -> Option<Self> {
         let workload = Some(item.value);
         item.value.is_object().then(|| Self {

@@ -39,7 +39,7 @@ pub mod limits {
     pub const STATUS_FINDINGS: usize = 64;
 }
 
-/// The rules that a Secret must satisfy, and what else must be true of it.
+/// The rules that a Secret must satisfy.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -53,8 +53,8 @@ pub mod limits {
     namespaced,
     status = "SecretContractStatus",
     doc = "A contract about one Secret of its namespace: which keys it must hold and what their values must look like, \
-           which ExternalSecret produces it, which workloads must consume it, and how old it may be. Whether it is \
-           kept stands in the condition Ready.",
+           which ExternalSecret produces it, which workloads must consume it, and how old it may be. The condition \
+           Ready reports the result.",
     printcolumn(
         name = "Ready",
         type_ = "string",
@@ -84,10 +84,10 @@ pub mod limits {
 )]
 pub struct SecretContractSpec {
     /// The Secret that the contract is about, in the contract's own namespace. Required. Counts in Ready through
-    /// SecretExists. It may be changed later; many contracts may name one Secret, and each is judged alone.
+    /// SecretExists. Mutable. Several contracts may name one Secret; each is evaluated independently.
     pub secret_ref: SecretRef,
     /// The rules of the Secret's keys, at most 256, each `name` once. Omitted or empty: the Secret only has to exist.
-    /// Counts in Ready through KeysValid. Keys of the Secret that no rule names are not judged.
+    /// Counts in Ready through KeysValid. Keys of the Secret that no rule names are not checked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = limits::KEYS),
@@ -110,15 +110,14 @@ pub struct SecretContractSpec {
         )
     )]
     pub workload_refs: Vec<WorkloadRef>,
-    /// How workloads would be changed to consume the Secret. Omitted: not at all. No effect on Ready.
+    /// Reserved for adding the Secret to workloads. Omitted: workloads are not changed. No effect on Ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub injection: Option<Injection>,
     /// How old the Secret's content may be, and whether a change restarts workloads. Omitted: RotationPolicySatisfied is
     /// True with reason NotConfigured. Counts in Ready only with `policy.requireRotationPolicy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotation: Option<Rotation>,
-    /// Which of the optional checks count in Ready. Omitted: none of them does; their conditions are reported all the
-    /// same.
+    /// Which of the optional checks count in Ready. Omitted: none. Their conditions are reported either way.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<Policy>,
 }
@@ -131,6 +130,11 @@ pub struct SecretRef {
     /// SecretExists and Ready are False.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
+    /// The type that the Secret must have, for example `kubernetes.io/dockerconfigjson`. A Secret without a type has
+    /// `Opaque`. Omitted: any type. Another type makes KeysValid False.
+    #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub type_: Option<String>,
 }
 
 /// The rules of one key of the Secret.
@@ -142,19 +146,19 @@ pub struct RequiredKey {
     #[schemars(length(min = 1, max = limits::KEY_NAME_BYTES))]
     pub name: String,
     /// Whether the key must be present. Omitted: true. An absent key then makes KeysValid False; with false an absent
-    /// key is skipped, but a present one is still judged by all its rules.
+    /// key is skipped, but a present one must still satisfy all its rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub required: Option<bool>,
-    /// Whether a present key must hold at least one byte. Omitted: true. Nothing is trimmed: a blank is a byte. May not
-    /// be true together with `maxLength: 0`. An empty value makes KeysValid False and is not judged further.
+    /// Whether a present key must hold at least one byte. Omitted: true. Nothing is trimmed: a space counts. May not
+    /// be true together with `maxLength: 0`. An empty value makes KeysValid False, and its other rules are skipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub non_empty: Option<bool>,
-    /// Fewest bytes of the decoded value, 0 to 1048576 and no more than `maxLength`. Omitted: no lower bound. A shorter
+    /// Minimum length of the decoded value in bytes, 0 to 1048576 and no more than `maxLength`. Omitted: no lower bound. A shorter
     /// value makes KeysValid False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = limits::VALUE_BYTES))]
     pub min_length: Option<i64>,
-    /// Most bytes of the decoded value, 0 to 1048576 and no less than `minLength`; 0 needs `nonEmpty: false`. Omitted:
+    /// Maximum length of the decoded value in bytes, 0 to 1048576 and no less than `minLength`; 0 needs `nonEmpty: false`. Omitted:
     /// no upper bound. A longer value makes KeysValid False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = limits::VALUE_BYTES))]
@@ -165,16 +169,27 @@ pub struct RequiredKey {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::PATTERN_BYTES))]
     pub pattern: Option<String>,
+    /// Regular expression in Go syntax that must match nowhere in the decoded value, for example `^sk_test_`. 1 to 1024
+    /// bytes. Omitted: no rule. A value that matches makes KeysValid False; one larger than 1 MiB is not read and makes
+    /// it Unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = limits::PATTERN_BYTES))]
+    pub forbidden_pattern: Option<String>,
     /// What the decoded value must be: None (anything), JSON (valid JSON, scalars included), URI (an absolute URI with
     /// a scheme; nothing is fetched), or PEM (one or more PEM blocks and nothing else). Omitted: None. A value that is
     /// not valid makes KeysValid False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = Format::VALUES))]
     pub format: Option<String>,
+    /// How long every PEM certificate in the value must still be valid: a Go duration such as `720h`, from `0s` (not
+    /// expired) to 87600h, ten years. Not with the formats JSON and URI. Omitted: no rule. KeysValid turns False when a
+    /// certificate has less time left, even if the Secret does not change, and if the value has no readable certificate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub min_validity: Option<String>,
     /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`;
     /// at most 253 characters; unique in the list, also against keys whose own name is used as the variable. Omitted: any
-    /// variable will do, through `envFrom` one with a portable name. Counts only in WorkloadsConfigured, and not where a
-    /// mounted file will do.
+    /// variable is accepted. Counts only in WorkloadsConfigured, and not where a mounted file satisfies the contract.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::ENV_NAME_BYTES))]
     pub env_name: Option<String>,
@@ -185,7 +200,7 @@ pub struct RequiredKey {
 #[serde(rename_all = "camelCase")]
 pub struct ExternalSecretRef {
     /// Name of the ExternalSecret in the contract's namespace. Required; a DNS subdomain of at most 253 characters. It
-    /// must produce the very Secret that `secretRef` names, or ExternalSecretReady is False.
+    /// must produce the Secret that `secretRef` names, or ExternalSecretReady is False.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
     /// Group and version of the ExternalSecret, for example `external-secrets.io/v1`. Required; one of the versions
@@ -198,14 +213,15 @@ pub struct ExternalSecretRef {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct WorkloadRef {
-    /// Group and version of the workload. Required; `apps/v1`.
+    /// Group and version of the workload. Required; `batch/v1` for a CronJob or Job, else `apps/v1`.
     #[schemars(extend("enum" = effective::WORKLOAD_API_VERSIONS))]
     pub api_version: String,
-    /// Kind of the workload. Required; Deployment, StatefulSet or DaemonSet.
+    /// Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or Job. CronJobs and Jobs are checked
+    /// and never restarted.
     #[schemars(extend("enum" = WorkloadKind::VALUES))]
     pub kind: String,
     /// Name of the workload in the contract's namespace. Required; a DNS subdomain of at most 253 characters. While it
-    /// does not exist WorkloadsConfigured is False.
+    /// does not exist WorkloadsConfigured is False, except for a Job: finished Jobs are usually deleted.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
     /// The containers that must receive every required key, 1 to 32 names, each once. Omitted: every regular container.
@@ -217,18 +233,18 @@ pub struct WorkloadRef {
         extend("x-kubernetes-list-type" = "set")
     )]
     pub containers: Vec<String>,
-    /// Whether init containers, native sidecars among them, are judged too: all of them, or those that `containers`
+    /// Whether init containers, including native sidecars, are checked too: all of them, or those that `containers`
     /// lists. Omitted: false; listing an init container then makes WorkloadsConfigured False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_init_containers: Option<bool>,
-    /// How the containers must consume the Secret: EnvVars (environment variables), Volume (mounted files), or Any
-    /// (either way, key by key). Omitted: Any. Decides WorkloadsConfigured.
+    /// How the workload must consume the Secret: EnvVars (environment variables), Volume (mounted files), Any (either
+    /// of these, key by key), or ImagePull (listed in `imagePullSecrets`; never restarted). Omitted: Any. Decides WorkloadsConfigured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = Consumption::VALUES))]
     pub consumption: Option<String>,
 }
 
-/// How workloads would be changed to consume the Secret.
+/// Reserved for adding the Secret to workloads.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Injection {
@@ -243,11 +259,11 @@ pub struct Injection {
 #[serde(rename_all = "camelCase")]
 pub struct Rotation {
     /// Whether the workloads of `workloadRefs` are restarted when a key of `requiredKeys` changes, or any key if there are
-    /// none. Omitted: false. True needs `workloadRefs`, and the right to patch them. No effect on Ready: see PodsCurrent.
+    /// none. Omitted: false. True needs `workloadRefs`, and permission to patch them. No effect on Ready: see PodsCurrent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart_on_change: Option<bool>,
     /// How long after its declared rotation time the content may be used: a Go duration such as `720h` or `24h30m`
-    /// (days and weeks are not units of it), longer than zero and at most 87600h, ten years. Omitted: no limit. An older
+    /// (it has no unit for days or weeks), longer than zero and at most 87600h, ten years. Omitted: no limit. An older
     /// Secret makes RotationPolicySatisfied False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
@@ -273,4 +289,10 @@ pub struct Policy {
     /// Whether RotationPolicySatisfied counts in Ready. Omitted: false. True needs `rotation.maxAge`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_rotation_policy: Option<bool>,
+    /// Whether an implausible value makes KeysValid False, which also blocks restarts: SOPS ciphertext, a placeholder
+    /// such as `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, and an expired or mismatched
+    /// certificate in a TLS Secret. Applies to the keys of `requiredKeys`, or to all keys if there are none. Omitted:
+    /// false; such values get a note.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub require_plausible_values: Option<bool>,
 }

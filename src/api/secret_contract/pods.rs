@@ -56,7 +56,7 @@ pub struct WorkloadStatus {
     /// One of the reasons of the condition PodsCurrent.
     #[schemars(length(max = 64))]
     pub reason: String,
-    /// What a person should know.
+    /// Human-readable details.
     #[schemars(length(max = 1024))]
     pub message: String,
     /// The last restart that Covenant started for this contract.
@@ -94,14 +94,14 @@ pub struct Restart {
     pub progress_time: Timestamp,
 }
 
-/// How far a restart is.
+/// The progress of a restart.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub enum RestartState {
     /// Pods are being replaced.
     Running,
     /// The rollout has missed its progress deadline. It can still finish.
     Stuck,
-    /// Somebody removed the annotation before the rollout finished.
+    /// The annotation was removed before the rollout finished.
     Reverted,
     /// All Pods are new and available. A word of a later version reads as this, which causes no action.
     #[default]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{Content, WorkloadStatus, limits};
 use crate::api::conditions::Condition;
 
-/// The last evaluation of the contract, written by Covenant alone.
+/// The last evaluation of the contract, written only by Covenant.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SecretContractStatus {
@@ -18,34 +18,35 @@ pub struct SecretContractStatus {
     /// The Secret exactly as it was read for this evaluation. Absent while there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_secret: Option<ObservedSecret>,
-    /// When something new was last evaluated, or a scheduled check was last made.
+    /// When the result last changed, or the last periodic check ran.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub last_checked_time: Option<String>,
     /// The required keys that the Secret does not have, sorted; at most 64 of them.
     #[schemars(length(max = limits::STATUS_FINDINGS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub missing_keys: Vec<String>,
-    /// How many required keys are missing, also beyond those listed.
+    /// How many required keys are missing, including those not listed.
     #[schemars(range(min = 0))]
     pub missing_key_count: i64,
     /// The present keys that break a rule, one entry for each key and rule, sorted; at most 64 of them.
     #[schemars(length(max = limits::STATUS_FINDINGS), extend("x-kubernetes-list-type" = "atomic"))]
     pub violations: Vec<Violation>,
-    /// How many violations there are, also beyond those listed.
+    /// How many violations there are, including those not listed.
     #[schemars(range(min = 0))]
     pub violation_count: i64,
     /// The containers that do not consume the Secret as the contract asks or cannot start, sorted; at most 64 entries.
     #[schemars(length(max = limits::STATUS_FINDINGS), extend("x-kubernetes-list-type" = "atomic"))]
     pub workload_findings: Vec<WorkloadFinding>,
-    /// How many workload findings there are, also beyond those listed.
+    /// How many workload findings there are, including those not listed.
     #[schemars(range(min = 0))]
     pub workload_finding_count: i64,
-    /// Whether one of the lists above was cut at 64 entries.
+    /// Whether one of the lists above was truncated to 64 entries.
     pub truncated: bool,
     /// What the controller knows of the Secret's content. Only for a contract that names workloads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content: Option<Content>,
-    /// For each entry of `spec.workloadRefs`, whether its Pods have that content.
+    /// For each entry of `spec.workloadRefs`, whether its Pods have that content. CronJobs, Jobs and workloads with
+    /// `consumption: ImagePull` are left out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::WORKLOADS), extend("x-kubernetes-list-type" = "atomic"))]
     pub workloads: Vec<WorkloadStatus>,
@@ -68,7 +69,7 @@ pub struct ObservedSecret {
     /// UID of the Secret; it changes when the Secret is replaced.
     #[schemars(length(max = 128))]
     pub uid: String,
-    /// The resource version whose content was judged.
+    /// The resource version whose content was evaluated.
     #[schemars(length(max = 128))]
     pub resource_version: String,
 }
@@ -80,14 +81,15 @@ pub struct Violation {
     /// The key in the Secret's data.
     #[schemars(length(max = 253))]
     pub key: String,
-    /// The rule that is broken: nonEmpty, minLength, maxLength, pattern or format, or representation for a value that
-    /// cannot be an environment variable.
+    /// The rule that is broken: nonEmpty, minLength, maxLength, pattern, forbiddenPattern, format or minValidity;
+    /// representation for a value that cannot be an environment variable; plausibility for
+    /// `policy.requirePlausibleValues`.
     #[schemars(length(max = 63))]
     pub rule: String,
-    /// One word from a closed list that says why, for tools.
+    /// Machine-readable reason; `covenant explain` describes it.
     #[schemars(length(max = 64))]
     pub reason: String,
-    /// What a person should know. It never holds any part of the value.
+    /// Human-readable details. They never contain any part of the value.
     #[schemars(length(max = 1024))]
     pub message: String,
 }
@@ -102,17 +104,17 @@ pub struct WorkloadFinding {
     /// Name of the workload.
     #[schemars(length(max = 253))]
     pub name: String,
-    /// Name of the container; empty where the pod template has none at all.
+    /// Name of the container; empty if the finding is about the whole pod template.
     #[schemars(length(max = 63))]
     pub container: String,
     /// The key that the finding is about; absent when it is about the container itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]
     pub key: Option<String>,
-    /// One word from a closed list that says why, for tools.
+    /// Machine-readable reason; `covenant explain` describes it.
     #[schemars(length(max = 64))]
     pub reason: String,
-    /// What a person should know, with the next step where there is one.
+    /// Human-readable details, with the next step if there is one.
     #[schemars(length(max = 1024))]
     pub message: String,
 }

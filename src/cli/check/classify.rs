@@ -13,13 +13,15 @@ use crate::rules::suggestion::nearest;
 
 /// The kinds that contracts may refer to: the built-in ones in the version that API
 /// servers serve, the others in any version of their group.
-const FACTS: [(&str, &str); 6] = [
+const FACTS: [(&str, &str); 8] = [
     ("v1", "Secret"),
     ("bitnami.com/", "SealedSecret"),
     ("external-secrets.io/", "ExternalSecret"),
     ("apps/v1", "Deployment"),
     ("apps/v1", "StatefulSet"),
     ("apps/v1", "DaemonSet"),
+    ("batch/v1", "CronJob"),
+    ("batch/v1", "Job"),
 ];
 
 /// What an object is for `check`.

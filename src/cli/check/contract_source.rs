@@ -13,7 +13,9 @@ use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::cli::input::object::{Object, Place};
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Lookup, WorkloadFacts};
-use crate::rules::secret_contract::state::{Report, Verdict, WorkloadFinding, counts, workload_doubt};
+use crate::rules::secret_contract::state::{
+    Report, Verdict, WorkloadFinding, counts, is_deleted_job, workload_doubt,
+};
 use crate::rules::suggestion;
 
 /// What to do where the input does not have what a contract refers to.
@@ -254,8 +256,8 @@ impl<'a> ContractSource<'a> {
 
     fn place_of_container(self, workload: &Object, name: &str) -> String {
         for list in ["containers", "initContainers"] {
-            let path = ["spec", "template", "spec", list];
-            let containers = workload.at(path).and_then(Value::as_array);
+            let path = [WorkloadFacts::pod_spec_path(workload.kind()), &[list]].concat();
+            let containers = workload.at(path.iter().copied()).and_then(Value::as_array);
             let mut containers = containers.into_iter().flatten();
             if let Some(index) = containers.position(|container| container["name"] == name) {
                 let index = index.to_string();
@@ -272,6 +274,7 @@ impl<'a> ContractSource<'a> {
         for (reference, lookup) in self.contract.workloads.iter().zip(self.workloads) {
             let (kind, name, line) = self.workload(reference);
             let gone = match lookup {
+                _ if is_deleted_job(reference, lookup) => None,
                 Lookup::Absent => Some("does not exist"),
                 Lookup::Found(workload) if workload.terminating => Some("is being deleted"),
                 _ => None,
@@ -286,7 +289,7 @@ impl<'a> ContractSource<'a> {
                 let remedy = if self.generated().is_some() {
                     "first give the contract the generated name"
                 } else {
-                    found.reason.next_step()
+                    found.remedy
                 };
                 let place = source.map(|source| self.place_of_container(source, &found.container));
                 let remedy = also(remedy, &place.unwrap_or_default());

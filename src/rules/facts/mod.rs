@@ -95,6 +95,8 @@ pub struct ContractFacts {
     pub sealed_keys: Option<BTreeSet<String>>,
     /// Likewise of a Secret that an ExternalSecret of the files will make.
     pub produced_keys: Option<BTreeSet<String>>,
+    /// The type that the Secret will have, where files hold only what it is made from and that tells the type.
+    pub future_type: Option<String>,
 }
 
 impl ContractFacts {
@@ -107,6 +109,7 @@ impl ContractFacts {
             workloads: Vec::new(),
             sealed_keys: None,
             produced_keys: None,
+            future_type: None,
         }
     }
 }

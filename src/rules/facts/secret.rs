@@ -51,6 +51,9 @@ impl SecretFacts {
     /// The type of a Secret that names none.
     pub const DEFAULT_TYPE: &'static str = "Opaque";
 
+    /// The types that the kubelet pulls images with. It ignores a pull Secret of any other type.
+    pub const PULL_TYPES: [&'static str; 2] = ["kubernetes.io/dockerconfigjson", "kubernetes.io/dockercfg"];
+
     /// The value of a key, if the Secret has the key.
     pub fn value(&self, key: &str) -> Option<&[u8]> {
         self.data.get(key).map(SecretBytes::expose)

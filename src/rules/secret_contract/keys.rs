@@ -1,6 +1,8 @@
-//! SHAPE of one entry of `requiredKeys`: its name, its bounds, its pattern.
+//! SHAPE of one entry of `requiredKeys`: its name, bounds, patterns and validity.
 
-use crate::api::secret_contract::effective::EffectiveKey;
+use super::duration::{self, Zero};
+use crate::api::Message;
+use crate::api::secret_contract::effective::{EffectiveKey, Format};
 use crate::format::secret_key;
 use crate::go::regexp;
 use crate::rules::field::FieldPath;
@@ -26,8 +28,19 @@ pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
         }
     }
     bounds(key, findings);
-    if let Some(pattern) = key.pattern {
-        check_pattern(key, pattern, findings);
+    for (field, pattern) in [("pattern", key.pattern), ("forbiddenPattern", key.forbidden_pattern)] {
+        if let Some(pattern) = pattern {
+            check_pattern(pattern, || path(key).child(field), findings);
+        }
+    }
+    if let Some(validity) = key.min_validity {
+        let (rule, field) = (RuleId::ContractMinValidity, || path(key).child("minValidity"));
+        duration::validate(validity, Zero::Allowed, rule, field, findings);
+        if matches!(key.format, Format::Json | Format::Uri) {
+            let detail =
+                Message::new("may be set only for a value in PEM", "remove it, or set format to PEM");
+            findings.push(Finding::forbidden(rule, field(), detail));
+        }
     }
 }
 
@@ -49,8 +62,7 @@ fn bounds(key: &EffectiveKey<'_>, findings: &mut Findings) {
     }
 }
 
-fn check_pattern(key: &EffectiveKey<'_>, pattern: &str, findings: &mut Findings) {
-    let field = || path(key).child("pattern");
+fn check_pattern(pattern: &str, field: impl Fn() -> FieldPath, findings: &mut Findings) {
     if pattern.len() > limits::PATTERN_BYTES {
         // The schema counts code points; the limit of the API version is in bytes.
         if pattern.chars().count() <= limits::PATTERN_BYTES {

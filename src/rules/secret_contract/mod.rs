@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+mod duration;
 mod environment;
 mod keys;
 mod references;

@@ -2,16 +2,14 @@
 
 use serde_json::Value;
 
-use super::written;
+use super::{duration, written};
 use crate::api::Message;
 use crate::api::raw::Indexed;
-use crate::api::secret_contract::effective::{EffectiveContract, EffectiveWorkload};
+use crate::api::secret_contract::effective::{EffectiveContract, EffectiveWorkload, WORKLOAD_API_VERSIONS};
 use crate::format::{dns_label, dns_subdomain, qualified_name};
-use crate::go::duration;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
-use crate::rules::text::is_longer;
 use crate::rules::{Installation, grammar, limits};
 
 /// Judges every reference.
@@ -63,6 +61,14 @@ fn path(workload: &EffectiveWorkload<'_>) -> FieldPath {
 }
 
 fn check_workload(workload: &EffectiveWorkload<'_>, findings: &mut Findings) {
+    // The schema refuses an unknown version or kind, but cannot pair the known ones.
+    if let Some(version) = workload.api_version.filter(|version| WORKLOAD_API_VERSIONS.contains(version))
+        && let Some(kind) = workload.kind.filter(|kind| kind.is_known() && kind.api_version() != version)
+    {
+        let detail = format!("must be {} for a {}", kind.api_version(), kind.as_str());
+        let field = path(workload).child("apiVersion");
+        findings.push(Finding::invalid(RuleId::ContractWorkloadVersion, field, Shown::text(version), detail));
+    }
     if let Some(name) = workload.name {
         for detail in grammar(name, limits::NAME_CHARACTERS, dns_subdomain) {
             let field = path(workload).child("name");
@@ -78,10 +84,9 @@ fn check_workload(workload: &EffectiveWorkload<'_>, findings: &mut Findings) {
 }
 
 fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
-    // A text that is empty or too long is the schema's to refuse.
-    let is_judged = |age: &&str| !age.is_empty() && !is_longer(age, limits::MAX_AGE_CHARACTERS as u64);
-    if let Some(age) = contract.max_age.filter(is_judged) {
-        max_age(age, findings);
+    if let Some(age) = contract.max_age {
+        let field = || FieldPath::dotted("spec.rotation.maxAge");
+        duration::validate(age, duration::Zero::Refused, RuleId::ContractMaxAge, field, findings);
     }
     let Some(annotation) = contract.rotated_at_annotation else { return };
     let field = || FieldPath::dotted("spec.rotation.rotatedAtAnnotation");
@@ -93,21 +98,6 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
         let detail = Message::new("may not be set without maxAge", "");
         findings.push(Finding::forbidden(rule, field(), detail));
     }
-}
-
-fn max_age(age: &str, findings: &mut Findings) {
-    let refuse = |detail: &str| {
-        let field = FieldPath::dotted("spec.rotation.maxAge");
-        Finding::invalid(RuleId::ContractMaxAge, field, Shown::text(age), detail)
-    };
-    findings.push(match duration::parse(age) {
-        Err(error) => refuse("must be a Go duration (e.g. '720h')").found(error),
-        Ok(age) if age.nanoseconds() <= 0 => refuse("must be greater than 0"),
-        Ok(age) if age.nanoseconds() > limits::MAX_AGE_NANOSECONDS => {
-            refuse("must be less than or equal to 87600h (10 years)")
-        }
-        Ok(_) => return,
-    });
 }
 
 /// Why a text is no annotation that a team may declare its rotation in.

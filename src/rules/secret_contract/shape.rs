@@ -3,7 +3,8 @@
 use serde_json::Value;
 
 use super::{environment, keys, references, written};
-use crate::api::secret_contract::effective::EffectiveContract;
+use crate::api::Message;
+use crate::api::secret_contract::effective::{EffectiveContract, EffectiveWorkload};
 use crate::rules::Installation;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
@@ -15,6 +16,7 @@ pub const ORDER: &[&str] = &[
     "spec",
     "spec.secretRef",
     "spec.secretRef.name",
+    "spec.secretRef.type",
     "spec.requiredKeys",
     "spec.requiredKeys.name",
     "spec.requiredKeys.required",
@@ -22,7 +24,9 @@ pub const ORDER: &[&str] = &[
     "spec.requiredKeys.minLength",
     "spec.requiredKeys.maxLength",
     "spec.requiredKeys.pattern",
+    "spec.requiredKeys.forbiddenPattern",
     "spec.requiredKeys.format",
+    "spec.requiredKeys.minValidity",
     "spec.requiredKeys.envName",
     "spec.externalSecretRef",
     "spec.externalSecretRef.name",
@@ -44,6 +48,7 @@ pub const ORDER: &[&str] = &[
     "spec.policy.requireExternalSecretReady",
     "spec.policy.requireWorkloadReference",
     "spec.policy.requireRotationPolicy",
+    "spec.policy.requirePlausibleValues",
     "status",
 ];
 
@@ -71,15 +76,29 @@ fn later_versions(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     }
 }
 
+fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mut Findings) {
+    let (rule, field) = (RuleId::ContractRestartOnChange, FieldPath::dotted("spec.rotation.restartOnChange"));
+    if !has_workloads {
+        let detail = "must be false unless spec.workloadRefs names a workload to restart";
+        findings.push(Finding::invalid(rule, field, Shown::plain(true), detail));
+    } else if !contract.workloads.is_empty()
+        && !contract.workloads.iter().any(EffectiveWorkload::is_restartable)
+    {
+        let detail = Message::new(
+            "has no effect",
+            "CronJobs, Jobs and workloads with consumption ImagePull are never restarted",
+        );
+        findings.push(Finding::invalid(rule, field, Shown::plain(true), detail).as_warning());
+    }
+}
+
 /// A policy that requires a check must find that check configured, and restarts need workloads. A block that is there but
 /// broken has its own fault, so only an absent one is reported here.
 fn policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let workloads = written(object, &["workloadRefs"]);
     let has_workloads = workloads.is_some_and(|refs| refs.as_array().is_none_or(|refs| !refs.is_empty()));
-    if contract.restart_on_change && !has_workloads {
-        let field = FieldPath::dotted("spec.rotation.restartOnChange");
-        let detail = "must be false unless spec.workloadRefs names a workload to restart";
-        findings.push(Finding::invalid(RuleId::ContractRestartOnChange, field, Shown::plain(true), detail));
+    if contract.restart_on_change {
+        restarts(contract, has_workloads, findings);
     }
     let policy = &contract.policy;
     let mut require = |required: bool, configured: bool, field: &'static str, by: &str| {

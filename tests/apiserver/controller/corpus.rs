@@ -235,13 +235,22 @@ fn is_held_by_the_schema(rule: &str) -> bool {
 fn complete(manifest: &Value) -> Value {
     let mut workload = manifest.clone();
     let labels = json!({"app": "corpus"});
-    let spec = &mut workload["spec"];
-    spec["selector"] = json!({"matchLabels": labels});
-    spec["template"]["metadata"] = json!({"labels": labels});
+    let mut spec = &mut workload["spec"];
+    if manifest["kind"] == "CronJob" {
+        spec["schedule"] = json!("@yearly");
+        spec = &mut spec["jobTemplate"]["spec"];
+    }
+    if manifest["apiVersion"] == "batch/v1" {
+        spec["suspend"] = json!(true);
+        spec["template"]["spec"]["restartPolicy"] = json!("Never");
+    } else {
+        spec["selector"] = json!({"matchLabels": labels});
+        spec["template"]["metadata"] = json!({"labels": labels});
+    }
     if manifest["kind"] == "StatefulSet" {
         spec["serviceName"] = json!("corpus");
     }
-    if manifest["kind"] != "DaemonSet" {
+    if manifest["kind"] == "StatefulSet" || manifest["kind"] == "Deployment" {
         spec["replicas"] = json!(0);
     }
     let pod = &mut spec["template"]["spec"];

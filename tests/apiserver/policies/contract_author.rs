@@ -7,17 +7,25 @@ use crate::support::{Finished, kubectl, kubectl_with_input, namespace};
 
 const POLICY: &str = "ValidatingAdmissionPolicy 'covenant-contract-author' with binding 'covenant-contract-author' denied request: ";
 
-/// The sixteen workloads that a contract may name, of all three kinds.
+const KINDS: [&str; 5] = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"];
+
+fn group(kind: &str) -> &'static str {
+    if kind.ends_with("Job") { "batch" } else { "apps" }
+}
+
+fn resource(kind: &str) -> String {
+    format!("{}s", kind.to_lowercase())
+}
+
+/// The sixteen workloads that a contract may name, of all kinds.
 fn workloads() -> Vec<(&'static str, String)> {
-    (0..16)
-        .map(|index| (["Deployment", "StatefulSet", "DaemonSet"][index % 3], format!("workload-{index:02}")))
-        .collect()
+    (0..16).map(|index| (KINDS[index % KINDS.len()], format!("workload-{index:02}"))).collect()
 }
 
 fn workload_refs(workloads: &[(&str, String)]) -> Value {
     workloads
         .iter()
-        .map(|(kind, name)| json!({"apiVersion": "apps/v1", "kind": kind, "name": name}))
+        .map(|(kind, name)| json!({"apiVersion": format!("{}/v1", group(kind)), "kind": kind, "name": name}))
         .collect()
 }
 
@@ -54,20 +62,13 @@ fn get(group: &str, resource: &str, names: &[String]) -> Value {
 fn rules(without: Option<usize>) -> Value {
     let mut rules = vec![contracts_rule()];
     let mut objects = vec![
-        ("", "secrets", "web".to_owned()),
-        ("external-secrets.io", "externalsecrets", "web-source".to_owned()),
+        ("", "secrets".to_owned(), "web".to_owned()),
+        ("external-secrets.io", "externalsecrets".to_owned(), "web-source".to_owned()),
     ];
-    objects.extend(workloads().into_iter().map(|(kind, name)| {
-        let resource = match kind {
-            "Deployment" => "deployments",
-            "StatefulSet" => "statefulsets",
-            _ => "daemonsets",
-        };
-        ("apps", resource, name)
-    }));
+    objects.extend(workloads().into_iter().map(|(kind, name)| (group(kind), resource(kind), name)));
     for (index, (group, resource, name)) in objects.into_iter().enumerate() {
         if Some(index) != without {
-            rules.push(get(group, resource, &[name]));
+            rules.push(get(group, &resource, &[name]));
         }
     }
     Value::Array(rules)
@@ -77,7 +78,9 @@ fn rules(without: Option<usize>) -> Value {
 fn full_refusal(user: &str, contract: &str) -> String {
     let mut asked =
         vec!["secrets \"web\"".to_owned(), "externalsecrets.external-secrets.io \"web-source\"".to_owned()];
-    asked.extend(workloads().iter().map(|(kind, name)| format!("{}s.apps \"{name}\"", kind.to_lowercase())));
+    asked.extend(
+        workloads().iter().map(|(kind, name)| format!("{}.{} \"{name}\"", resource(kind), group(kind))),
+    );
     format!(
         "secretcontracts.secrets.codepop.tech \"{contract}\" is forbidden: {POLICY}user \"{user}\" must be allowed to get each of: {}",
         asked.join(", ")
@@ -188,6 +191,13 @@ fn an_edit_asks_only_about_what_it_touches() {
     refused(&json!({"spec": {"requiredKeys": null}}), "secrets \"web\"");
     refused(&json!({"spec": {"rotation": {"maxAge": "721h"}}}), "secrets \"web\"");
     refused(&json!({"spec": {"rotation": null}}), "secrets \"web\"");
+    refused(&json!({"spec": {"secretRef": {"type": "Opaque"}}}), "secrets \"web\"");
+    refused(
+        &json!({"spec": {"requiredKeys": [{"name": "token", "forbiddenPattern": "^a"}]}}),
+        "secrets \"web\"",
+    );
+    refused(&json!({"spec": {"requiredKeys": [{"name": "token", "minValidity": "1h"}]}}), "secrets \"web\"");
+    refused(&json!({"spec": {"policy": {"requirePlausibleValues": true}}}), "secrets \"web\"");
     refused(
         &json!({"spec": {"externalSecretRef": {"name": "other"}}}),
         "externalsecrets.external-secrets.io \"other\"",
@@ -294,6 +304,7 @@ fn a_contract_that_restarts_needs_the_right_to_patch_each_workload() {
             "resources": ["deployments", "statefulsets", "daemonsets"]}));
         User::new(name).with_rules(&namespace, &rules)
     };
+    // Neither may patch a CronJob or Job, which are never restarted.
     let (most, all) = (user("patches-most", 15), user("patches-all", 16));
     let apply = |user: &User, spec: &Value| {
         user.kubectl(&["apply", "-f", "-"], &contract(&namespace, "web", spec).to_string())

@@ -180,7 +180,7 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     assert_eq!(conditions(&there, &[sealed]), (unknown(), unknown(), json!([])));
     let run = check_input(&["-"], &[&there, sealed].map(str::to_owned).join("---\n"));
     let told = "Secret \"web\" is part of the input only in encrypted form: its keys are known, every required one is among them \
-                → values are not judged";
+                → values are not checked";
     let words = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(run.code == 0 && words.contains(told), "{}", run.out);
     let missing = keys("{name: token}, {name: absent}");

@@ -19,12 +19,12 @@ pub use volume::{KeyToPath, ProjectedSource, SecretSource, Volume, VolumeSource}
 
 use crate::api::raw;
 
-/// A Deployment, StatefulSet or DaemonSet.
+/// An object with a pod template.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorkloadFacts {
     /// Whether `metadata.deletionTimestamp` is set.
     pub terminating: bool,
-    /// `spec.template.spec`.
+    /// The spec of its Pods.
     pub pod: PodTemplate,
     /// How far its Pods have that template.
     pub rollout: Rollout,
@@ -41,14 +41,26 @@ pub struct PodTemplate {
     pub volumes: Vec<Volume>,
     /// Whether `securityContext.fsGroup` is set: then every container may read the files of the volumes.
     pub fs_group: bool,
+    /// The names in `imagePullSecrets`, in written order.
+    pub image_pull_secrets: Vec<String>,
 }
 
 impl WorkloadFacts {
+    /// Where an object of this kind has the spec of its Pods.
+    pub fn pod_spec_path(kind: &str) -> &'static [&'static str] {
+        match kind {
+            "CronJob" => &["spec", "jobTemplate", "spec", "template", "spec"],
+            "Pod" => &["spec"],
+            _ => &["spec", "template", "spec"],
+        }
+    }
+
     /// The facts in a raw object. What has the wrong type reads as absent.
     pub fn of_object(object: &Value) -> Self {
         let metadata = raw::object(Some(object), "metadata");
         let spec = raw::object(Some(object), "spec");
-        let pod = raw::object(raw::object(spec, "template"), "spec");
+        let path = Self::pod_spec_path(raw::text(Some(object), "kind").unwrap_or_default());
+        let pod = path.iter().try_fold(object, |parent, name| raw::object(Some(parent), name));
         // A claim of a StatefulSet takes the place of a volume of its name.
         let claims: HashSet<&str> = objects(spec, "volumeClaimTemplates")
             .filter_map(|claim| raw::text(raw::object(Some(claim), "metadata"), "name"))
@@ -65,6 +77,9 @@ impl WorkloadFacts {
                 init_containers: containers("initContainers"),
                 volumes: volumes.filter(|volume| !claims.contains(volume.name.as_str())).collect(),
                 fs_group: raw::integer(context, "fsGroup").is_some(),
+                image_pull_secrets: objects(pod, "imagePullSecrets")
+                    .map(|secret| text(Some(secret), "name"))
+                    .collect(),
             },
         }
     }
@@ -159,6 +174,20 @@ mod tests {
         assert_eq!(volume("p"), Some(VolumeSource::Projected(sources)));
         assert_eq!(volume("e"), Some(VolumeSource::Other));
         assert_eq!(volume("none"), None);
+    }
+
+    #[test]
+    fn the_pod_spec_is_found_in_every_kind() {
+        let pod = json!({"containers": [{"name": "app"}], "imagePullSecrets": [{"name": "registry"}]});
+        for (kind, spec) in [
+            ("Job", json!({"template": {"spec": pod}})),
+            ("CronJob", json!({"jobTemplate": {"spec": {"template": {"spec": pod}}}})),
+            ("Pod", pod.clone()),
+        ] {
+            let facts = WorkloadFacts::of_object(&json!({"kind": kind, "spec": spec}));
+            assert_eq!(facts.pod.containers[0].name, "app", "{kind}");
+            assert_eq!(facts.pod.image_pull_secrets, ["registry"], "{kind}");
+        }
     }
 
     #[test]

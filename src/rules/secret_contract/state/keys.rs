@@ -2,13 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use super::secret::{content, future_keys, missing_from};
-use super::{Evaluator, Verdict, Violation};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use jiff::{SignedDuration, Timestamp};
+use zeroize::Zeroizing;
+
+use super::plausibility::{self, Implausible, WITHOUT_LINE_BREAK, without_line_break};
+use super::secret::{self, content, future_keys, missing_from};
+use super::{Evaluator, Verdict, Violation, tls};
 use crate::api::Message;
 use crate::api::conditions::{ContractReason, ViolationRule};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveKey, Format};
 use crate::format;
+use crate::go::duration;
+use crate::go::quote::quote_bounded;
 use crate::go::regexp::Budget;
 use crate::rules::facts::{ContractFacts, SecretFacts};
 use crate::rules::limits;
@@ -17,8 +25,8 @@ use crate::rules::text::{counted, first_of, listed};
 /// How many names a message lists before it counts the rest; `status` lists more.
 const NAMES_IN_MESSAGE: usize = 5;
 
-/// What to do where nothing but the line break at its end makes a value wrong.
-const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it, printf does not";
+/// What to do about a value that is valid once it is decoded again.
+const ENCODE_ONCE: &str = "encode it only once: data takes base64, stringData takes the text itself";
 
 /// What is most often wrong with a URI that a program takes all the same. It is said of every one, and so tells nothing of it.
 const ENCODE: &str =
@@ -27,27 +35,29 @@ const ENCODE: &str =
 /// The longest variable that Linux passes on to a program, with its name, `=` and a zero byte (`MAX_ARG_STRLEN`).
 const VARIABLE_BYTES: usize = 128 << 10;
 
-/// One pass over the keys of one Secret, and what it found.
+/// The evaluation of one Secret's keys, and what it found.
 pub(super) struct Keys<'a> {
     evaluator: &'a Evaluator,
     budget: Budget,
+    now: Timestamp,
     pub(super) missing: Vec<String>,
     pub(super) violations: Vec<Violation>,
     /// What is worth knowing of values that break no rule.
     pub(super) notes: Vec<String>,
     /// Keys with a rule that was given up.
     exceeded: Vec<String>,
-    /// Keys whose one line ends in a line break.
-    ended: Vec<String>,
+    /// When a certificate changes the result although the Secret stays the same.
+    pub(super) next_change: Option<Timestamp>,
 }
 
-/// Judges the keys of the Secret. `variables` are the keys that stand in the final environment of a container of a declared
+/// Evaluates the type and the keys of the Secret. `variables` are the keys that stand in the final environment of a container of a declared
 /// workload, each with its longest variable.
-pub(super) fn judge<'a>(
+pub(super) fn evaluate<'a>(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
     variables: &BTreeMap<String, String>,
     evaluator: &'a Evaluator,
+    now: Timestamp,
 ) -> (Verdict, Keys<'a>) {
     let mut keys = Keys {
         evaluator,
@@ -56,7 +66,8 @@ pub(super) fn judge<'a>(
         violations: Vec::new(),
         notes: Vec::new(),
         exceeded: Vec::new(),
-        ended: Vec::new(),
+        now,
+        next_change: None,
     };
     let verdict = match content(contract, facts) {
         Err(unknown) => keys.of_future(contract, facts).unwrap_or(unknown),
@@ -71,16 +82,30 @@ pub(super) fn judge<'a>(
             for key in &contract.keys {
                 keys.key(key, secret);
             }
+            keys.plausibility(contract, secret);
             keys.verdict(contract)
         }
     };
-    (verdict, keys)
+    let Some(mismatch) = type_mismatch(contract, facts) else { return (verdict, keys) };
+    let message = keys.faults().map_or_else(|| mismatch.clone(), |faults| format!("{mismatch}; {faults}"));
+    (Verdict::no(ContractReason::TypeMismatch, message), keys)
 }
 
-/// A value that ends in a line break, without it.
-fn without_line_break(value: &[u8]) -> Option<&[u8]> {
-    let line = value.strip_suffix(b"\n")?;
-    Some(line.strip_suffix(b"\r").unwrap_or(line))
+/// Says that the Secret has another type than `secretRef.type`, if that is known.
+pub fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<String> {
+    let (required, actual) = (contract.secret_type?, secret::type_(facts)?);
+    let name = contract.secret_name.unwrap_or_default();
+    (actual != required).then(|| {
+        format!("Secret \"{name}\" has the type {}, not {}", quote_bounded(actual), quote_bounded(required))
+    })
+}
+
+/// What a value holds if it is base64, in one line or several.
+fn decode_base64(value: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    // Both are allocated once, so that no copy is left behind unwiped.
+    let [mut letters, mut decoded] = [(); 2].map(|()| Zeroizing::new(Vec::with_capacity(value.len() + 3)));
+    letters.extend(value.iter().filter(|byte| !b"\r\n".contains(byte)));
+    STANDARD.decode_vec(&*letters, &mut decoded).ok().map(|()| decoded)
 }
 
 impl Keys<'_> {
@@ -105,12 +130,46 @@ impl Keys<'_> {
             self.violation(name, ViolationRule::NonEmpty, "is empty");
             return;
         }
-        if key.format == Format::None && without_line_break(value).is_some_and(|line| !line.contains(&b'\n'))
-        {
-            self.ended.push(name.to_owned());
-        }
         self.lengths(name, key, value);
         self.content(name, key, value);
+    }
+
+    /// Implausible values are violations under `policy.requirePlausibleValues`, and notes otherwise.
+    fn plausibility(&mut self, contract: &EffectiveContract<'_>, secret: &SecretFacts) {
+        let certificate = tls::evaluate(secret, self.now);
+        self.changes_at(certificate.next_change);
+        let mut found: BTreeMap<&str, Implausible> = certificate.implausible.into_iter().collect();
+        for (name, value) in &secret.data {
+            let rule = contract.keys.iter().find(|key| key.name == Some(name));
+            if rule.is_none() && !contract.keys.is_empty() {
+                continue;
+            }
+            let value = value.expose();
+            match plausibility::inspect(name, value) {
+                Some(Implausible::LineBreak)
+                    if rule.is_some_and(|rule| self.rules_on_line_break(rule, value)) => {}
+                Some(implausible) => drop(found.insert(name, implausible)),
+                None => {}
+            }
+        }
+        if contract.policy.require_plausible_values {
+            for (name, implausible) in found {
+                self.advise(name, ViolationRule::Plausibility, implausible.error(), implausible.remedy());
+            }
+        } else {
+            self.notes = plausibility::notes(&found, NAMES_IN_MESSAGE);
+        }
+    }
+
+    /// Whether the key's own rules already demand or refuse the line break at the end of the value.
+    fn rules_on_line_break(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
+        let line = without_line_break(value).unwrap_or(value);
+        key.format != Format::None
+            || key.pattern.is_some_and(|pattern| self.matches(pattern, value) != self.matches(pattern, line))
+    }
+
+    fn changes_at(&mut self, time: Option<Timestamp>) {
+        self.next_change = self.next_change.into_iter().chain(time).min();
     }
 
     /// A variable that Linux does not take keeps the container from starting.
@@ -142,14 +201,24 @@ impl Keys<'_> {
 
     /// The rules that have to read the value.
     fn content(&mut self, name: &str, key: &EffectiveKey<'_>, value: &[u8]) {
-        if key.pattern.is_none() && key.format == Format::None {
+        if key.pattern.or(key.forbidden_pattern).or(key.min_validity).is_none() && key.format == Format::None
+        {
             return;
         }
         if value.len() > limits::VALUE_BYTES {
             self.exceeded.push(name.to_owned());
             return;
         }
+        self.patterns(name, key, value);
+        self.format(name, key, value);
+        if let Some(validity) = key.min_validity {
+            self.min_validity(name, validity, value);
+        }
+    }
+
+    fn patterns(&mut self, name: &str, key: &EffectiveKey<'_>, value: &[u8]) {
         let line = without_line_break(value);
+        let mut exceeded = false;
         if let Some(pattern) = key.pattern {
             let wrong = "does not match the rule's pattern";
             match self.matches(pattern, value) {
@@ -158,9 +227,26 @@ impl Keys<'_> {
                     self.line_break(name, ViolationRule::Pattern, wrong);
                 }
                 Some(false) => self.violation(name, ViolationRule::Pattern, wrong),
-                None => self.exceeded.push(name.to_owned()),
+                None => exceeded = true,
             }
         }
+        if let Some(pattern) = key.forbidden_pattern {
+            match self.matches(pattern, value) {
+                Some(true) => self.violation(
+                    name,
+                    ViolationRule::ForbiddenPattern,
+                    "matches the rule's forbiddenPattern",
+                ),
+                Some(false) => {}
+                None => exceeded = true,
+            }
+        }
+        if exceeded {
+            self.exceeded.push(name.to_owned());
+        }
+    }
+
+    fn format(&mut self, name: &str, key: &EffectiveKey<'_>, value: &[u8]) {
         let (is_valid, wrong, remedy): (fn(&[u8]) -> bool, _, _) = match key.format {
             Format::None | Format::Unknown(_) => return,
             Format::Json => (format::json::is_valid, "is not valid JSON", ""),
@@ -170,10 +256,31 @@ impl Keys<'_> {
         if is_valid(value) {
             return;
         }
-        if line.is_some_and(is_valid) {
+        if without_line_break(value).is_some_and(is_valid) {
             self.line_break(name, ViolationRule::Format, wrong);
+        } else if decode_base64(value).is_some_and(|decoded| is_valid(&decoded)) {
+            let wrong = format!("{wrong}: it would be valid after decoding base64 once more");
+            self.advise(name, ViolationRule::Format, &wrong, ENCODE_ONCE);
         } else {
             self.advise(name, ViolationRule::Format, wrong, remedy);
+        }
+    }
+
+    /// The message gives the rule's duration and never the certificate's date, which is part of the value.
+    fn min_validity(&mut self, name: &str, validity: &str, value: &[u8]) {
+        // Validation has refused a duration that does not parse.
+        let Ok(required) = duration::parse(validity) else { return };
+        let required = SignedDuration::from_nanos(required.nanoseconds());
+        let Some(expiry) = tls::earliest_expiry(value) else {
+            let wrong = "has no PEM certificate, or one that cannot be read";
+            return self.advise(name, ViolationRule::MinValidity, wrong, "");
+        };
+        if expiry.duration_since(self.now) < required {
+            let wrong = format!("has a certificate that is not valid for another {validity}");
+            self.violation(name, ViolationRule::MinValidity, &wrong);
+        } else {
+            // Exactly minValidity is still enough.
+            self.changes_at(expiry.checked_sub(required - SignedDuration::from_nanos(1)).ok());
         }
     }
 
@@ -196,7 +303,7 @@ impl Keys<'_> {
         self.violations.push(Violation { key: key.to_owned(), rule, text });
     }
 
-    fn verdict(&mut self, contract: &EffectiveContract<'_>) -> Verdict {
+    fn verdict(&self, contract: &EffectiveContract<'_>) -> Verdict {
         if let Some(faults) = self.faults() {
             return Verdict::no(ContractReason::KeysInvalid, faults).advising("");
         }
@@ -209,12 +316,12 @@ impl Keys<'_> {
             return Verdict::unknown(ContractReason::EvaluationLimitExceeded, message);
         }
         if contract.keys.is_empty() {
-            let message = "The contract declares no key rules; only the Secret's existence is asked for";
+            let message = if contract.secret_type.is_some() || contract.policy.require_plausible_values {
+                "The contract declares no key rules, and the Secret satisfies what it requires"
+            } else {
+                "The contract declares no key rules; the Secret only has to exist"
+            };
             return Verdict::yes(ContractReason::NoRules, message);
-        }
-        if !self.ended.is_empty() {
-            let keys = names(&self.ended);
-            self.notes.push(format!("a line break ends the value of {keys}; echo adds one, printf does not"));
         }
         Verdict::yes(ContractReason::RulesSatisfied, "All declared key rules are satisfied")
     }

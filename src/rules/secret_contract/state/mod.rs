@@ -5,6 +5,7 @@
 
 mod external_secret;
 mod keys;
+mod plausibility;
 mod ready;
 mod rotation;
 mod secret;
@@ -17,8 +18,12 @@ use std::borrow::Cow;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
+pub use keys::type_mismatch;
+pub use plausibility::is_sops_ciphertext;
 pub use ready::counts;
-pub use workloads::{doubt as workload_doubt, has_note, message_of_findings, selected_containers};
+pub use workloads::{
+    doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, selected_containers,
+};
 
 use crate::api::Message;
 use crate::api::conditions::{
@@ -96,21 +101,19 @@ impl Evaluator {
         let content = secret::content(contract, facts).ok();
         let permitted = content.filter(|secret| !self.is_denied(secret));
         let future = secret::future_keys(facts).map(|(keys, _)| keys);
-        let workloads = workloads::judge(contract, permitted, future, &facts.workloads);
-        let (keys_valid, keys) = keys::judge(contract, facts, &workloads.variables, self);
-        let tls = permitted.map(|secret| tls::judge(secret, now)).unwrap_or_default();
-        let notes = [keys.notes, tls.notes].concat();
+        let workloads = workloads::judge(contract, permitted, future, secret::type_(facts), &facts.workloads);
+        let (keys_valid, keys) = keys::evaluate(contract, facts, &workloads.variables, self, now);
         let rotation = rotation::judge(contract, facts, &self.settings, now);
         let mut conditions = vec![
             (ContractCondition::SecretExists, secret::exists(contract, facts)),
-            (ContractCondition::KeysValid, keys_valid.noting(&notes)),
+            (ContractCondition::KeysValid, keys_valid.noting(&keys.notes)),
             (ContractCondition::ExternalSecretReady, external_secret.verdict),
             (ContractCondition::WorkloadsConfigured, workloads.verdict),
             (ContractCondition::RotationPolicySatisfied, rotation.verdict),
         ];
         conditions.push((ContractCondition::Ready, ready::judge(contract.policy, &conditions)));
         let of = |condition, notes: Vec<String>| notes.into_iter().map(move |note| (condition, note));
-        let changes = [rotation.next_change, external_secret.next_change, tls.next_change];
+        let changes = [rotation.next_change, external_secret.next_change, keys.next_change];
         Report {
             conditions,
             observed_secret: content.map(|secret| ObservedSecret {
@@ -122,7 +125,7 @@ impl Evaluator {
             violations: keys.violations,
             workload_findings: workloads.findings,
             workload_finding_count: workloads.finding_count,
-            notes: of(ContractCondition::KeysValid, notes)
+            notes: of(ContractCondition::KeysValid, keys.notes)
                 .chain(of(ContractCondition::WorkloadsConfigured, workloads.notes))
                 .collect(),
             next_change: changes.into_iter().flatten().min(),
@@ -226,10 +229,12 @@ pub struct WorkloadFinding {
     pub container: String,
     /// The key; none where the finding is about the container as such.
     pub key: Option<String>,
-    /// Why; it says what to do.
+    /// Why.
     pub reason: WorkloadFindingReason,
     /// What is wrong, as it follows the key or, where there is none, the workload: `is in no file that it mounts`.
     pub fault: String,
+    /// What to do: usually the next step of the reason.
+    pub remedy: &'static str,
 }
 
 impl WorkloadFinding {
@@ -247,7 +252,7 @@ impl WorkloadFinding {
     /// For a person; at most 1 KiB.
     pub fn message(&self) -> String {
         let summary = self.summary(self.key.as_deref().as_slice()).into();
-        let text = Message { summary, remedy: self.reason.next_step().into() };
+        let text = Message { summary, remedy: self.remedy.into() };
         text::cut(text.sentence(), MAX_MESSAGE_BYTES)
     }
 }

@@ -44,6 +44,15 @@ pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &
     sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that the ExternalSecret makes")))
 }
 
+/// The type that the Secret has or will have, where that is known.
+pub(super) fn type_(facts: &ContractFacts) -> Option<&str> {
+    match &facts.secret {
+        Lookup::Found(secret) => Some(&secret.type_),
+        Lookup::Absent => None,
+        _ => facts.future_type.as_deref(),
+    }
+}
+
 /// The required keys that are not among the `keys` of a Secret.
 pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<String>) -> Vec<String> {
     let required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
@@ -67,5 +76,5 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         ContractReason::NotInInput,
         format!("Secret \"{name}\" is {form}: its keys are known, {keys}"),
     )
-    .advising("values are not judged")
+    .advising("values are not checked")
 }

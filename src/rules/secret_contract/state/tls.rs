@@ -1,5 +1,7 @@
-//! A Secret of type `kubernetes.io/tls`: whether its key belongs to its first certificate, and whether that has expired.
-//! Kubernetes takes any text for both, so only the server that loads them would tell.
+//! Certificates in a Secret: when they expire, and whether the key of a `kubernetes.io/tls` Secret belongs to its
+//! certificate. Kubernetes accepts any text for both, so only the server that loads them would tell.
+
+use std::iter::from_fn;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -8,53 +10,83 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 use x509_parser::public_key::PublicKey;
 use zeroize::Zeroizing;
 
+use super::plausibility::Implausible;
 use crate::rules::facts::SecretFacts;
 
-/// What is worth knowing, and when there will be more.
+const CERTIFICATE_LABEL: &str = "CERTIFICATE-----";
+
+/// What is wrong with a TLS Secret, by key, and when its certificate expires.
 #[derive(Default)]
 pub(super) struct Tls {
-    pub(super) notes: Vec<String>,
+    pub(super) implausible: Vec<(&'static str, Implausible)>,
     pub(super) next_change: Option<Timestamp>,
 }
 
-/// Judges the certificate. Of a text that is none nothing is said: that is for the key's `format`.
-pub(super) fn judge(secret: &SecretFacts, now: Timestamp) -> Tls {
+/// Evaluates the first certificate of a TLS Secret. A text that is no certificate is left to the key's `format`.
+pub(super) fn evaluate(secret: &SecretFacts, now: Timestamp) -> Tls {
     let mut tls = Tls::default();
-    let block = |key, label| first_block(secret.value(key)?, label);
-    let is_tls = secret.type_ == "kubernetes.io/tls";
-    let Some(der) = block("tls.crt", "CERTIFICATE-----").filter(|_| is_tls) else { return tls };
-    let Ok((_, certificate)) = X509Certificate::from_der(&der) else { return tls };
-    match Timestamp::from_second(certificate.validity().not_after.timestamp()) {
-        Ok(end) if now > end => tls.notes.push("the certificate in \"tls.crt\" has expired".to_owned()),
-        Ok(end) => tls.next_change = end.checked_add(SignedDuration::from_nanos(1)).ok(),
-        Err(_) => {}
+    if secret.type_ != "kubernetes.io/tls" {
+        return tls;
     }
-    if block("tls.key", "PRIVATE KEY-----").is_some_and(|key| is_of_another(&key, &certificate)) {
-        tls.notes.push("\"tls.key\" does not belong to the first certificate in \"tls.crt\"".to_owned());
+    let first = |key, label| blocks(secret.value(key)?, label).next()?;
+    let Some(der) = first("tls.crt", CERTIFICATE_LABEL) else { return tls };
+    let Ok((_, certificate)) = X509Certificate::from_der(&der) else { return tls };
+    let end = expiry(&certificate);
+    if now > end {
+        tls.implausible.push(("tls.crt", Implausible::Expired));
+    } else {
+        tls.next_change = end.checked_add(SignedDuration::from_nanos(1)).ok();
+    }
+    if first("tls.key", "PRIVATE KEY-----").is_some_and(|key| is_mismatched(&key, &certificate)) {
+        tls.implausible.push(("tls.key", Implausible::Mismatched));
     }
     tls
 }
 
-/// Whether a private key surely is that of another certificate. In DER it holds its public key too, except in short forms, of
-/// which nothing is said.
-fn is_of_another(key: &[u8], certificate: &X509Certificate<'_>) -> bool {
-    let public = certificate.public_key();
-    let parsed = public.parsed();
-    let public: &[u8] =
-        if let Ok(PublicKey::RSA(rsa)) = &parsed { rsa.modulus } else { &public.subject_public_key.data };
-    let holds_both = !public.is_empty() && key.len() > public.len() + public.len() / 2;
-    holds_both && !key.windows(public.len()).any(|part| part == public)
+/// When the first of the certificates in a PEM text expires. `None` if it has none, or one that cannot be parsed.
+pub(super) fn earliest_expiry(pem: &[u8]) -> Option<Timestamp> {
+    let expiries =
+        blocks(pem, CERTIFICATE_LABEL).map(|der| Some(expiry(&X509Certificate::from_der(&der?).ok()?.1)));
+    // `None` is the smallest.
+    expiries.min()?
 }
 
-/// What the first PEM block holds whose BEGIN line ends so. An encrypted one cannot be read.
-fn first_block(pem: &[u8], label: &str) -> Option<Zeroizing<Vec<u8>>> {
-    let text = std::str::from_utf8(pem).ok()?;
-    let is_begin = |line: &&str| line.starts_with("-----BEGIN ") && line.trim_end().ends_with(label);
-    let mut lines = text.lines().skip_while(|line| !is_begin(line));
-    lines.next().filter(|begin| !begin.contains("ENCRYPTED"))?;
-    let mut body = Zeroizing::new(String::with_capacity(text.len()));
-    lines.take_while(|line| !line.starts_with('-')).for_each(|line| body.push_str(line.trim()));
-    STANDARD.decode(body.as_bytes()).ok().map(Zeroizing::new)
+fn expiry(certificate: &X509Certificate<'_>) -> Timestamp {
+    // "No expiry" is written as the last second of the year 9999, which is beyond a Timestamp.
+    let seconds = certificate.validity().not_after.timestamp();
+    Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
+}
+
+/// Whether a private key certainly belongs to another certificate. Its DER contains the public key, except in short forms
+/// and with some algorithms; those are never reported.
+fn is_mismatched(key: &[u8], certificate: &X509Certificate<'_>) -> bool {
+    let info = certificate.public_key();
+    let whole: &[u8] = &info.subject_public_key.data;
+    let lacks = |part: &[u8]| !part.is_empty() && !key.windows(part.len()).any(|window| window == part);
+    let is_long_form = |public: usize| key.len() > public + public / 2;
+    match (info.parsed(), whole) {
+        (Ok(PublicKey::RSA(rsa)), _) => lacks(rsa.modulus),
+        // Either side may compress the point to its x coordinate.
+        (Ok(PublicKey::EC(_)), [form, point @ ..]) => {
+            let x = point.get(..if *form == 4 { point.len() / 2 } else { point.len() }).unwrap_or_default();
+            is_long_form(1 + 2 * x.len()) && lacks(x)
+        }
+        // Ed25519 and Ed448.
+        _ => matches!(whole.len(), 32 | 57) && is_long_form(whole.len()) && lacks(whole),
+    }
+}
+
+/// The content of each PEM block whose BEGIN line ends in `label`; `None` for one that is encrypted or malformed.
+fn blocks<'a>(pem: &'a [u8], label: &'a str) -> impl Iterator<Item = Option<Zeroizing<Vec<u8>>>> + 'a {
+    let mut lines = pem.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
+    from_fn(move || {
+        let begin =
+            lines.find(|line| line.starts_with(b"-----BEGIN ") && line.ends_with(label.as_bytes()))?;
+        let body: Vec<&[u8]> = lines.by_ref().take_while(|line| !line.starts_with(b"-")).collect();
+        let body = Zeroizing::new(body.concat());
+        let is_encrypted = begin.starts_with(b"-----BEGIN ENCRYPTED");
+        Some(STANDARD.decode(&*body).ok().map(Zeroizing::new).filter(|_| !is_encrypted))
+    })
 }
 
 #[cfg(test)]
@@ -105,27 +137,27 @@ FxMIYJQmsOk2htVWNNBPYQVA3pihRANCAAQBQQf18vrv2VPWSUqMfhtU+bgj2OQc
 
     #[test]
     fn a_pair_that_fits_and_is_valid_says_nothing_until_it_expires() {
-        let judged = |type_: &str, key: &str, now: &str| {
+        let evaluated = |type_: &str, key: &str, now: &str| {
             let tls =
-                judge(&secret(type_, &[("tls.crt", CERTIFICATE), ("tls.key", key)]), now.parse().unwrap());
-            (tls.notes.len(), tls.next_change.map(|next| next.to_string()))
+                evaluate(&secret(type_, &[("tls.crt", CERTIFICATE), ("tls.key", key)]), now.parse().unwrap());
+            (tls.implausible.len(), tls.next_change.map(|next| next.to_string()))
         };
         let end = || Some("2021-01-01T00:00:00.000000001Z".to_owned());
         let tls = "kubernetes.io/tls";
-        assert_eq!(judged(tls, KEY, "2020-06-01T00:00:00Z"), (0, end()));
-        assert_eq!(judged(tls, KEY, "2021-01-01T00:00:00Z"), (0, end()));
-        assert_eq!(judged(tls, KEY, "2021-01-01T00:00:01Z"), (1, None));
-        assert_eq!(judged(tls, OTHER_KEY, "2020-06-01T00:00:00Z"), (1, end()));
-        assert_eq!(judged(tls, OTHER_KEY, "2022-06-01T00:00:00Z"), (2, None));
-        assert_eq!(judged(tls, "no key", "2020-06-01T00:00:00Z"), (0, end()));
-        assert_eq!(judged("Opaque", OTHER_KEY, "2022-06-01T00:00:00Z"), (0, None));
+        assert_eq!(evaluated(tls, KEY, "2020-06-01T00:00:00Z"), (0, end()));
+        assert_eq!(evaluated(tls, KEY, "2021-01-01T00:00:00Z"), (0, end()));
+        assert_eq!(evaluated(tls, KEY, "2021-01-01T00:00:01Z"), (1, None));
+        assert_eq!(evaluated(tls, OTHER_KEY, "2020-06-01T00:00:00Z"), (1, end()));
+        assert_eq!(evaluated(tls, OTHER_KEY, "2022-06-01T00:00:00Z"), (2, None));
+        assert_eq!(evaluated(tls, "no key", "2020-06-01T00:00:00Z"), (0, end()));
+        assert_eq!(evaluated("Opaque", OTHER_KEY, "2022-06-01T00:00:00Z"), (0, None));
     }
 
     #[test]
     fn a_text_that_is_no_certificate_says_nothing() {
         for text in ["", "x", "-----BEGIN CERTIFICATE-----\naGVsbG8=\n-----END CERTIFICATE-----\n"] {
-            let tls = judge(&secret("kubernetes.io/tls", &[("tls.crt", text)]), Timestamp::UNIX_EPOCH);
-            assert_eq!((tls.notes.len(), tls.next_change), (0, None), "{text}");
+            let tls = evaluate(&secret("kubernetes.io/tls", &[("tls.crt", text)]), Timestamp::UNIX_EPOCH);
+            assert_eq!((tls.implausible.len(), tls.next_change), (0, None), "{text}");
         }
     }
 }

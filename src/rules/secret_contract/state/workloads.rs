@@ -9,6 +9,7 @@ mod environment;
 mod files;
 pub(super) mod message;
 mod notes;
+mod pull;
 mod selection;
 mod start;
 #[cfg(test)]
@@ -24,7 +25,7 @@ use crate::api::Message;
 use crate::api::conditions::ConditionStatus::{self, False, True, Unknown};
 use crate::api::conditions::{ContractReason, WorkloadFindingReason};
 use crate::api::secret_contract::EffectiveContract;
-use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
+use crate::api::secret_contract::effective::{Consumption, EffectiveWorkload, WorkloadKind};
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, Lookup, SecretFacts, WorkloadFacts};
 use crate::rules::text::counted;
@@ -72,6 +73,8 @@ struct Declared<'a> {
     present: Option<BTreeSet<&'a str>>,
     /// The Secret, where it was read.
     content: Option<&'a SecretFacts>,
+    /// Its type, where that is known.
+    type_: Option<&'a str>,
 }
 
 impl Declared<'_> {
@@ -92,6 +95,7 @@ pub(super) fn judge(
     contract: &EffectiveContract<'_>,
     content: Option<&SecretFacts>,
     future: Option<&BTreeSet<String>>,
+    type_: Option<&str>,
     workloads: &[Lookup<WorkloadFacts>],
 ) -> Workloads {
     let mut outcome = Outcome::default();
@@ -105,15 +109,23 @@ pub(super) fn judge(
         keys: contract.keys.iter().filter_map(|key| Some((key.name?, key.required))).collect(),
         present: read.or_else(|| future.map(|keys| keys.iter().map(String::as_str).collect())),
         content,
+        type_,
     };
     for (index, reference) in contract.workloads.iter().enumerate() {
         match workloads.get(index).unwrap_or(&Lookup::NotInInput) {
+            lookup if is_deleted_job(reference, lookup) => outcome.deleted_job(reference),
             Lookup::Found(facts) => outcome.found(contract, &declared, reference, facts),
             other => outcome.tell(not_found(reference, other)),
         }
     }
     let verdict = outcome.verdict(contract, &declared);
     outcome.with(verdict)
+}
+
+/// Whether the workload is a Job that is gone or being deleted. That is how Jobs end, so it is not an error.
+pub fn is_deleted_job(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> bool {
+    reference.kind == Some(WorkloadKind::Job)
+        && matches!(lookup, Lookup::Absent | Lookup::Found(WorkloadFacts { terminating: true, .. }))
 }
 
 /// The reasons that are about a workload as a whole, the most important first, and what such a workload is called.
@@ -136,9 +148,16 @@ struct Outcome {
     sentences: BTreeMap<ContractReason, BTreeSet<String>>,
     notes: BTreeSet<String>,
     variables: BTreeMap<String, String>,
+    /// The Jobs that could not be checked, by their index in `workloadRefs`.
+    deleted_jobs: Vec<usize>,
 }
 
 impl Outcome {
+    fn deleted_job(&mut self, reference: &EffectiveWorkload<'_>) {
+        self.deleted_jobs.push(reference.index);
+        self.notes.insert(format!("{} is not checked until it is created again", name(reference)));
+    }
+
     fn tell(&mut self, verdict: Verdict) {
         self.sentences.entry(verdict.reason).or_default().insert(verdict.text.sentence());
     }
@@ -182,28 +201,46 @@ impl Outcome {
             }
         }
         if facts.terminating {
-            // It is going: nobody has to mend it. Its containers may still start, so what they hold counts.
+            // It is being deleted, so it needs no fix. Its containers may still start, so what they hold counts.
             let summary = format!("{workload} is being deleted");
             return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
         for (container, finding) in selection::faults(reference, &facts.pod) {
             self.finding(reference, container, finding);
         }
-        for container in selected {
-            let judged =
-                container::judge(container, &facts.pod, declared, &contract.keys, reference.consumption);
-            for finding in judged.findings {
-                self.finding(reference, &container.name, finding);
+        if reference.consumption == Consumption::ImagePull {
+            for (finding, remedy) in pull::evaluate(&facts.pod, declared) {
+                self.advise(reference, "", finding, remedy);
             }
-            self.notes.extend(judged.notes.into_iter().map(|note| note_on(container, note)));
+        } else {
+            for container in selected {
+                let judged =
+                    container::judge(container, &facts.pod, declared, &contract.keys, reference.consumption);
+                for finding in judged.findings {
+                    let remedy = pull::remedy(finding.1, &facts.pod, declared);
+                    self.advise(reference, &container.name, finding, remedy);
+                }
+                self.notes.extend(judged.notes.into_iter().map(|note| note_on(container, note)));
+            }
         }
         for (container, finding) in start::volumes(&facts.pod, declared) {
             self.finding(reference, &container.name, finding);
         }
     }
 
+    fn finding(&mut self, reference: &EffectiveWorkload<'_>, container: &str, finding: Finding) {
+        let remedy = finding.1.next_step();
+        self.advise(reference, container, finding, remedy);
+    }
+
     /// Takes in one finding at a time: together those of one workload may be more than fits in memory.
-    fn finding(&mut self, reference: &EffectiveWorkload<'_>, container: &str, (key, reason, fault): Finding) {
+    fn advise(
+        &mut self,
+        reference: &EffectiveWorkload<'_>,
+        container: &str,
+        (key, reason, fault): Finding,
+        remedy: &'static str,
+    ) {
         self.findings.insert(WorkloadFinding {
             kind: reference.kind.map_or("", WorkloadKind::as_str).to_owned(),
             name: reference.name.unwrap_or_default().to_owned(),
@@ -211,6 +248,7 @@ impl Outcome {
             key,
             reason,
             fault,
+            remedy,
         });
         if self.findings.len() > KEPT {
             self.findings.pop_last();
@@ -230,7 +268,9 @@ impl Outcome {
             }
         }
         if first.is_none() {
-            text = configured(contract, declared);
+            let checked =
+                contract.workloads.iter().filter(|workload| !self.deleted_jobs.contains(&workload.index));
+            text = configured(&checked.collect::<Vec<_>>(), declared);
         }
         message::append(
             &mut text,
@@ -272,24 +312,27 @@ fn not_found(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) 
 }
 
 /// What is said when nothing is wrong.
-fn configured(contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> String {
+fn configured(checked: &[&EffectiveWorkload<'_>], declared: &Declared<'_>) -> String {
     let secret = declared.secret;
-    let required = declared.keys.values().any(|required| *required);
-    match (contract.workloads.as_slice(), required) {
-        ([only], true) => {
-            format!(
-                "{} references every required key of Secret \"{secret}\" in each selected container.",
-                name(only)
-            )
-        }
-        (several, true) => format!(
-            "{} reference every required key of Secret \"{secret}\" in each selected container.",
-            counted(several.len(), "workload")
-        ),
-        (all, false) => format!(
-            "The contract requires no key of Secret \"{secret}\", so nothing is asked of its {}.",
-            counted(all.len(), "workload")
-        ),
+    let pulling = checked.iter().filter(|workload| workload.consumption == Consumption::ImagePull).count();
+    let (subject, s) = match checked {
+        [] => return "None of the declared Jobs exists at the moment.".to_owned(),
+        [only] => (name(only), "s"),
+        several => (counted(several.len(), "workload"), ""),
+    };
+    if pulling == checked.len() {
+        format!("{subject} list{s} Secret \"{secret}\" in imagePullSecrets.")
+    } else if pulling > 0 {
+        format!("{subject} consume Secret \"{secret}\" as the contract requires.")
+    } else if declared.keys.values().any(|required| *required) {
+        format!(
+            "{subject} reference{s} every required key of Secret \"{secret}\" in each selected container."
+        )
+    } else {
+        let workloads = counted(checked.len(), "workload");
+        format!(
+            "The contract requires no key of Secret \"{secret}\", so nothing is asked of its {workloads}."
+        )
     }
 }
 

@@ -11,5 +11,5 @@ expect:
   faults:
   - rule: contract/enum
     field: "spec.workloadRefs[0].consumption"
-    message: 'Unsupported value: "Sidecar": supported values: "EnvVars", "Volume", "Any"'
+    message: 'Unsupported value: "Sidecar": supported values: "EnvVars", "Volume", "Any", "ImagePull"'
   conditions: NotSupported

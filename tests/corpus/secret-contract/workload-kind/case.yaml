@@ -1,4 +1,4 @@
-# A Job is no workload of this version.
+# A ReplicaSet is no workload of this version.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
@@ -6,10 +6,10 @@ object:
   metadata: {name: web}
   spec:
     secretRef: {name: web}
-    workloadRefs: [{apiVersion: apps/v1, kind: Job, name: web}]
+    workloadRefs: [{apiVersion: apps/v1, kind: ReplicaSet, name: web}]
 expect:
   faults:
   - rule: contract/enum
     field: "spec.workloadRefs[0].kind"
-    message: 'Unsupported value: "Job": supported values: "Deployment", "StatefulSet", "DaemonSet"'
+    message: 'Unsupported value: "ReplicaSet": supported values: "Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"'
   conditions: NotSupported

@@ -90,12 +90,12 @@ impl Pods {
     /// Decides. What fails here is reported in `PodsCurrent`, and does not hold up the other conditions.
     pub(crate) async fn prepare(&self, pass: &Pass<'_>, counts: &mut Counts, waker: &Waker) -> Prepared {
         let mut prepared = Prepared::default();
-        if pass.contract.workloads.is_empty() {
+        if pass.restartable().next().is_none() {
             return prepared;
         }
         let recorded = self.record(pass, &mut prepared).await;
         let mut workloads = Vec::new();
-        for reference in &pass.contract.workloads {
+        for reference in pass.restartable() {
             let count = match (&recorded, pass.workload(reference.index)) {
                 (Err(verdict), _) => Err(verdict.clone()),
                 (Ok(content), _) if content.replaced_immutable => Err((
@@ -144,10 +144,8 @@ impl Pods {
     /// Puts the restart that is due into the plan, if there is a slot and the API server would accept it.
     async fn start(&self, pass: &Pass<'_>, prepared: &mut Prepared, waker: &Waker) {
         let Some((index, restart)) = prepared.plan.due else { return };
-        let (Some(status), Some(workload)) = (prepared.plan.workloads.get(index), pass.workload(index))
-        else {
-            return;
-        };
+        let workload = pass.restartable().nth(index).and_then(|reference| pass.workload(reference.index));
+        let (Some(status), Some(workload)) = (prepared.plan.workloads.get(index), workload) else { return };
         let version = &workload.rollout.resource_version;
         let patch = RestartPatch::new(&pass.key.0, &status.kind, &status.name, version, restart.for_change);
         match patch.send(&self.client, true).await {
@@ -241,6 +239,11 @@ fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
 }
 
 impl<'a> Pass<'a> {
+    /// The workloads that `status.workloads` lists, in its order.
+    fn restartable(&self) -> impl Iterator<Item = &'a EffectiveWorkload<'a>> {
+        self.contract.workloads.iter().filter(|workload| workload.is_restartable())
+    }
+
     fn workload(&self, index: usize) -> Option<&'a WorkloadFacts> {
         match self.facts?.workloads.get(index)? {
             Lookup::Found(workload) if !workload.terminating => Some(workload),

@@ -20,12 +20,10 @@ pub(super) fn missing(ways: &Ways<'_>) -> String {
         (Consumption::Volume, _) => "is in no file that it mounts".to_owned(),
         (Consumption::EnvVars, Some(name)) => format!("does not reach environment variable {name}"),
         (Consumption::EnvVars, None) => "reaches no environment variable".to_owned(),
-        (Consumption::Any | Consumption::Unknown(_), Some(name)) => {
+        (_, Some(name)) => {
             format!("reaches neither environment variable {name} nor a file")
         }
-        (Consumption::Any | Consumption::Unknown(_), None) => {
-            "reaches neither an environment variable nor a file".to_owned()
-        }
+        (_, None) => "reaches neither an environment variable nor a file".to_owned(),
     };
     near(ways).map_or_else(|| fault.clone(), |near| format!("{fault} ({near})"))
 }

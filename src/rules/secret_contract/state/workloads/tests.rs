@@ -65,7 +65,8 @@ fn judged_with(
     keys_of_secret: Option<&BTreeSet<String>>,
 ) -> Workloads {
     let spec = spec(keys, reference);
-    let judged = judge(&EffectiveContract::of_spec(Some(&spec)), None, keys_of_secret, &[workload(pod)]);
+    let judged =
+        judge(&EffectiveContract::of_spec(Some(&spec)), None, keys_of_secret, None, &[workload(pod)]);
     check(&judged);
     judged
 }

@@ -1,0 +1,38 @@
+//! Validates the fields of a contract that are Go durations.
+
+use crate::go::duration;
+use crate::rules::field::FieldPath;
+use crate::rules::finding::{Finding, Findings, Shown};
+use crate::rules::id::RuleId;
+use crate::rules::limits;
+use crate::rules::text::is_longer;
+
+/// Whether a duration may be zero.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Zero {
+    Allowed,
+    Refused,
+}
+
+/// Validates a duration. The schema refuses a text that is empty or too long.
+pub(super) fn validate(
+    text: &str,
+    zero: Zero,
+    rule: RuleId,
+    field: impl Fn() -> FieldPath,
+    findings: &mut Findings,
+) {
+    if text.is_empty() || is_longer(text, limits::MAX_AGE_CHARACTERS as u64) {
+        return;
+    }
+    let refuse = |detail: &str| Finding::invalid(rule, field(), Shown::text(text), detail);
+    findings.push(match duration::parse(text).map(|parsed| parsed.nanoseconds()) {
+        Err(error) => refuse("must be a Go duration (e.g. '720h')").found(error),
+        Ok(..=0) if zero == Zero::Refused => refuse("must be greater than 0"),
+        Ok(..0) => refuse("must be greater than or equal to 0"),
+        Ok(nanoseconds) if nanoseconds > limits::MAX_AGE_NANOSECONDS => {
+            refuse("must be less than or equal to 87600h (10 years)")
+        }
+        Ok(_) => return,
+    });
+}

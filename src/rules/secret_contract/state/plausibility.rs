@@ -1,0 +1,223 @@
+//! Values that break no declared rule and are still almost certainly a mistake.
+//!
+//! Each test is narrow on purpose: under `policy.requirePlausibleValues` a false alarm blocks a rotation.
+
+use std::collections::BTreeMap;
+
+use crate::rules::text::listed;
+
+/// What to do about a line break at the end of a value.
+pub(super) const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it, printf does not";
+
+/// How the names of files end that are read line by line or parsed, so that a final line break does no harm.
+const TEXT_FILES: [&str; 16] = [
+    ".cfg",
+    ".cnf",
+    ".conf",
+    ".env",
+    ".ini",
+    ".json",
+    ".properties",
+    ".pub",
+    ".sh",
+    ".sql",
+    ".toml",
+    ".yaml",
+    ".yml",
+    "authorized_keys",
+    "htpasswd",
+    "known_hosts",
+];
+
+/// Why a value is implausible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Implausible {
+    Encrypted,
+    Placeholder,
+    LineBreak,
+    Expired,
+    Mismatched,
+}
+
+impl Implausible {
+    /// What is wrong, as it follows the name of the key.
+    pub(super) const fn error(self) -> &'static str {
+        match self {
+            Self::Encrypted => "is still encrypted by SOPS",
+            Self::Placeholder => "is a placeholder or an unexpanded variable",
+            Self::LineBreak => "ends in a line break",
+            Self::Expired => "has expired",
+            Self::Mismatched => "does not belong to the first certificate in \"tls.crt\"",
+        }
+    }
+
+    pub(super) const fn remedy(self) -> &'static str {
+        match self {
+            Self::Encrypted => {
+                "decrypt it before it is applied; with Flux, set spec.decryption of the Kustomization"
+            }
+            Self::Placeholder => "set the real value, or check the tool that should have substituted it",
+            Self::LineBreak => WITHOUT_LINE_BREAK,
+            Self::Expired => "renew the certificate",
+            Self::Mismatched => "store the matching key, and put the server's own certificate first",
+        }
+    }
+
+    fn note(self, keys: &str) -> String {
+        let error = self.error();
+        match self {
+            Self::Encrypted | Self::Placeholder => format!("the value of {keys} {error}"),
+            Self::LineBreak => {
+                format!("a line break ends the value of {keys}; echo adds one, printf does not")
+            }
+            Self::Expired => format!("the certificate in {keys} {error}"),
+            Self::Mismatched => format!("{keys} {error}"),
+        }
+    }
+}
+
+/// One note for each kind of implausible value, with at most `most` names of keys.
+pub(super) fn notes(found: &BTreeMap<&str, Implausible>, most: usize) -> Vec<String> {
+    let mut keys: BTreeMap<Implausible, Vec<&str>> = BTreeMap::new();
+    for (key, implausible) in found {
+        keys.entry(*implausible).or_default().push(key);
+    }
+    keys.into_iter().map(|(implausible, keys)| implausible.note(&listed(keys.into_iter(), most))).collect()
+}
+
+/// Why the value of this key is implausible as a text, if it is.
+pub(super) fn inspect(key: &str, value: &[u8]) -> Option<Implausible> {
+    let text = std::str::from_utf8(value).ok()?;
+    if is_sops_ciphertext(text) {
+        Some(Implausible::Encrypted)
+    } else if is_placeholder(text.trim()) {
+        Some(Implausible::Placeholder)
+    } else {
+        let is_one_line = without_line_break(value).is_some_and(|line| !line.contains(&b'\n'));
+        let is_text_file = TEXT_FILES.iter().any(|ending| key.ends_with(ending));
+        (is_one_line && !is_text_file).then_some(Implausible::LineBreak)
+    }
+}
+
+/// A value that ends in a line break, without it.
+pub(super) fn without_line_break(value: &[u8]) -> Option<&[u8]> {
+    let line = value.strip_suffix(b"\n")?;
+    Some(line.strip_suffix(b"\r").unwrap_or(line))
+}
+
+/// Whether a text is a value that SOPS encrypted, or a whole file with such values.
+pub fn is_sops_ciphertext(text: &str) -> bool {
+    const OPENING: &str = "ENC[AES256_GCM,data:";
+    // A script that only mentions the opening has no complete value behind it.
+    let is_complete = |rest: &str| {
+        let rest =
+            rest.trim_start_matches(|letter: char| letter.is_ascii_alphanumeric() || "+/=".contains(letter));
+        rest.starts_with(",iv:")
+    };
+    text.starts_with(OPENING) || text.split(OPENING).skip(1).any(is_complete)
+}
+
+/// Whether the whole text stands in for a value.
+fn is_placeholder(text: &str) -> bool {
+    let inside = |opening: &str, closing: &str| text.strip_prefix(opening)?.strip_suffix(closing);
+    // `${NAME:-default}` and `${NAME:=default}` name the variable first.
+    let is_expansion = |inside: &str| {
+        !inside.contains('}') && is_name(inside.split_once(':').map_or(inside, |(name, _)| name), "_.-")
+    };
+    inside("${", "}").is_some_and(is_expansion)
+        || inside("$(", ")").is_some_and(|name| is_name(name, "_"))
+        || inside("{{", "}}").is_some_and(|path| is_name(path.trim().trim_start_matches('.'), "_."))
+        || inside("<", ">").is_some_and(is_prompt)
+        || is_request_to_change(text)
+}
+
+fn is_name(text: &str, punctuation: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+        && text.chars().all(|letter| letter.is_ascii_alphanumeric() || punctuation.contains(letter))
+}
+
+/// `no value` and `nil` from Go templates, or words in one case such as `your-password`.
+fn is_prompt(words: &str) -> bool {
+    let has_only =
+        |is_letter: fn(&u8) -> bool| words.bytes().all(|byte| is_letter(&byte) || b" _-".contains(&byte));
+    words.len() >= "nil".len() && (has_only(u8::is_ascii_lowercase) || has_only(u8::is_ascii_uppercase))
+}
+
+/// `changeme`, `CHANGE_ME_IN_PRODUCTION` or `replace-me`, but not `changement`.
+fn is_request_to_change(text: &str) -> bool {
+    fn after<'a>(text: &'a str, word: &str) -> Option<&'a str> {
+        let (first, rest) = text.split_at_checked(word.len())?;
+        first.eq_ignore_ascii_case(word).then_some(rest)
+    }
+    let rest = after(text, "change").or_else(|| after(text, "replace"));
+    let rest = rest.and_then(|rest| after(rest.trim_start_matches(['_', '-', ' ']), "me"));
+    rest.is_some_and(|rest| {
+        !rest.starts_with(|next: char| next.is_ascii_alphabetic())
+            && rest.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-! ".contains(letter))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Implausible::{Encrypted, LineBreak, Placeholder};
+    use super::*;
+
+    const SOPS: &str = "ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]";
+
+    #[test]
+    fn common_mistakes_are_recognised() {
+        for value in [
+            "${DATABASE_PASSWORD}",
+            "${TOKEN:=none}",
+            "${db.password}\n",
+            "$(PASSWORD)",
+            "{{ .Values.password }}",
+            "{{token}}",
+            "<no value>",
+            "<nil>",
+            "<your-api-key>",
+            "<PASSWORD>",
+            "CHANGE_ME",
+            "changeme",
+            "ChangeMe123!",
+            "CHANGE_ME_TO_A_RANDOM_STRING_OF_32_CHARACTERS",
+            "replace-me",
+        ] {
+            assert_eq!(inspect("key", value.as_bytes()), Some(Placeholder), "{value}");
+        }
+        for value in [SOPS.to_owned(), format!("password: {SOPS}\nsops:\n  version: 3.9.0\n")] {
+            assert_eq!(inspect("key", value.as_bytes()), Some(Encrypted), "{value}");
+        }
+        for value in ["token\n", "token\r\n", "two words\n"] {
+            assert_eq!(inspect("key", value.as_bytes()), Some(LineBreak), "{value}");
+        }
+    }
+
+    #[test]
+    fn values_that_only_resemble_them_are_plausible() {
+        for value in [
+            "",
+            "${}",
+            "${A}${B}",
+            "${A:-x}/${B}",
+            "postgres://app:${PASSWORD}@db",
+            "$2y$10$abcdefghijklmnopqrstuv",
+            "$PASSWORD",
+            "$(date +%s)",
+            "{{ range .Alerts }}x{{ end }}",
+            "{{}}",
+            "<a>b</a>",
+            "<xK3vQ>",
+            "<me@example.com>",
+            "changeit",
+            "changement",
+            "exchange_me",
+            "#!/bin/sh\necho ${HOME}\n",
+            "grep -q 'ENC[AES256_GCM,data:' secret.yaml",
+        ] {
+            assert_eq!(inspect("key", value.as_bytes()), None, "{value}");
+        }
+        assert_eq!(inspect("config.yaml", b"debug: true\n"), None);
+        assert_eq!(inspect("key", b"\xff\x00\n"), None, "a random key may end in any byte");
+    }
+}

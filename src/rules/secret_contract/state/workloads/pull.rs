@@ -1,0 +1,44 @@
+//! `consumption: ImagePull`: the kubelet pulls the Pod's images with the Secret, and no container needs it.
+
+use super::{Declared, Finding};
+use crate::api::conditions::WorkloadFindingReason::{self, NotAPullSecret, ReferenceMissing};
+use crate::go::quote::quote_bounded;
+use crate::rules::facts::{PodTemplate, SecretFacts};
+
+const LIST_IT: &str = "add it there; if the Pods get it from their ServiceAccount, which Covenant does not read, remove this workload from \
+     spec.workloadRefs";
+const DECLARE_IT: &str = "the Pod pulls its images with this Secret: if no container needs it, set spec.workloadRefs[].consumption to ImagePull";
+
+/// Why the kubelet would not pull images with the Secret, each finding with its remedy.
+pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Finding, &'static str)> {
+    let secret = declared.secret;
+    let mut findings = Vec::new();
+    if !is_listed(pod, secret) {
+        let error = format!("does not list Secret \"{secret}\" in imagePullSecrets");
+        findings.push(((None, ReferenceMissing, error), LIST_IT));
+    }
+    if let Some(type_) = declared.type_.filter(|type_| !SecretFacts::PULL_TYPES.contains(type_)) {
+        let type_ = quote_bounded(type_);
+        let error =
+            format!("cannot pull images with Secret \"{secret}\": the kubelet ignores the type {type_}");
+        findings.push(((None, NotAPullSecret, error), NotAPullSecret.next_step()));
+    }
+    findings
+}
+
+/// The remedy for a container's finding. It must not send a registry's login into the container.
+pub(super) fn remedy(
+    reason: WorkloadFindingReason,
+    pod: &PodTemplate,
+    declared: &Declared<'_>,
+) -> &'static str {
+    if reason == ReferenceMissing && is_listed(pod, declared.secret) {
+        DECLARE_IT
+    } else {
+        reason.next_step()
+    }
+}
+
+fn is_listed(pod: &PodTemplate, secret: &str) -> bool {
+    pod.image_pull_secrets.iter().any(|name| name == secret)
+}

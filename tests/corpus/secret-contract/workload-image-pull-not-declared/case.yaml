@@ -1,0 +1,30 @@
+# The advice for a pull Secret names ImagePull, and does not send the login into the container.
+object:
+  apiVersion: secrets.codepop.tech/v1alpha1
+  kind: SecretContract
+  metadata: {name: web}
+  spec:
+    secretRef: {name: web}
+    requiredKeys: [{name: .dockerconfigjson, format: JSON}]
+    workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: web}]
+    policy: {requireWorkloadReference: true}
+facts:
+  secret:
+    apiVersion: v1
+    kind: Secret
+    metadata: {name: web}
+    type: kubernetes.io/dockerconfigjson
+    stringData: {.dockerconfigjson: '{"auths": {}}'}
+  workloads:
+  - apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web}
+    spec:
+      template: {spec: {containers: [{name: app}], imagePullSecrets: [{name: web}]}}
+expect:
+  conditions:
+    KeysValid: True RulesSatisfied
+    WorkloadsConfigured: {is: False ReferenceMissing, says: [consumption to ImagePull]}
+    Ready: False ReferenceMissing
+  workloadFindings:
+  - {kind: Deployment, name: web, container: app, key: .dockerconfigjson, reason: ReferenceMissing}
