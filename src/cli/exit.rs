@@ -70,7 +70,9 @@ fn one_line(text: &str) -> String {
 }
 
 /// Text from a file or a cluster must not steer the terminal, nor read as something else than it is: what does not print,
-/// line breaks too, is written as an escape.
+/// line breaks too, is written as an escape. So is a leading colon: the text may begin a line, and GitHub Actions runs a
+/// line that begins with `::` as a workflow command.
 pub fn printable(text: &str) -> String {
-    quote::visible(text)
+    let visible = quote::visible(text);
+    if visible.trim_start().starts_with(':') { visible.replacen(':', r"\x3a", 1) } else { visible }
 }

@@ -7,6 +7,9 @@ use terminal_size::{Width, terminal_size};
 /// How wide a line may be where no terminal is there to ask, in characters.
 const WIDTH: usize = 100;
 
+/// How a message introduces a command to paste. The command reaches to the end of the message.
+const COMMANDS: [&str; 3] = [": kubectl ", ": helm ", ": covenant "];
+
 /// How text looks on standard output.
 #[derive(Clone, Copy, Debug)]
 pub struct Style {
@@ -67,14 +70,19 @@ pub fn remedy(text: &str, indentation: usize, width: usize) -> String {
 }
 
 /// `text` broken at spaces so that no line is wider than `width`: the first begins after `taken` characters, each other one
-/// after `indentation` spaces. A word is never broken. Without a line break at the end.
+/// after `indentation` spaces. A word is never broken, nor is a suggested command. Without a line break at the end.
 pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> String {
+    let commands = COMMANDS.iter().filter_map(|start| text.find(start));
+    let (prose, command) =
+        commands.min().and_then(|colon| text.split_at_checked(colon + 1)).unwrap_or((text, ""));
     let mut lines = String::with_capacity(text.len());
     let mut column = taken;
-    for (place, word) in text.split(' ').enumerate() {
+    for (place, word) in prose.split(' ').chain(command.strip_prefix(' ')).enumerate() {
         let length = word.chars().count();
         if place > 0 {
-            if column + 1 + length > width && column > indentation {
+            // GitHub Actions runs a line that begins with "::", after any spaces, as a workflow command.
+            let may_begin_line = !word.is_empty() && !word.starts_with("::");
+            if may_begin_line && column + 1 + length > width && column > indentation {
                 lines.push('\n');
                 lines.extend(std::iter::repeat_n(' ', indentation));
                 column = indentation;
@@ -119,6 +127,15 @@ mod tests {
             fault("run kubectl get secret a-long-name", 2, 14),
             "  run kubectl get secret a-long-name\n"
         );
+    }
+
+    #[test]
+    fn a_suggested_command_is_one_line_and_no_line_is_a_workflow_command() {
+        assert_eq!(
+            wrapped("do this: helm template 'a b' | c", 0, 1, 9),
+            "do this:\n helm template 'a b' | c"
+        );
+        assert_eq!(wrapped("one  ::error::x two", 0, 1, 3), "one  ::error::x\n two");
     }
 
     #[test]

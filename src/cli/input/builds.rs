@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 
 use super::{source, yaml};
 use crate::api::Message;
+use crate::format::shell;
 
 /// The note about a file in the `templates` of a Helm chart.
 pub fn template_note(file: &Path) -> Option<Message> {
     let is_of_chart =
         |folder: &&Path| folder.ends_with("templates") && folder.with_file_name("Chart.yaml").is_file();
-    let chart = shown(file.ancestors().find(is_of_chart)?.parent()?);
+    let chart = argument(file.ancestors().find(is_of_chart)?.parent()?);
     Some(Message {
         summary: format!("templates of the chart {chart} are not judged by themselves").into(),
         remedy: format!("check what Helm builds: helm template {chart} | covenant check -").into(),
@@ -18,8 +19,13 @@ pub fn template_note(file: &Path) -> Option<Message> {
 }
 
 /// A folder as an argument of a command.
-fn shown(folder: &Path) -> String {
-    if folder.as_os_str().is_empty() { ".".to_owned() } else { folder.display().to_string() }
+fn argument(folder: &Path) -> String {
+    match folder.to_string_lossy().as_ref() {
+        "" => ".".to_owned(),
+        // It would be read as a flag.
+        path if path.starts_with('-') => shell::quote(&format!("./{path}")).into_owned(),
+        path => shell::quote(path).into_owned(),
+    }
 }
 
 /// The names that kustomize looks for.
@@ -35,7 +41,7 @@ impl Kustomizations {
         let mut candidates =
             file.parent()?.ancestors().flat_map(|folder| NAMES.map(|name| folder.join(name)));
         let path = candidates.find(|path| path.is_file())?;
-        let command = format!("kubectl kustomize {}", shown(path.parent()?));
+        let command = format!("kubectl kustomize {}", argument(path.parent()?));
         let patches = self.0.entry(path.clone()).or_insert_with(|| patches(&path));
         patches.contains(file).then(|| Message {
             summary: format!("patches of {} are not judged by themselves", path.display()).into(),

@@ -8,7 +8,7 @@ pub mod yaml;
 use std::path::Path;
 use std::sync::Arc;
 
-use super::exit::Failure;
+use super::exit::{Failure, tell};
 use crate::api::{Kind, Message};
 use builds::Kustomizations;
 use object::{Item, Place};
@@ -77,6 +77,13 @@ impl Input {
         let mut count = 0;
         for document in yaml::documents(text) {
             count += 1;
+            if count == 1
+                && may_hold_objects
+                && document.root.is_ok()
+                && let Some(warning) = yaml::portability_warning(text).filter(|_| !are_others)
+            {
+                tell(format_args!("warning: {}: {warning}", source::display_name(&file)));
+            }
             object::items(document, &file, |item| {
                 visit(match (item, &patched, &chart) {
                     (Item::Object(object), Some(note), _) => Item::Patch(object, note.clone()),

@@ -11,6 +11,7 @@ use crate::api::secret_contract::{EffectiveContract, WorkloadStatus};
 use crate::api::{Kind, names, raw};
 use crate::cli::server::Server;
 use crate::cli::text_at;
+use crate::format::shell::quote;
 
 /// What to do about a controller that does not act.
 pub(super) fn check_controller() -> Remedy {
@@ -52,9 +53,12 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
             R::RolloutStuck => Some("describe"),
             _ => None,
         };
-        let names: Vec<_> =
-            workloads.iter().map(|one| format!("{}/{}", one.kind.to_ascii_lowercase(), one.name)).collect();
-        let command = verb.map(|verb| format!("kubectl --namespace {namespace} {verb} {}", names.join(" ")));
+        let names: Vec<_> = workloads
+            .iter()
+            .map(|one| quote(&format!("{}/{}", one.kind.to_ascii_lowercase(), one.name)).into_owned())
+            .collect();
+        let command =
+            verb.map(|verb| format!("kubectl --namespace {} {verb} {}", quote(namespace), names.join(" ")));
         Some(Problem {
             condition: PodsCondition::PodsCurrent.to_string(),
             status: reason.status(),
@@ -95,23 +99,29 @@ pub(super) fn for_delivered_secrets(server: &Server, subjects: &mut [Subject]) {
 
 fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy> {
     use ContractReason as R;
-    let namespace = text_at(contract, "/metadata/namespace");
+    let namespace = quote(text_at(contract, "/metadata/namespace"));
     let (step, command) = match ContractReason::from_word(reason)? {
-        R::KeysInvalid | R::RotationTimeMissing => (
+        R::KeysInvalid | R::TypeMismatch | R::RotationTimeMissing => (
             "Covenant delivers this Secret to a PostgreSQLTenant and undoes edits of it; correct the contract",
-            format!("kubectl --namespace {namespace} edit sctr {}", text_at(contract, "/metadata/name")),
+            format!(
+                "kubectl --namespace {namespace} edit sctr {}",
+                quote(text_at(contract, "/metadata/name"))
+            ),
         ),
         R::MaxAgeExceeded => (
             "Covenant delivers this Secret to a PostgreSQLTenant; an administrator can ask for a new password",
             format!(
                 "kubectl annotate --overwrite pgdb {} {}=$(date +%s)",
-                text_at(tenant, "/status/databaseRef/name"),
+                quote(text_at(tenant, "/status/databaseRef/name")),
                 names::ROTATE_ANNOTATION
             ),
         ),
         R::SecretNotFound => (
             "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why it is missing",
-            format!("covenant status --namespace {namespace} pgt/{}", text_at(tenant, "/metadata/name")),
+            format!(
+                "covenant status --namespace {namespace} pgt/{}",
+                quote(text_at(tenant, "/metadata/name"))
+            ),
         ),
         _ => return None,
     };

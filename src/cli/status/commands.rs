@@ -4,21 +4,25 @@ use serde_json::Value;
 
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
+use crate::format::shell::quote;
 
 /// The command to begin with; none where none helps.
 pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
     use ContractReason as R;
     let contract = EffectiveContract::of_object(object);
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
-    let secret = contract.secret_name.unwrap_or("NAME");
-    let producer = contract.external_secret.and_then(|reference| reference.name);
-    let (here, annotation) = (format!("kubectl --namespace {namespace}"), contract.rotated_at());
+    let secret = quote(contract.secret_name.unwrap_or("NAME"));
+    let producer = contract.external_secret.and_then(|reference| reference.name).map(quote);
+    let (here, annotation) =
+        (format!("kubectl --namespace {}", quote(namespace)), quote(contract.rotated_at()));
     Some(match (ContractReason::from_word(reason)?, producer) {
-        (R::SecretNotFound, _) => format!("{here} get secrets"),
+        (R::SecretNotFound, None) => format!("{here} get secrets"),
         (R::ExternalSecretNotFound, _) => format!("{here} get externalsecrets"),
         (
             // By hand a Secret that is made by something else is changed in vain.
-            R::KeysInvalid
+            R::SecretNotFound
+            | R::KeysInvalid
+            | R::TypeMismatch
             | R::ExternalSecretNotReady
             | R::ExternalSecretStale
             | R::TargetMismatch

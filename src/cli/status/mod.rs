@@ -25,6 +25,7 @@ use super::layout::Style;
 use super::server::Server;
 use super::{print, print_json};
 use crate::api::Kind;
+use crate::format::shell;
 use crate::process::clock::now;
 use crate::process::flags::duration_between;
 use crate::rules::facts::ReadFailure;
@@ -210,7 +211,8 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
         server.get(kind, in_kind, name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
     let Some(object) = found else {
         let title = in_kind.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}"));
-        let get = in_kind.map_or_else(String::new, |namespace| format!(" --namespace {namespace}"));
+        let get =
+            in_kind.map_or_else(String::new, |namespace| format!(" --namespace {}", shell::quote(namespace)));
         let remedy = format!("kubectl get {}{get} lists what there is", kind.resource());
         return Err(Failure::new(format!("there is no {kind} {title}"), remedy));
     };

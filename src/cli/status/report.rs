@@ -164,6 +164,13 @@ fn says_what_to_do(reason: &str) -> bool {
 /// The next step of findings that all have one reason. It says more than that of the condition.
 fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
+    // A finding about a pull Secret has another step than its reason.
+    let is_about_pull = |finding: &WorkloadFinding| {
+        ["ImagePull", "imagePullSecrets"].iter().any(|word| finding.message.contains(word))
+    };
+    if findings.iter().any(is_about_pull) {
+        return Some("do what each finding says");
+    }
     findings.iter().all(|finding| finding.reason == reason.as_str()).then_some(reason.next_step())
 }
 
@@ -222,7 +229,7 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
 /// The faults that the status lists one by one; none where the condition says something else too.
 fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<String>> {
     let (mut faults, count): (Vec<String>, _) = match ContractCondition::from_word(&condition.type_)? {
-        ContractCondition::KeysValid => {
+        ContractCondition::KeysValid if condition.reason != ContractReason::TypeMismatch.as_str() => {
             let missing = status.missing_keys.iter().map(|key| format!("\"{key}\" is missing"));
             let broken = status.violations.iter().map(|found| found.message.clone());
             (missing.chain(broken).collect(), status.missing_key_count + status.violation_count)

@@ -17,7 +17,7 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     let title = style.paint(Paint::Bold, &printable(&report.title()));
     let Some(reason) = report.reason.as_deref().map(printable) else {
         return format!(
-            "{title} was not looked at yet\n{}",
+            "{title} has not been evaluated yet\n{}",
             remedy_lines(&check_controller(), CONDITION, style)
         );
     };
@@ -32,7 +32,7 @@ pub(super) fn of(report: &Report, style: Style) -> String {
         text.push_str("  It is being deleted.\n");
     } else if report.is_outdated {
         text.push_str(
-            "  This is about an older version of the spec; the controller has not judged the new one yet.\n",
+            "  This is about an older version of the spec; the controller has not evaluated the new one yet.\n",
         );
     }
     if let Some(phase) = &report.phase {

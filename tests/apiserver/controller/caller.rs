@@ -58,7 +58,7 @@ fn status_says_why_and_check_says_what_the_controller_says() {
     let unseen = covenant(admin, &target, "");
     assert_eq!(unseen.code, 1);
     assert!(
-        unseen.out.contains("was not looked at yet") && unseen.out.contains("covenant-controller"),
+        unseen.out.contains("has not been evaluated yet") && unseen.out.contains("covenant-controller"),
         "{}",
         unseen.out
     );
@@ -231,7 +231,7 @@ fn status_and_check_are_called_as_kubectl_is() {
     plane().kubectl_as(kubeconfig, &change, None).expect("kubectl runs").success();
     let status = |arguments: &[&str]| covenant(kubeconfig, &[&["status"], arguments].concat(), "");
 
-    let expected = format!("SecretContract {namespace}/web was not looked at yet\n");
+    let expected = format!("SecretContract {namespace}/web has not been evaluated yet\n");
     let pasted = kubectl(&["get", "sctr", "--namespace", namespace, "-o", "name"]);
     for target in
         [&["sctr/web"][..], &["sctr", "web"], &[pasted.trim()], &["sctr"], &[], &["--all-namespaces"]]

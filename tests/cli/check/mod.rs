@@ -7,5 +7,6 @@ mod harness;
 mod input;
 mod others;
 mod output;
+mod pasting;
 mod people;
 mod typing;

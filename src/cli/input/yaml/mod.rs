@@ -14,6 +14,8 @@ mod resolve;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
+use crate::api::Message;
+
 pub use lines::Lines;
 pub use problem::{
     MISSING_SPACE, RepeatedKey, Unreadable, lacks_space, lookalike, lookalike_before, repeated_keys,
@@ -42,14 +44,31 @@ pub fn documents(text: &str) -> impl Iterator<Item = Document> {
     let roots: Box<dyn Iterator<Item = Result<Root, Unreadable>>> = match json_values(text) {
         Some(Ok(values)) => Box::new(values.into_iter().map(|(line, value)| json(line, value))),
         Some(Err(error)) => Box::new(std::iter::once(Err(error))),
-        None => Box::new(compose::roots(text, 1)),
+        None => match hidden_separator(text) {
+            Some(error) => Box::new(std::iter::once(Err(error))),
+            None => Box::new(compose::roots(text, 1)),
+        },
     };
     let is_empty = |root: &Result<Root, _>| root.as_ref().is_ok_and(|root| root.value.is_null());
     (1..).zip(roots).filter(move |(_, root)| !is_empty(root)).map(|(number, root)| Document { number, root })
 }
 
-/// The JSON values of a text, each with its line; none when the text is anything but JSON. With comments it is nothing: as
-/// YAML they would become a part of keys and values.
+/// The warning about a text that only some releases of kubectl read.
+pub fn portability_warning(text: &str) -> Option<Message> {
+    (text.trim_start().starts_with('{') && json_values(text).is_none()).then_some(problem::YAML_LIKE_JSON)
+}
+
+/// A `---` after a lone CR. It ends a document in YAML, but kubectl splits its input only after LF.
+fn hidden_separator(text: &str) -> Option<Unreadable> {
+    let is_separator = |(start, found): &(usize, &str)| {
+        text.as_bytes().get(start + found.len()).is_some_and(u8::is_ascii_whitespace)
+    };
+    let (start, _) = text.match_indices("\r---").find(is_separator)?;
+    Some(Unreadable { line: 1 + line_breaks(text.get(..=start)?), problem: problem::CARRIAGE_RETURN })
+}
+
+/// The JSON values of a text, each with its line; none when the text is YAML. JSON with a typical mistake is an error,
+/// although it may be valid YAML: comments, for example, would become a part of keys and values.
 fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
@@ -58,10 +77,7 @@ fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
     let (mut parts, mut line, mut start) = (Vec::new(), 1, 0);
     while let Some(value) = values.next() {
         if let Err(error) = value {
-            let place = text.lines().nth(error.line() - 1)?.get(error.column() - 1..)?;
-            let is_comment = place.starts_with("//") || place.starts_with("/*");
-            let line = u32::try_from(error.line()).ok()?;
-            return is_comment.then_some(Err(Unreadable { line, problem: problem::COMMENT }));
+            return json_mistake(text, &error, parts.len()).map(Err);
         }
         let part = text.get(start..values.byte_offset())?;
         let value = part.trim_start();
@@ -71,6 +87,23 @@ fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
         start = values.byte_offset();
     }
     Some(Ok(parts))
+}
+
+/// What is wrong with a text that is meant as JSON, where `error` follows so many complete values.
+fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Option<Unreadable> {
+    let line_start: usize =
+        text.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
+    let (before, rest) = text.split_at_checked(line_start + error.column().saturating_sub(1))?;
+    let (before, problem) = if rest.starts_with("//") || rest.starts_with("/*") {
+        (before, problem::COMMENT)
+    } else if rest.starts_with(['}', ']']) && before.trim_end().ends_with(',') {
+        (before.trim_end(), problem::TRAILING_COMMA)
+    } else if complete > 1 {
+        (before, problem::NOT_JSON)
+    } else {
+        return None;
+    };
+    Some(Unreadable { line: 1 + line_breaks(before), problem })
 }
 
 /// JSON is read as YAML, for its lines. It may have longer keys than YAML, and other characters: then only the line on

@@ -27,6 +27,19 @@ pub const COLON: Message = Message::new("a colon is missing or misplaced", "quot
 pub const MISSING_SPACE: Message = Message::new("a space is missing after a colon", "write KEY: VALUE");
 pub const COMMENT: Message =
     Message::new("JSON has no comments", "remove them, or begin them with # as in YAML");
+pub const TRAILING_COMMA: Message = Message::new("JSON allows no comma before } or ]", "remove the comma");
+pub const NOT_JSON: Message = Message::new(
+    "kubectl reads a file that begins with several JSON objects as JSON, and this is not JSON",
+    "write a line of --- before each object",
+);
+pub const YAML_LIKE_JSON: Message = Message::new(
+    "begins with { but is not JSON, so kubectl 1.32 and older refuse it",
+    "begin it with a line of ---",
+);
+pub const CARRIAGE_RETURN: Message = Message::new(
+    "lines end in CR alone, so kubectl does not see the --- here and drops the documents after it",
+    "convert the line ends to LF",
+);
 pub const CHARACTER: Message =
     Message::new("a character stands here that text may not hold, or that must be quoted", "");
 pub const BYTE_ORDER_MARK: Message = Message::new("a byte-order mark stands inside the text", "remove it");

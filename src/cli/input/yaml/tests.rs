@@ -169,6 +169,10 @@ fn the_cause_is_named_where_something_is_mistyped() {
         ("a: don’t: x\n", 1, problem::COLON),
         ("{\n  // why\n  \"a\": 1\n}\n", 2, problem::COMMENT),
         ("{\n  \"a\": 1, // why\n  \"b\": 1\n}\n", 2, problem::COMMENT),
+        ("{\n  \"a\": 1,\n\n}\n", 2, problem::TRAILING_COMMA),
+        ("{\"a\": [\"é\",\n 2, ]}", 2, problem::TRAILING_COMMA),
+        ("{}\n{}\n---\na: 1\n", 3, problem::NOT_JSON),
+        ("a: 1\rb: 2\r---\rc: 3\r", 3, problem::CARRIAGE_RETURN),
         ("// why\n{\n  \"a\": 1\n}\n", 1, problem::COMMENT),
         ("```yaml\na: 1\n```\n", 1, problem::CODE_FENCE),
         ("a: 1\n{% if b %}\nb: 1\n{% endif %}\n", 2, problem::TEMPLATE),
@@ -196,5 +200,15 @@ fn no_message_quotes_the_document() {
             let Err(error) = document.root else { panic!("{text:?} is readable") };
             assert!(!format!("{} {error:?}", error.problem).contains("canary"), "{text:?}");
         }
+    }
+}
+
+#[test]
+fn yaml_that_begins_like_json_is_read_with_a_warning() {
+    for (text, is_warned) in
+        [("{a: b}", true), ("{}\n---\na: b", true), ("---\n{a: b,}", false), ("{}{}", false)]
+    {
+        assert!(documents(text).all(|document| document.root.is_ok()), "{text:?}");
+        assert_eq!(portability_warning(text).is_some(), is_warned, "{text:?}");
     }
 }

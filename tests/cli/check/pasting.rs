@@ -1,0 +1,51 @@
+//! Text from the input stays text: in the commands that `check` suggests, and at the start of a line.
+
+use std::process::Command;
+
+use super::harness::{Folder, GOOD, check_input, contract};
+
+#[test]
+fn a_pasted_command_gets_the_folder_as_one_argument() {
+    let long = "applications/storefront/overlays/production europe west/".repeat(3) + "end";
+    for name in ["prod (old)", "$(touch ran)", "`touch ran`;x", "it's", "two\nlines", &long] {
+        let folder = Folder::new("pasting");
+        folder.file(&format!("{name}/kustomization.yaml"), "patches: [{path: patch.yaml}]");
+        folder.file(&format!("{name}/patch.yaml"), GOOD);
+        let out = folder.check(&["."]).out;
+        let command = out.lines().find_map(|line| line.find("kubectl kustomize").map(|start| &line[start..]));
+        let script =
+            format!("kubectl() {{ printf '<%s>' \"$@\"; }}; covenant() {{ cat; }}; {}", command.unwrap());
+        let pasted = Command::new("bash").args(["-c", &script]).current_dir(&folder.0).output().unwrap();
+        assert_eq!(String::from_utf8(pasted.stdout).unwrap(), format!("<kustomize><./{name}>"), "{out}");
+        assert!(!folder.0.join("ran").exists());
+    }
+}
+
+#[test]
+fn no_line_begins_with_a_workflow_command_from_the_input() {
+    let words = "::error::made up ".repeat(12);
+    let input = [
+        GOOD.replace("SecretContract", "\"::error::made up\""),
+        contract("a", &format!("{{secretRef: {{name: web}}, \"{words}\": 1}}")),
+        contract(
+            "b",
+            &format!(
+                "{{secretRef: {{name: web}}, requiredKeys: [{{name: a, pattern: \"({words}\\n{words}\"}}]}}"
+            ),
+        ),
+        contract("\"\\n::error::made up\"", "{secretRef: {name: web}}"),
+    ]
+    .join("---\n");
+    let folder = Folder::new("workflow-commands");
+    folder.file("::error::made up.yaml", &input);
+    for format in ["text", "github", "junit", "json", "sarif"] {
+        for run in [
+            check_input(&["-o", format, "-"], &input),
+            folder.check(&["-o", format, "::error::made up.yaml"]),
+        ] {
+            assert_eq!(run.code, 1, "{}", run.err);
+            let is_injected = |line: &str| line.trim_start().starts_with("::error::made");
+            assert!(!run.out.lines().chain(run.err.lines()).any(is_injected), "{format}: {}", run.out);
+        }
+    }
+}
