@@ -3,6 +3,8 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{PoisonError, RwLock};
 
+use tokio::sync::watch;
+
 use crate::api::secret_contract::EffectiveContract;
 use crate::controller::runtime::engine::Key;
 
@@ -42,7 +44,11 @@ impl Referent {
 
 /// What each contract refers to, and which contracts refer to each object.
 #[derive(Debug, Default)]
-pub(crate) struct References(RwLock<Maps>);
+pub(crate) struct References {
+    maps: RwLock<Maps>,
+    /// Every kind that a contract has referred to since the start.
+    kinds: watch::Sender<BTreeSet<String>>,
+}
 
 #[derive(Debug, Default)]
 struct Maps {
@@ -55,7 +61,7 @@ impl References {
     /// The contract refers to these objects; to none when it is gone.
     pub(crate) fn set(&self, key: &Key, referents: BTreeSet<Referent>) {
         let (namespace, contract) = key;
-        let mut maps = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut maps = self.maps.write().unwrap_or_else(PoisonError::into_inner);
         let before = maps.referents_of.remove(key).unwrap_or_default();
         for gone in before.difference(&referents) {
             let old = (namespace.clone(), gone.clone());
@@ -67,6 +73,7 @@ impl References {
             }
         }
         for new in referents.difference(&before) {
+            self.kinds.send_if_modified(|kinds| kinds.insert(new.kind.clone()));
             let contracts = maps.contracts_of.entry((namespace.clone(), new.clone())).or_default();
             contracts.insert(contract.clone());
         }
@@ -75,9 +82,15 @@ impl References {
         }
     }
 
+    /// Waits until a contract refers to an object of this kind.
+    pub(crate) async fn until_referenced(&self, kind: &str) {
+        // The sender is part of `self`, so the channel cannot close.
+        let _ = self.kinds.subscribe().wait_for(|kinds| kinds.contains(kind)).await;
+    }
+
     /// Sets whether the status of its workloads matters to the contract, which it does while they have old Pods.
     pub(crate) fn follow_status(&self, key: &Key, follows: bool) {
-        let following = &mut self.0.write().unwrap_or_else(PoisonError::into_inner).following_status;
+        let following = &mut self.maps.write().unwrap_or_else(PoisonError::into_inner).following_status;
         if follows {
             following.insert(key.clone());
         } else {
@@ -86,19 +99,19 @@ impl References {
     }
 
     pub(crate) fn follows_status(&self, key: &Key) -> bool {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).following_status.contains(key)
+        self.maps.read().unwrap_or_else(PoisonError::into_inner).following_status.contains(key)
     }
 
     /// The contracts in `namespace` that refer to the object.
     pub(crate) fn contracts(&self, namespace: &str, referent: Referent) -> Vec<Key> {
-        let maps = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let maps = self.maps.read().unwrap_or_else(PoisonError::into_inner);
         let names = maps.contracts_of.get(&(namespace.to_owned(), referent)).into_iter().flatten();
         names.map(|name| (namespace.to_owned(), name.clone())).collect()
     }
 
     /// Every contract that refers to an object of this kind.
     pub(crate) fn contracts_of_kind(&self, kind: &str) -> Vec<Key> {
-        let maps = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let maps = self.maps.read().unwrap_or_else(PoisonError::into_inner);
         let referring = maps.referents_of.iter().filter(|(_, all)| all.iter().any(|one| one.kind == kind));
         referring.map(|(contract, _)| contract.clone()).collect()
     }
@@ -138,7 +151,7 @@ mod tests {
         assert!(index.contracts("n", secret("s")).is_empty() && index.contracts("n", secret("t")).is_empty());
         assert_eq!(index.contracts("m", secret("s")), [key("m", "a")]);
         assert_eq!(index.contracts_of_kind(SECRET), [key("m", "a")]);
-        let maps = index.0.read().unwrap();
+        let maps = index.maps.read().unwrap();
         assert_eq!((maps.referents_of.len(), maps.contracts_of.len()), (1, 1), "nothing is left behind");
     }
 

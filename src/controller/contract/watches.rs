@@ -17,7 +17,7 @@ use crate::api::Kind;
 use crate::cluster::watch;
 use crate::controller::runtime::engine::{Key, Trigger};
 use crate::controller::runtime::queue::Priority;
-use crate::process::health::Check;
+use crate::process::health::{Check, Checks};
 
 pub(crate) type Metadata = PartialObjectMeta<DynamicObject>;
 
@@ -38,6 +38,12 @@ impl Watched {
         Self { group: "apps", kind: "Deployment", plural: "deployments", by_generation: true },
         Self { group: "apps", kind: "StatefulSet", plural: "statefulsets", by_generation: true },
         Self { group: "apps", kind: "DaemonSet", plural: "daemonsets", by_generation: true },
+    ];
+
+    /// The kinds that are watched only once a contract names one: a cluster can have very many Jobs.
+    const BATCH: [Self; 2] = [
+        Self { group: "batch", kind: "CronJob", plural: "cronjobs", by_generation: true },
+        Self { group: "batch", kind: "Job", plural: "jobs", by_generation: true },
     ];
 
     /// The kind that comes with the External Secrets Operator. Its status counts, and so does the time in it.
@@ -96,6 +102,29 @@ pub(crate) fn built_in(
     let api = watched.api(client, "v1", namespace);
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
     due(watched, events, references).boxed()
+}
+
+/// The contracts to reconcile after a change of a CronJob or Job.
+///
+/// These watches are no part of readiness. With a role that lacks the group `batch`, only the contracts that name such a
+/// workload are affected, and they report AccessDenied.
+pub(crate) fn batch(
+    client: &Client,
+    namespace: Option<&str>,
+    references: &Arc<References>,
+) -> BoxStream<'static, Trigger> {
+    let watches = Watched::BATCH.map(|watched| {
+        let check = Checks::new().register(watched.plural, "not listed yet");
+        // A stream sends no request until it is polled.
+        let triggers = built_in(watched, client, namespace, check, references.clone());
+        let references = references.clone();
+        let start = async move {
+            references.until_referenced(watched.kind).await;
+            triggers
+        };
+        stream::once(start).flatten().boxed()
+    });
+    stream::select_all(watches).boxed()
 }
 
 /// The contracts that are due because of a change of an ExternalSecret, or because the API server has begun or ceased to

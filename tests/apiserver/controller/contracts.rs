@@ -309,3 +309,23 @@ fn it_waits_for_the_definitions() {
     controller.ready();
     assert_eq!(controller.stop(), Some(0));
 }
+
+#[test]
+fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
+    let namespace = &namespace("min-validity");
+    let controller = Controller::alone(namespace);
+    controller.ready();
+    let mut parameters = rcgen::CertificateParams::default();
+    let expiry = std::time::SystemTime::now() + std::time::Duration::from_secs(3600 + 15);
+    parameters.not_after = expiry.into();
+    let certificate = parameters.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
+    apply(&secret(namespace, "web", &json!({"ca.crt": certificate.pem()})));
+    let spec =
+        json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "ca.crt", "minValidity": "1h"}]});
+    apply(&contract(namespace, "web", &spec));
+    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    until(&object, "Ready", "True", "ContractSatisfied");
+    let found = until(&object, "Ready", "False", "KeysInvalid");
+    assert_eq!(found["status"]["violations"][0]["reason"], "ValidityTooShort");
+    assert_eq!(controller.stop(), Some(0));
+}

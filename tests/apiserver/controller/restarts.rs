@@ -233,3 +233,28 @@ fn one_change_is_one_restart_at_whichever_write_the_controller_dies() {
         second.kill();
     }
 }
+
+#[test]
+fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.kubectl("create cronjob web --image=web --schedule=@yearly");
+    let workloads = json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"},
+        {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
+    let spec = json!({"spec": {"workloadRefs": workloads, "policy": {"requirePlausibleValues": true}}});
+    app.kubectl(&format!("patch sctr/web --type=merge -p {spec}"));
+    let controller = Controller::start(&app.0, &app.flags());
+    app.until("Unknown", "NoRecord");
+    for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
+        app.set("password", value);
+        app.touch(value);
+        let status = app.until("False", "RestartBlocked")["status"].take();
+        assert_eq!(status["violations"][0]["rule"], "plausibility", "{status}");
+    }
+    assert_eq!(app.generation(), 1);
+
+    app.set("password", "second");
+    app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m");
+    assert_eq!(get(&["cronjob/web", "-n", &app.0])["metadata"]["generation"], 1);
+    controller.kill();
+}

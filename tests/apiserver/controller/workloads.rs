@@ -224,3 +224,31 @@ fn a_workload_that_may_not_be_read_is_no_fault_of_it() {
     assert_eq!(found["status"]["workloadFindings"][0]["reason"], "Shadowed");
     assert_eq!(controller.stop(), Some(0));
 }
+
+#[test]
+fn jobs_are_watched_only_once_a_contract_names_one() {
+    let namespace = &namespace("jobs");
+    let controller = Controller::alone(namespace);
+    controller.ready();
+    let was_requested = |resource: &str| {
+        let is_it = |object: &AuditObject| object.resource == resource && object.namespace == *namespace;
+        audit(plane()).iter().any(|event| event.object_ref.as_ref().is_some_and(is_it))
+    };
+    apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
+    apply(&contract(namespace, "web", &consumed_by(&[("Deployment", "web")])));
+    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    until(&object, "Ready", "False", "WorkloadNotFound");
+    assert!(!was_requested("jobs"));
+
+    let mut spec = consumed_by(&[]);
+    spec["workloadRefs"] = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "migrate"}]);
+    apply(&contract(namespace, "web", &spec));
+    let found = until(&object, "Ready", "True", "ContractSatisfied");
+    assert_eq!(condition(&found, "PodsCurrent"), None);
+    kubectl(&["create", "job", "migrate", "--image=example.com/app:1", "-n", namespace]);
+    until(&object, "Ready", "False", "ReferenceMissing");
+    kubectl(&["delete", "job", "migrate", "-n", namespace]);
+    until(&object, "Ready", "True", "ContractSatisfied");
+    assert!(was_requested("jobs") && !was_requested("cronjobs"));
+    assert_eq!(controller.stop(), Some(0));
+}

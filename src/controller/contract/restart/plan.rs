@@ -158,7 +158,7 @@ impl Planner<'_> {
             }
             _ if rollout.is_running => (R::RestartRunning, REPLACING),
             (Some(restart), _) if restart.state == RestartState::Reverted => {
-                (R::RestartReverted, "somebody undid the restart")
+                (R::RestartReverted, "the restart was undone")
             }
             _ => (R::PodsOutdated, ""),
         };
