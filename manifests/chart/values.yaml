@@ -72,6 +72,10 @@ openbao:
 restarts:
   enabled: false
 
+# Warns at kubectl apply when a Secret lacks a key that a contract requires. The write is never refused.
+warnings:
+  enabled: false
+
 rbac:
   # With false, you bind the controller's roles for Secrets and workloads yourself, in each namespace that takes part.
   clusterWide: true

@@ -8,6 +8,7 @@
 mod case;
 mod command_line;
 mod coverage;
+mod false_alarms;
 #[path = "../support/json_schema.rs"]
 mod json_schema;
 mod rules;

@@ -95,7 +95,10 @@ fn an_author_is_asked_about_every_object_that_a_contract_can_name() {
     assert_eq!(validations.len(), 18, "Secret, ExternalSecret, and sixteen workloads");
     for (index, validation) in validations.iter().enumerate() {
         let expression = text(validation, "/expression");
-        let verb = if index < 2 { "'get'" } else { "variables.workloadVerb" };
+        let verb = index.checked_sub(2).map_or_else(
+            || "'get'".to_owned(),
+            |workload| format!("variables.workloadsAsked[{workload}].verb"),
+        );
         assert_eq!(expression.matches(&format!("check({verb}).allowed()")).count(), 1, "{expression}");
         assert_eq!(
             text(validation, "/messageExpression"),
@@ -105,7 +108,7 @@ fn an_author_is_asked_about_every_object_that_a_contract_can_name() {
         let subject = match index {
             0 => ("resource('secrets')", "variables.secretsAsked[0]".to_owned()),
             1 => ("resource('externalsecrets')", "variables.externalSecretsAsked[0]".to_owned()),
-            _ => (".lowerAscii() + 's')", format!("variables.workloadsAsked[{}].name", index - 2)),
+            _ => ("].resource)", format!("variables.workloadsAsked[{}].name", index - 2)),
         };
         assert!(expression.contains(subject.0) && expression.contains(&subject.1), "{index}: {expression}");
         assert!(expression.contains(".namespace(request.namespace)"), "{index}: {expression}");

@@ -31,3 +31,4 @@ spec:
     apiVersion: external-secrets.io/v1
   policy:
     requireExternalSecretReady: true
+    requirePlausibleValues: true

@@ -66,3 +66,4 @@ spec:
   policy:
     requireWorkloadReference: true
     requireRotationPolicy: true
+    requirePlausibleValues: true

@@ -28,3 +28,5 @@ spec:
     - name: ca.crt
       required: false
       format: PEM
+  policy:
+    requirePlausibleValues: true

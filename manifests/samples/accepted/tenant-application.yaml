@@ -65,3 +65,5 @@ spec:
       name: checkout
       containers: [checkout]
       consumption: EnvVars
+  policy:
+    requirePlausibleValues: true

@@ -3,3 +3,4 @@
 
 mod contract_author;
 mod database;
+mod required_keys;

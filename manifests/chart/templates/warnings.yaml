@@ -1,0 +1,3 @@
+{{- if .Values.warnings.enabled -}}
+  {{- include "covenant.folder" (dict "root" $ "folder" "warnings") -}}
+{{- end -}}

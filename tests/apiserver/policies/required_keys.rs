@@ -1,0 +1,106 @@
+//! `covenant-required-keys`: a Secret that lacks a required key is written, with a warning.
+//!
+//! The policy sees every Secret of its cluster, so each test has a control plane of its own.
+
+use std::time::{Duration, Instant};
+
+use covenant::controlplane::{ControlPlane, Output};
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::{Api, Patch, PatchParams};
+use serde_json::{Value, json};
+
+use crate::shipped::folder;
+use crate::support::{Finished as _, OwnControlPlane, admin_client, eventually, wait_for_definitions};
+
+fn apply(plane: &ControlPlane, object: &Value, flags: &[&str]) -> Output {
+    let arguments = [&["apply", "--server-side", "-f", "-"], flags].concat();
+    plane.kubectl(&arguments, Some(&object.to_string())).unwrap()
+}
+
+fn secret(name: &str, keys: &Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": keys})
+}
+
+fn contract(name: &str) -> Value {
+    json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract", "metadata": {"name": name},
+        "spec": {"secretRef": {"name": name},
+            "requiredKeys": [{"name": "user"}, {"name": "password"}, {"name": "ca.crt", "required": false}]}})
+}
+
+/// A control plane with the CRDs and the contract `web`.
+fn start() -> OwnControlPlane {
+    let own = OwnControlPlane::start();
+    let plane = own.as_static();
+    plane.kubectl(&["apply", "--server-side", "-k", &folder("crds")], None).unwrap().success();
+    wait_for_definitions(plane);
+    apply(plane, &contract("web"), &[]).success();
+    own
+}
+
+fn install_policy(plane: &ControlPlane) {
+    plane.kubectl(&["apply", "--warnings-as-errors", "-k", &folder("warnings")], None).unwrap().success();
+    eventually("the policy is in force", || {
+        let output = apply(plane, &secret("web", &json!({})), &["--dry-run=server"]);
+        output.stderr.contains("covenant-required-keys").then_some(())
+    });
+}
+
+#[test]
+fn a_secret_without_a_required_key_is_written_with_a_warning() {
+    let own = start();
+    let plane = own.as_static();
+    install_policy(plane);
+    let warning = |object: &Value, flags: &[&str]| {
+        let output = apply(plane, object, flags);
+        assert!(output.is_success() && !output.stderr.contains("canary"), "{}", output.stderr);
+        output.stderr
+    };
+    let mut incomplete = secret("web", &json!({"user": "canary"}));
+    for flags in [&["--dry-run=server"][..], &[]] {
+        let text = warning(&incomplete, flags);
+        let expected = "Secret \"web\" lacks keys that SecretContract \"web\" requires: \"password\"\n";
+        assert!(text.starts_with("Warning: ") && text.ends_with(expected), "{text}");
+    }
+    incomplete["metadata"]["labels"] = json!({"team": "web"});
+    assert_eq!(warning(&incomplete, &[]), "", "only a label changes");
+    assert_eq!(warning(&incomplete, &["--namespace=kube-public"]), "", "the namespace has no contract");
+    assert_eq!(warning(&secret("other", &json!({"user": "canary"})), &[]), "");
+    assert_eq!(warning(&secret("web", &json!({"user": "canary", "password": "canary"})), &[]), "");
+
+    plane.kubectl(&["delete", "-k", &folder("crds")], None).unwrap().success();
+    warning(&secret("web", &json!({"user": "changed"})), &[]);
+}
+
+/// Prints the figures of docs/secret-contract.md, and asserts nothing about time.
+#[test]
+#[ignore = "slow"]
+fn the_warning_arrives_among_500_contracts() {
+    let own = start();
+    let plane = own.as_static();
+    let contracts: Vec<Value> = (1..500).map(|number| contract(&format!("contract-{number}"))).collect();
+    apply(plane, &json!({"apiVersion": "v1", "kind": "List", "items": contracts}), &[]).success();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let client = runtime.block_on(admin_client(plane));
+    let median_write = |namespace: &str| {
+        let secrets = Api::<Secret>::namespaced(client.clone(), namespace);
+        let write = |round: u32| {
+            let patch =
+                Patch::Apply(secret("contract-1", &json!({"user": "a", "password": round.to_string()})));
+            let start = Instant::now();
+            runtime.block_on(secrets.patch("contract-1", &PatchParams::apply("test"), &patch)).unwrap();
+            start.elapsed()
+        };
+        let mut times: Vec<Duration> = (0..201).map(write).collect();
+        times.sort_unstable();
+        times[100]
+    };
+    let without = median_write("default");
+    install_policy(plane);
+    let (with, elsewhere) = (median_write("default"), median_write("kube-public"));
+    eprintln!(
+        "median write: {without:?} without the policy, {with:?} with it, {elsewhere:?} without contracts"
+    );
+    assert!(
+        apply(plane, &secret("contract-499", &json!({})), &[]).stderr.contains("\"contract-499\" requires")
+    );
+}
