@@ -1,10 +1,13 @@
 //! The command tree and how a wrong command line is told.
 
 use std::ffi::OsString;
+use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
+use super::exit::Failure;
+use super::server::Server;
 use super::{check, crds, status};
 use crate::format;
 
@@ -89,6 +92,29 @@ pub struct ClusterFlags {
     /// File that says how to reach the cluster; by default that of $KUBECONFIG, else ~/.kube/config.
     #[arg(long, value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
+}
+
+impl ClusterFlags {
+    /// Connects to the cluster if `--server` is given.
+    pub fn connect_if(&self, server: bool) -> Result<Option<Server>, Failure> {
+        if !server && (self.context.is_some() || self.kubeconfig.is_some()) {
+            let what = "--context and --kubeconfig say which cluster --server asks, and it is not given";
+            return Err(Failure::new(what, "add --server, or leave them out"));
+        }
+        server.then(|| Server::connect(self)).transpose()
+    }
+}
+
+/// The paths of `-f` and of the operands; without any, standard input if something is piped in.
+pub fn input_paths(files: &[PathBuf], paths: &[PathBuf], command: &str) -> Result<Vec<PathBuf>, Failure> {
+    match [files, paths].concat() {
+        all if !all.is_empty() => Ok(all),
+        _ if io::stdin().is_terminal() => {
+            let what = format!("nothing to {command}: no PATH is given and nothing is piped in");
+            Err(Failure::new(what, "name a file or folder, or pipe manifests in; see --help"))
+        }
+        _ => Ok(vec![PathBuf::from("-")]),
+    }
 }
 
 /// Parses the value of `--namespace`.

@@ -1,7 +1,7 @@
 //! The command-line tool. No other module prints.
 //!
 //! `args` is the command tree, `kinds` what a person may call a kind, `layout` how wide lines are, `exit` how a command ends;
-//! each command has a module of its own.
+//! `input`, `secret` and `report` are what `check` and `scan` share; each command has a module of its own.
 
 pub mod args;
 pub mod check;
@@ -14,6 +14,8 @@ pub mod input;
 pub mod kinds;
 pub mod layout;
 pub mod manpages;
+pub mod report;
+mod secret;
 pub mod server;
 pub mod status;
 pub mod words;

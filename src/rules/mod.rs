@@ -12,6 +12,7 @@ pub mod id;
 pub mod limits;
 pub mod metadata;
 mod postgresql;
+pub mod scan;
 pub mod schema;
 pub mod secret_contract;
 pub mod suggestion;

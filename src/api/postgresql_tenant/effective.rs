@@ -135,6 +135,12 @@ impl<'a> EffectiveTenant<'a> {
     pub fn secret_name(&self, instance: &str) -> Option<String> {
         self.declared_secret_name.map(str::to_owned).or_else(|| self.delivery_name(instance))
     }
+
+    /// Every key that the delivered Secret may have; it has `ca.crt` only if the Instance has a CA.
+    pub fn secret_keys(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+        let address = ["host", "hostaddr", "port", "database", "sslmode", "ca.crt"];
+        ["type", "provider", "username", "password", "uri", "jdbc-url"].into_iter().chain(address)
+    }
 }
 
 #[cfg(test)]

@@ -73,7 +73,8 @@ fn misspelled(object: &Object) -> Option<Finding> {
     Some(describe::finding(meant, &found, object))
 }
 
-fn misspelled_fact(object: &Object) -> Option<Finding> {
+/// The error about a Secret, a maker of one or a workload whose kind or version is mistyped.
+pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
     let (field, given, meant) = FACTS.iter().find_map(|(of_version, of_kind)| {
         if is_of(api_version, of_version) && is_near(kind, of_kind) {

@@ -5,12 +5,12 @@ use serde_json::Value;
 
 use super::facts::{Fact, InputFacts, SHORTEST};
 use super::report::Part;
-use super::secret;
 use crate::api::Message;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::cli::input::object::{Object, Place};
+use crate::cli::secret;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Lookup, WorkloadFacts};
 use crate::rules::secret_contract::state::{
@@ -167,7 +167,9 @@ impl<'a> ContractSource<'a> {
             return Part::new(line, summary, &remedy);
         }
         let Some(Fact { object, is_readable }) = source else {
-            let remedy = if is_missing { self.remedy_for_missing(kind, name) } else { remedy.to_string() };
+            let is_made = kind == "Secret" && self.facts.has_maker(self.namespace, name);
+            let remedy =
+                if is_missing && !is_made { self.remedy_for_missing(kind, name) } else { remedy.to_string() };
             return Part::new(line, summary, &remedy);
         };
         let annotation = ["metadata", "annotations", self.contract.rotated_at()];

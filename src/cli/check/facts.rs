@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::secret;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::cli::input::object::Object;
-use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts, produced_keys};
+use crate::cli::secret;
+use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts};
+use crate::rules::scan::ObjectRef;
+use crate::rules::scan::makers::{self, Maker, Makers};
 use crate::rules::suggestion;
 
 /// Kind, name and namespace of an object; the last is empty for a kind without namespaces.
@@ -30,7 +32,10 @@ pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
 
 /// The facts of an input. Of several with one name the last counts.
 #[derive(Default)]
-pub struct InputFacts(BTreeMap<Key, Fact>);
+pub struct InputFacts {
+    facts: BTreeMap<Key, Fact>,
+    makers: Makers,
+}
 
 /// An object that contracts may refer to.
 pub struct Fact {
@@ -43,19 +48,35 @@ pub struct Fact {
 impl InputFacts {
     /// Takes a fact. One without a name cannot be asked for.
     pub fn insert(&mut self, fact: Fact, namespace: &str) {
-        if let Some(name) = fact.object.name() {
-            self.0.insert(key(fact.object.kind(), namespace, name), fact);
+        if fact.is_readable {
+            self.insert_makers(&fact.object, namespace);
         }
+        if let Some(name) = fact.object.name() {
+            self.facts.insert(key(fact.object.kind(), namespace, name), fact);
+        }
+    }
+
+    /// Records the Secrets that an object makes.
+    pub fn insert_makers(&mut self, object: &Object, namespace: &str) {
+        let reference = ObjectRef::new(&object.value, namespace, 0);
+        self.makers.insert(&reference, Maker::of_object(&object.value, &reference));
     }
 
     /// What the input says about a contract's world.
     pub fn of_contract(&self, contract: &EffectiveContract<'_>, namespace: &str) -> ContractFacts {
         let name = contract.secret_name.unwrap_or_default();
         let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
-        if let Some(Fact { object, is_readable: true }) = self.secret_source(contract, namespace) {
+        let source = self.secret_source(contract, namespace);
+        if source.is_none_or(|fact| fact.object.kind() == "ExternalSecret") {
+            let makers = self.makers.of_secret(namespace, name);
+            facts.produced_keys = makers::combined_keys(&makers);
+            facts.made_by = makers.first().map(|maker| maker.object.to_string());
+        } else if let Some(Fact { object, is_readable: true }) = source {
             match (object.kind(), secret::encrypted_keys(&object.value)) {
-                ("SealedSecret", _) => facts.sealed_keys = secret::sealed_keys(&object.value),
-                ("ExternalSecret", _) => facts.produced_keys = produced_keys(&object.value, name),
+                ("SealedSecret", _) => {
+                    facts.sealed_keys = makers::sealed_keys(&object.value);
+                    facts.made_by = Some(ObjectRef::new(&object.value, namespace, 0).to_string());
+                }
                 (_, Some(keys)) => facts.sealed_keys = Some(keys),
                 (_, None) => facts.secret = secret::parse(object).map_or(Lookup::NotInInput, Lookup::Found),
             }
@@ -73,25 +94,36 @@ impl InputFacts {
         facts
     }
 
-    /// The contract's Secret, or else the SealedSecret or ExternalSecret that says which keys it will have.
+    /// The contract's Secret, or else the SealedSecret or ExternalSecret that makes it.
     pub fn secret_source(&self, contract: &EffectiveContract<'_>, namespace: &str) -> Option<&Fact> {
         let name = contract.secret_name?;
-        let producer = contract.external_secret.and_then(|reference| reference.name).unwrap_or(name);
-        let lists_keys = |fact: &&Fact| produced_keys(&fact.object.value, name).is_some();
+        let external = || {
+            let mut makers = self.makers.of_secret(namespace, name).into_iter().map(|maker| &maker.object);
+            let maker =
+                makers.find(|maker| maker.kind == "ExternalSecret" && maker.namespace == namespace)?;
+            self.get(&maker.kind, namespace, &maker.name)
+        };
         self.get("Secret", namespace, name)
             .or_else(|| self.get("SealedSecret", namespace, name))
-            .or_else(|| self.get("ExternalSecret", namespace, producer).filter(lists_keys))
+            .or_else(external)
+    }
+
+    /// Whether an object of the input makes this Secret.
+    pub fn has_maker(&self, namespace: &str, name: &str) -> bool {
+        !self.makers.of_secret(namespace, name).is_empty()
     }
 
     /// A fact of the input, readable or not.
     pub fn get(&self, kind: &str, namespace: &str, name: &str) -> Option<&Fact> {
-        self.0.get(&key(kind, namespace, name))
+        self.facts.get(&key(kind, namespace, name))
     }
 
     /// A fact of this name in another namespace, and that namespace.
     pub fn elsewhere(&self, kind: &str, namespace: &str, name: &str) -> Option<(&str, &Object)> {
-        let same =
-            self.0.range(key(kind, "", name)..).take_while(|((of, named, _), _)| of == kind && named == name);
+        let same = self
+            .facts
+            .range(key(kind, "", name)..)
+            .take_while(|((of, named, _), _)| of == kind && named == name);
         let mut others = same.filter(|((_, _, other), _)| other != namespace);
         others.next().map(|((_, _, other), fact)| (other.as_str(), &fact.object))
     }
@@ -114,7 +146,7 @@ impl InputFacts {
             let hash = other.strip_prefix(name).and_then(|rest| rest.strip_prefix('-'));
             hash.is_some_and(|hash| hash.len() == 10 && hash.chars().all(|letter| HASH.contains(letter)))
         };
-        let named = self.0.range(key("Secret", "", name)..);
+        let named = self.facts.range(key("Secret", "", name)..);
         let mut named = named.take_while(|((kind, other, _), _)| kind == "Secret" && other.starts_with(name));
         let found = named.find(|((_, other, of), _)| of == namespace && is_generated(other));
         found.map(|(_, fact)| &fact.object)
@@ -126,7 +158,7 @@ impl InputFacts {
     }
 
     fn of_kind(&self, kind: &str) -> impl Iterator<Item = (&Key, &Fact)> {
-        self.0.range(key(kind, "", "")..).take_while(move |((of, ..), _)| of == kind)
+        self.facts.range(key(kind, "", "")..).take_while(move |((of, ..), _)| of == kind)
     }
 }
 

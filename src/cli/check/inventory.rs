@@ -9,11 +9,10 @@ use serde_json::Value;
 use super::classify::{Class, classify};
 use super::facts::{Fact, InputFacts, Key, key};
 use super::report::{CheckReason, Entry, Finding, Verdict};
-use super::secret;
-use crate::api::{Kind, Message};
+use crate::api::Kind;
 use crate::cli::input::object::{Item, Object, Place};
-use crate::cli::input::source;
 use crate::cli::input::yaml::repeated_keys;
+use crate::cli::secret;
 use crate::rules::Installation;
 use crate::rules::finding::Severity;
 
@@ -48,34 +47,26 @@ impl Inventory {
 
     /// Adds one document, or one item of a list.
     pub fn add(&mut self, item: Item) {
-        let part_of_object = |note: Message| {
-            vec![Finding::new(
-                Severity::Note,
-                CheckReason::PartOfObject.as_str(),
-                &note.summary,
-                &note.remedy,
-            )]
-        };
         match item {
             Item::Object(object) => self.add_object(object),
-            Item::Broken(place, problem) => self.report(unreadable(&place, &problem)),
+            Item::Broken(place, problem) => self.report(Entry::unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
                 self.diagnostics.push(format!("{}: {problem}", place.file_and_line()));
-                self.report(Entry { on_stderr: true, ..unreadable(&place, &problem) });
+                self.report(Entry { on_stderr: true, ..Entry::unreadable(&place, &problem) });
             }
             Item::Patch(object, note) => {
                 self.skipped += 1;
                 match classify(&object) {
                     Class::Ours(_) | Class::Misspelled(_) => {
-                        self.report(self.entry(&object, part_of_object(note)));
+                        self.report(self.entry(&object, vec![Finding::part_of_object(&note)]));
                     }
-                    Class::Fact => self.report_if_referred(&object, part_of_object(note)),
+                    Class::Fact => self.report_if_referred(&object, vec![Finding::part_of_object(&note)]),
                     Class::MisspelledFact(_) | Class::Other => {}
                 }
             }
             Item::Template(place, note) => {
                 self.skipped += 1;
-                self.report(Entry { findings: part_of_object(note), ..Entry::at(&place) });
+                self.report(Entry { findings: vec![Finding::part_of_object(&note)], ..Entry::at(&place) });
             }
             Item::Other => self.skipped += 1,
         }
@@ -89,7 +80,7 @@ impl Inventory {
             if let (Class::Ours(_) | Class::Misspelled(_), _) | (Class::Fact, "Secret") =
                 (&class, object.kind())
             {
-                return self.report(unreadable(&Place { line: first.line, ..object.place }, &problem));
+                return self.report(Entry::unreadable(&Place { line: first.line, ..object.place }, &problem));
             }
             if !object.kind().is_empty() {
                 let reason = CheckReason::DuplicateKey.as_str();
@@ -98,6 +89,9 @@ impl Inventory {
                 let namespace = object.namespace().map(str::to_owned);
                 self.report(Entry { namespace, ..self.entry(&object, vec![finding.at(first.line)]) });
             }
+        }
+        if matches!(class, Class::Ours(_) | Class::Other) {
+            self.facts.insert_makers(&object, &self.namespace);
         }
         match class {
             Class::Ours(kind) => self.add_ours(kind, object),
@@ -175,14 +169,7 @@ impl Inventory {
     }
 
     fn entry(&self, object: &Object, findings: Vec<Finding>) -> Entry {
-        Entry {
-            api_version: Some(object.api_version().to_owned()),
-            kind: Some(object.kind().to_owned()),
-            namespace: Some(self.namespace_of(object).to_owned()),
-            name: object.name().map(str::to_owned),
-            findings,
-            ..Entry::at(&object.place)
-        }
+        Entry::of_object(object, &self.namespace, findings)
     }
 
     fn report(&mut self, entry: Entry) {
@@ -195,16 +182,10 @@ impl Inventory {
     }
 }
 
-fn unreadable(place: &Place, problem: &Message) -> Entry {
-    let finding = Finding::unreadable(place.line, &problem.summary, &problem.remedy);
-    Entry { findings: vec![finding], ..Entry::at(place) }
-}
-
 /// The warning about an object that is at `before` too.
 fn given_twice(before: &Place) -> Finding {
     let Place { file, document, line } = before;
-    let file = source::display_name(file);
-    let fault = format!("is given twice, before in {file} on line {line} (document {document})");
+    let fault = format!("is given twice, before at {file}:{line} (document {document})");
     let reason = CheckReason::DuplicateObject.as_str();
     Finding::new(Severity::Warning, reason, &fault, "this one, the last, counts; remove the other")
 }

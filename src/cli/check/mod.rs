@@ -6,7 +6,7 @@
 //! 2. Judge: `judge` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
 //! 3. Print: `output` renders the report.
 
-mod classify;
+pub(super) mod classify;
 mod contract_source;
 mod describe;
 mod facts;
@@ -15,20 +15,19 @@ mod judge;
 mod lookup;
 pub mod output;
 pub mod report;
-mod secret;
 mod state;
 mod stored;
 
-use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 
-use super::args::{ClusterFlags, namespace};
+use super::args::{ClusterFlags, input_paths, namespace};
 use super::exit::{Code, Failure, tell};
 use super::input::Input;
 use super::input::object::Item;
 use super::print;
+use super::report::exit_code;
 use super::server::Server;
 use crate::format::rfc3339;
 use crate::process::clock;
@@ -36,7 +35,6 @@ use crate::process::flags::RuleFlags;
 use crate::rules::Installation;
 use inventory::Inventory;
 use output::Output;
-use report::Summary;
 
 /// Flags of `covenant check`.
 #[derive(Clone, Debug, clap::Args)]
@@ -99,19 +97,8 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     if flags.print_schema {
         return print(&output::schema());
     }
-    let paths = match [flags.files.as_slice(), &flags.paths].concat().as_slice() {
-        [] if io::stdin().is_terminal() => {
-            let what = "nothing to check: no PATH is given and nothing is piped in";
-            return Err(Failure::new(what, "name a file or folder, or pipe manifests in; see --help"));
-        }
-        [] => vec![PathBuf::from("-")],
-        paths => paths.to_vec(),
-    };
-    if !flags.server && (flags.cluster.context.is_some() || flags.cluster.kubeconfig.is_some()) {
-        let what = "--context and --kubeconfig say which cluster --server asks, and it is not given";
-        return Err(Failure::new(what, "add --server, or leave them out"));
-    }
-    let server = flags.server.then(|| Server::connect(&flags.cluster)).transpose()?;
+    let paths = input_paths(&flags.files, &flags.paths, "check")?;
+    let server = flags.cluster.connect_if(flags.server)?;
     let namespace = flags.namespace.as_deref().or(server.as_ref().map(Server::namespace));
     // Whoever corrects a file wants all of its findings.
     let installation = Installation { findings: usize::MAX, ..flags.rules.installation() };
@@ -127,7 +114,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         judge::judge(inventory, server, flags.now.unwrap_or_else(clock::now), flags.strict);
     diagnostics.iter().for_each(tell);
     flags.output.unwrap_or_else(Output::by_default).print(&report, flags.quiet)?;
-    Ok(code(&report.summary))
+    Ok(exit_code(&report.results))
 }
 
 fn read_former(input: &mut Input, path: &Path, inventory: &mut Inventory) -> Result<(), Failure> {
@@ -135,7 +122,7 @@ fn read_former(input: &mut Input, path: &Path, inventory: &mut Inventory) -> Res
     input.each(path, |item| match item {
         Item::Object(object) => inventory.add_former(object),
         Item::Broken(place, problem) => {
-            broken.push(format!("{}: line {}: {problem}", place.file, place.line));
+            broken.push(format!("{}:{}: {problem}", place.file, place.line));
         }
         Item::UnreadableFile(place, problem) => broken.push(format!("{}: {problem}", place.file_and_line())),
         Item::Patch(..) | Item::Template(..) | Item::Other => {}
@@ -145,16 +132,6 @@ fn read_former(input: &mut Input, path: &Path, inventory: &mut Inventory) -> Res
             Err(Failure::new(format!("--old: {broken}"), "without it no former version is known"))
         }
         None => Ok(()),
-    }
-}
-
-const fn code(summary: &Summary) -> Code {
-    if summary.unreadable > 0 {
-        Code::Unusable
-    } else if summary.errors > 0 {
-        Code::Found
-    } else {
-        Code::Good
     }
 }
 

@@ -21,20 +21,16 @@ pub struct Place {
 }
 
 impl Place {
-    /// `on line 7`, or `in secret.yaml on line 7` if that is not `file`.
+    /// `at secret.yaml:7`, which editors and terminals follow; `on line 7` within standard input, if that is `file` too.
     pub fn relative_to(&self, file: &str) -> String {
         let Self { file: own, line, .. } = self;
-        if **own == *file {
-            format!("on line {line}")
-        } else {
-            format!("in {} on line {line}", source::display_name(own))
-        }
+        if **own == *file && file == "-" { format!("on line {line}") } else { format!("at {own}:{line}") }
     }
 
-    /// `a.yaml, line 5`, or the file alone for its first line.
+    /// `a.yaml:5`, or the file alone for its first line.
     pub fn file_and_line(&self) -> String {
         let name = source::display_name(&self.file);
-        if self.line > 1 { format!("{name}, line {}", self.line) } else { name.to_owned() }
+        if self.line > 1 { format!("{}:{}", self.file, self.line) } else { name.to_owned() }
     }
 }
 

@@ -93,7 +93,9 @@ pub struct ContractFacts {
     /// The keys that the Secret will have, where files hold it only sealed: what is not among them will be missing, and
     /// nothing else is known. None in a cluster, and where the Secret itself was looked up.
     pub sealed_keys: Option<BTreeSet<String>>,
-    /// Likewise of a Secret that an ExternalSecret of the files will make.
+    /// The object of the files that will make the Secret, as messages name it: `Certificate "web"`.
+    pub made_by: Option<String>,
+    /// The keys that this object will give the Secret, where it tells them.
     pub produced_keys: Option<BTreeSet<String>>,
     /// The type that the Secret will have, where files hold only what it is made from and that tells the type.
     pub future_type: Option<String>,
@@ -108,6 +110,7 @@ impl ContractFacts {
             external_secret: None,
             workloads: Vec::new(),
             sealed_keys: None,
+            made_by: None,
             produced_keys: None,
             future_type: None,
         }

@@ -66,7 +66,8 @@ fn what_cannot_be_read_is_one_finding_with_its_line() {
         }
         let people = check_input(&["-o", "text"], text);
         let lines: Vec<_> = people.out.lines().collect();
-        let is_told = lines[2].starts_with("    error: line ") && (5..=6).contains(&lines.len());
+        let is_told =
+            lines[1].starts_with("  -:") && lines[1].contains(": error: ") && (4..=6).contains(&lines.len());
         assert!(is_told && lines.iter().all(|line| line.len() <= 110), "{text:?}: {}", people.out);
     }
 }
@@ -185,7 +186,7 @@ fn utf_16_with_a_byte_order_mark_is_read() {
     for file in ["little.yaml", "big.yaml"] {
         let run = folder.check(&[file]);
         assert_eq!((run.code, run.err.as_str()), (1, ""), "{}", run.out);
-        assert!(run.out.contains("line 4: spec.secretRef.name: Invalid value: \"Käse\""), "{}", run.out);
+        assert!(run.out.contains(":4: error: spec.secretRef.name: Invalid value: \"Käse\""), "{}", run.out);
     }
 }
 
@@ -212,7 +213,7 @@ fn what_is_no_text_is_told_with_its_line() {
     assert_eq!(run.code, 2);
     let lines: Vec<_> = run.err.lines().collect();
     assert_eq!(lines.len(), 3, "{}", run.err);
-    assert_eq!(lines[0], "covenant: ./latin.yaml, line 5: is not text in UTF-8; convert it");
+    assert_eq!(lines[0], "covenant: ./latin.yaml:5: is not text in UTF-8; convert it");
     assert!(
         lines[1].starts_with("covenant: ./program.yaml") && lines[1].contains(": is not text"),
         "{}",

@@ -136,9 +136,9 @@ fn every_fault_of_a_secret_is_told_with_its_key_and_line() {
     assert_eq!((run.code, json!(keys)), (2, json!(["token", "url", "port"])));
     let people = check_input(&[], &[GOOD, secret].join("---\n"));
     for line in [
-        "error: line 10: the value of \"token\" in data is no base64\n",
-        "error: line 12: the value of \"url\" in data is no base64\n",
-        "error: line 14: the value of \"port\" in stringData is no text\n",
+        "-:10: error: the value of \"token\" in data is no base64\n",
+        "-:12: error: the value of \"url\" in data is no base64\n",
+        "-:14: error: the value of \"port\" in stringData is no text\n",
         "Secret \"web\" cannot be read\n",
         "→ mend it on line 6\n",
     ] {
@@ -297,4 +297,20 @@ spec:
     );
     assert_eq!(found(&["--credential-path", "secret/teams"]), (1, vec![json!("spec.credentialRef.path")]));
     assert_eq!(check_input(&["--credential-path", "../x", "-"], database).code, 2);
+}
+
+#[test]
+fn a_secret_is_found_by_whatever_makes_it() {
+    let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: password}]}");
+    let external = "apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: {name: shop}\nspec:";
+    let certificate = "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: shop}\nspec:";
+    for (maker, spec, code, expected) in [
+        (external, "{target: {name: web}, data: [{secretKey: user}]}", 1, "\"password\" is missing"),
+        (external, "{target: {name: web}, dataFrom: [{}]}", 0, "is made by ExternalSecret \"shop\""),
+        (certificate, "{secretName: web}", 1, "\"password\" is missing"),
+    ] {
+        let run = check_input(&["-"], &format!("{web}---\n{maker} {spec}\n"));
+        assert!(run.code == code && run.out.contains(expected), "{}", run.out);
+        assert!(!run.out.contains("not part of") && !run.out.contains("give it to"), "{}", run.out);
+    }
 }

@@ -161,7 +161,7 @@ fn annotations_stand_at_the_line_of_the_field() {
     let lines: Vec<_> = run.out.lines().collect();
     assert!(
         lines.contains(
-            &"::warning file=deploy/state.yaml,line=32,title=SecretContract default/good%3A DuplicateObject::is given twice, before in ./deploy/state.yaml on line 27 (document 4); this one, the last, counts; remove the other"
+            &"::warning file=deploy/state.yaml,line=32,title=SecretContract default/good%3A DuplicateObject::is given twice, before at ./deploy/state.yaml:27 (document 4); this one, the last, counts; remove the other"
         ),
         "{}",
         run.out
@@ -201,8 +201,8 @@ fn a_workflow_gets_annotations_where_nothing_else_is_asked_for() {
         String::from_utf8(output.stdout).unwrap()
     };
     assert!(workflow("true", &["seven.yaml"]).starts_with("::error file=app/seven.yaml,line=12,"));
-    assert!(workflow("false", &["seven.yaml"]).starts_with("seven.yaml\n"));
-    assert!(workflow("true", &["-o", "text", "seven.yaml"]).starts_with("seven.yaml\n"));
+    assert!(workflow("false", &["seven.yaml"]).starts_with("seven.yaml:2: "));
+    assert!(workflow("true", &["-o", "text", "seven.yaml"]).starts_with("seven.yaml:2: "));
 }
 
 /// Names that mean something to a format, in every place that a manifest can name something.

@@ -105,7 +105,7 @@ fn the_items_of_a_list_are_judged_one_by_one_at_their_own_lines() {
             run.out.lines().find(|told| told.contains(&start)).unwrap_or_else(|| panic!("{}", run.out));
         assert!(found.starts_with("::error title="), "{found}");
         let text = check_input(&["-"], &list(&items, "SecretContractList")).out;
-        assert!(text.contains(&format!("error: line {line}: spec.secretRef.name: ")), "{text}");
+        assert!(text.contains(&format!("-:{line}: error: spec.secretRef.name: ")), "{text}");
     }
     let report = check_input(&["-o", "json", "-"], &list(&items, "SecretContractList")).json();
     let lines: Vec<_> = report["results"].as_array().unwrap().iter().map(|entry| &entry["line"]).collect();

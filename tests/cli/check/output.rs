@@ -105,29 +105,27 @@ fn text_names_line_fault_and_remedy_by_file() {
     folder.file("notes.txt", "not: [read");
     let run = folder.check(&["."]);
     assert_eq!((run.code, run.err.as_str()), (1, ""));
-    let expected = "./a.yml
-  SecretContract default/good (line 1): would be admitted; Ready is Unknown
-    unknown: line 4: Secret \"web\" is not part of the input, so nothing is known of it
-      → give it to covenant check too, or let --server look it up in your cluster
+    let expected = "./b/web.yaml:2: SecretContract shop/web: would be refused
+  ./b/web.yaml:12: error: spec.requiredKeys[0].envName: Invalid value: \"9BAD\"
+    → a portable environment variable name must consist of letters, digits or '_', and must not
+      start with a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is
+      '[A-Za-z_][A-Za-z0-9_]*')
+  ./b/web.yaml:18: error: spec.requiredKeys[2].maxLength: Invalid value: 3
+    → must be greater than or equal to minLength (9)
+  ./b/web.yaml:16: error: spec.requiredKeys[2].envName: Duplicate value: \"TWICE\"
+  ./b/web.yaml:20: error: spec.requiredKeys[3].pattern: Invalid value: \"(a\": error parsing regexp:
+      missing closing ): `(a`
+    → must be a Go regular expression
+  ./b/web.yaml:23: error: spec.requiredKeys[4].minLength: has the wrong type
+    → must be of type integer
+  ./b/web.yaml:22: error: spec.requiredKeys[4].format: Unsupported value: \"XML\"
+    → supported values: \"None\", \"JSON\", \"URI\", \"PEM\"
+  ./b/web.yaml:7: error: spec.externalSecretRef: Required value
+    → required by policy.requireExternalSecretReady
 
-./b/web.yaml
-  SecretContract shop/web (line 2): would be refused
-    error: line 12: spec.requiredKeys[0].envName: Invalid value: \"9BAD\"
-      → a portable environment variable name must consist of letters, digits or '_', and must not
-        start with a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is
-        '[A-Za-z_][A-Za-z0-9_]*')
-    error: line 18: spec.requiredKeys[2].maxLength: Invalid value: 3
-      → must be greater than or equal to minLength (9)
-    error: line 16: spec.requiredKeys[2].envName: Duplicate value: \"TWICE\"
-    error: line 20: spec.requiredKeys[3].pattern: Invalid value: \"(a\": error parsing regexp: missing
-           closing ): `(a`
-      → must be a Go regular expression
-    error: line 23: spec.requiredKeys[4].minLength: has the wrong type
-      → must be of type integer
-    error: line 22: spec.requiredKeys[4].format: Unsupported value: \"XML\"
-      → supported values: \"None\", \"JSON\", \"URI\", \"PEM\"
-    error: line 7: spec.externalSecretRef: Required value
-      → required by policy.requireExternalSecretReady
+./a.yml:1: SecretContract default/good: would be admitted; Ready is Unknown
+  ./a.yml:4: unknown: Secret \"web\" is not part of the input, so nothing is known of it
+    → give it to covenant check too, or let --server look it up in your cluster
 
 2 objects: 1 admitted, 1 refused; contracts: 0 Ready, 1 not Ready, 1 Unknown; 7 errors, 0 warnings
 ";
@@ -151,22 +149,21 @@ fn each_fault_of_a_contract_is_told_with_the_place_where_it_is_mended() {
         "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\nstringData:\n  url: CANARY\n",
     );
     let run = folder.check(&["."]);
-    let expected = "./web.yaml
-  SecretContract default/web (line 1): would be admitted, and not Ready
-    error: KeysInvalid
-      line 7: \"token\" is missing
-        → add what is missing to the Secret \"web\" in ./secret.yaml on line 4
-      line 9: \"url\" has fewer than 40 bytes
-        → correct the value, or this rule; the value stands in ./secret.yaml on line 5
-      line 10: \"cert\" is missing
-        → add what is missing to the Secret \"web\" in ./secret.yaml on line 4
+    let expected = "./web.yaml:1: SecretContract default/web: would be admitted, and not Ready
+  error: KeysInvalid
+    ./web.yaml:7: \"token\" is missing
+      → add what is missing to the Secret \"web\" at ./secret.yaml:4
+    ./web.yaml:9: \"url\" has fewer than 40 bytes
+      → correct the value, or this rule; the value stands at ./secret.yaml:5
+    ./web.yaml:10: \"cert\" is missing
+      → add what is missing to the Secret \"web\" at ./secret.yaml:4
 ";
     assert!(run.code == 1 && run.out.starts_with(expected), "{}", run.out);
     for part in [
-        "    warning: line 12: ReferenceMissing: Deployment \"app\", container \"main\": ",
-        "the container stands on line 22",
-        "    warning: line 13: RotationTimeMissing: ",
-        "the Secret stands in ./secret.yaml on line 3",
+        "  ./web.yaml:12: warning: ReferenceMissing: Deployment \"app\", container \"main\": ",
+        "the container stands at ./web.yaml:22",
+        "  ./web.yaml:13: warning: RotationTimeMissing: ",
+        "the Secret stands at ./secret.yaml:3",
     ] {
         assert!(run.out.contains(part), "{part:?} is not in {}", run.out);
     }
@@ -247,7 +244,7 @@ fn a_field_is_found_whatever_its_name_holds() {
         "\n  secretRef: {name: web}\n  policy:\n    requireRotationPolicy: false\n    a.b: 1\n    c[0]: 2",
     );
     let run = check_input(&["-"], &text);
-    for told in ["line 8: spec.policy.a.b: ", "line 9: spec.policy.c[0]: "] {
+    for told in ["-:8: error: spec.policy.a.b: ", "-:9: error: spec.policy.c[0]: "] {
         assert!(run.out.contains(told), "{}", run.out);
     }
 }
@@ -267,4 +264,19 @@ fn strict_takes_what_is_unknown_for_an_error() {
         );
     }
     assert_eq!(check_input(&["--strict", "-"], &[GOOD, SECRET].join("---\n")).code, 0);
+}
+
+#[test]
+fn a_long_run_shows_errors_first_and_counts_the_rest() {
+    let mut documents: Vec<_> = (0..400).map(|index| GOOD.replace("good", &format!("c{index}"))).collect();
+    documents.push(contract("bad", "{secretRef: {name: Web}}"));
+    let run = check_input(&["-"], &documents.join("---\n"));
+    assert!(run.out.starts_with("-:2001: SecretContract default/bad: would be refused\n"), "{}", run.out);
+    assert!(run.out.contains("…and 395 more objects") && run.out.lines().count() < 40, "{}", run.out);
+}
+
+#[test]
+fn an_input_without_a_contract_is_pointed_to_scan() {
+    assert!(check_input(&["-"], SECRET).out.contains("covenant scan"));
+    assert!(!check_input(&["-"], GOOD).out.contains("covenant scan"));
 }

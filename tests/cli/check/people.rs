@@ -24,9 +24,9 @@ fn every_workload_is_told_of_and_a_container_once() {
     let run = check_input(&["-"], &input);
     let told = words(&run.out);
     for part in [
-        "error: line 8: ReferenceMissing: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
+        "-:8: error: ReferenceMissing: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
          \"web\" reaches neither ",
-        "unknown: line 9: Deployment \"worker\" is not part of the input, so nothing is known of it → correct the name, or give it \
+        "-:9: unknown: Deployment \"worker\" is not part of the input, so nothing is known of it → correct the name, or give it \
          to covenant check",
         "; 1 error, 0 warnings",
     ] {
@@ -51,7 +51,7 @@ fn a_mistyped_workload_is_told_though_it_does_not_count() {
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[&alone, workload].join("---\n"));
     let told = words(&run.out);
-    assert!(told.contains("unknown: line 4: Deployment \"wbe\" is not part of the input"), "{}", run.out);
+    assert!(told.contains("-:4: unknown: Deployment \"wbe\" is not part of the input"), "{}", run.out);
     assert!(run.code == 0 && told.contains("1 Ready, 0 not Ready"), "{}", run.out);
 }
 
@@ -59,7 +59,7 @@ fn a_mistyped_workload_is_told_though_it_does_not_count() {
 fn a_version_without_its_group_is_no_other_kind() {
     let run = check_input(&["-"], &GOOD.replace("secrets.codepop.tech/v1alpha1", "v1alpha1"));
     assert_eq!(run.code, 1, "{}", run.out);
-    assert!(run.out.contains("line 1: apiVersion: Unsupported value: \"v1alpha1\""), "{}", run.out);
+    assert!(run.out.contains("-:1: error: apiVersion: Unsupported value: \"v1alpha1\""), "{}", run.out);
 }
 
 #[test]
@@ -90,8 +90,8 @@ fn of_two_that_want_the_same_each_is_told_where_the_other_stands() {
     let told = words(&folder.check(&["."]).out);
     let taken = "Duplicate value: \"orders\": is taken on this Instance by another claim → choose another name → \
                  PostgreSQLTenant";
-    assert!(told.contains(&format!("{taken} shop/two has it, in ./b.yaml on line 6")), "{told}");
-    assert!(told.contains(&format!("{taken} shop/one has it, in ./a.yaml on line 1")), "{told}");
+    assert!(told.contains(&format!("{taken} shop/two has it, at ./b.yaml:6")), "{told}");
+    assert!(told.contains(&format!("{taken} shop/one has it, at ./a.yaml:1")), "{told}");
 }
 
 #[test]
@@ -102,14 +102,14 @@ fn a_sealed_secret_of_the_wrong_form_is_told_as_such() {
         )
     };
     for (keys, fault) in [
-        ("  - token: AgB\n", "error: line 11: spec.encryptedData is no map"),
-        ("    token: 5\n", "error: line 11: the value of \"token\" in spec.encryptedData is no text"),
+        ("  - token: AgB\n", "-:11: error: spec.encryptedData is no map"),
+        ("    token: 5\n", "-:11: error: the value of \"token\" in spec.encryptedData is no text"),
     ] {
         let run = check_input(&["-"], &[GOOD, &sealed(keys)].join("---\n"));
         assert_eq!(run.code, 2, "{}", run.out);
         assert!(run.out.contains(fault) && !run.out.contains("is missing"), "{}", run.out);
         assert!(
-            run.out.contains("SealedSecret \"web\" cannot be read\n      → mend it on line 6"),
+            run.out.contains("SealedSecret \"web\" cannot be read\n    → mend it on line 6"),
             "{}",
             run.out
         );
@@ -120,7 +120,7 @@ fn a_sealed_secret_of_the_wrong_form_is_told_as_such() {
 fn a_label_is_found_on_its_own_line() {
     let text = GOOD.replace("{name: good}", "\n  name: good\n  labels:\n    app: web\n    team: shop & co");
     let run = check_input(&["-"], &text);
-    assert!(run.out.contains("error: line 7: metadata.labels: Invalid value: \"shop & co\""), "{}", run.out);
+    assert!(run.out.contains("-:7: error: metadata.labels: Invalid value: \"shop & co\""), "{}", run.out);
     let finding =
         check_input(&["-o", "json", "-"], &text).json()["results"][0]["findings"][0]["field"].clone();
     assert_eq!(finding, json!("metadata.labels"), "as the API server names it");
@@ -142,7 +142,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: API_TOKEN}, {name: url}]}");
     let typed = SECRET.replace("token", "API_TOKN");
     let run = check_input(&["-"], &[web.as_str(), &typed].join("---\n"));
-    let told = "line 4: KeysInvalid: \"API_TOKEN\" is missing\n      → is \"API_TOKN\" meant, on line 9? Give it the same name ";
+    let told = "-:4: error: KeysInvalid: \"API_TOKEN\" is missing\n    → is \"API_TOKN\" meant, on line 9? Give it the same name ";
     assert!(run.out.contains(told) && !run.out.contains("CANARY"), "{}", run.out);
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
@@ -190,8 +190,8 @@ fn notes_are_told_though_the_contract_is_ready() {
     let run = check_input(&["-"], &[&web, secret, workload].join("---\n"));
     let told = words(&run.out);
     for part in [
-        "would be Ready note: line 4: RulesSatisfied: a line break ends the value of \"token\"",
-        "note: line 4: WorkloadsReferenceSecret: Deployment \"web\", container \"app\": a later source",
+        "would be Ready -:4: note: RulesSatisfied: a line break ends the value of \"token\"",
+        "-:4: note: WorkloadsReferenceSecret: Deployment \"web\", container \"app\": a later source",
         "1 Ready",
     ] {
         assert!(told.contains(part), "{part:?} is not in {}", run.out);

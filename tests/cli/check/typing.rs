@@ -12,12 +12,20 @@ fn told(documents: &[&str]) -> (i32, String) {
 #[test]
 fn a_mistyped_field_or_kind_of_a_secret_is_told_with_what_is_meant() {
     for (right, wrong, expected) in [
-        ("stringData", "stingData", "line 9: unknown field \"stingData\": is \"stringData\" meant?"),
-        ("stringData", "values", "line 9: unknown field \"values\": remove it"),
-        ("kind: Secret", "kind: secret", "line 7: kind \"secret\" does not exist: is \"Secret\" meant?"),
-        ("kind: Secret", "kind: Secrets", "line 7: kind \"Secrets\" does not exist: is \"Secret\" meant?"),
-        ("kind: Secret", "kind: “Secret”", "line 7: kind \"“Secret”\" does not exist: a curly quote stands "),
-        (": v1", ": V1", "line 6: apiVersion \"V1\" does not exist: is \"v1\" meant?"),
+        ("stringData", "stingData", "-:9: error: unknown field \"stingData\": is \"stringData\" meant?"),
+        ("stringData", "values", "-:9: error: unknown field \"values\": remove it"),
+        ("kind: Secret", "kind: secret", "-:7: error: kind \"secret\" does not exist: is \"Secret\" meant?"),
+        (
+            "kind: Secret",
+            "kind: Secrets",
+            "-:7: error: kind \"Secrets\" does not exist: is \"Secret\" meant?",
+        ),
+        (
+            "kind: Secret",
+            "kind: “Secret”",
+            "-:7: error: kind \"“Secret”\" does not exist: a curly quote stands ",
+        ),
+        (": v1", ": V1", "-:6: error: apiVersion \"V1\" does not exist: is \"v1\" meant?"),
     ] {
         let (code, told) = told(&[GOOD, &SECRET.replace(right, wrong)]);
         let told = told.replace(" → ", ": ");
@@ -33,7 +41,7 @@ fn a_mistyped_field_or_kind_of_a_secret_is_told_with_what_is_meant() {
 fn a_mistyped_name_of_a_secret_that_is_there_is_recognised() {
     let web = contract("web", "{secretRef: {name: backned}, requiredKeys: [{name: token}]}");
     let (code, told) = told(&[&web, &SECRET.replace("{name: web}", "{name: backend}")]);
-    let expected = "line 4: Secret \"backned\" is not part of the input, so nothing is known of it → is \"backend\" meant, \
+    let expected = "-:4: unknown: Secret \"backned\" is not part of the input, so nothing is known of it → is \"backend\" meant, \
                     on line 6?";
     assert!(code == 0 && told.contains(expected), "{told}");
 }
@@ -68,7 +76,7 @@ fn a_name_that_kustomize_generated_is_told_as_such() {
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web-tbdk9tf7c9}}]}]}}}\n";
     let (code, text) = told(&[&web, &generated, workload]);
-    let expected = "line 4: SecretNotFound: Secret \"web\" does not exist → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
+    let expected = "-:4: error: SecretNotFound: Secret \"web\" does not exist → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
                     made";
     assert!(code == 1 && text.contains(expected) && text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");

@@ -1,64 +1,87 @@
-//! The report for people: grouped by file and object, each fault on a line of its own with the line that it is about, what to
-//! do below it, and one line of counts at the end. A check that finds several faults is one error, as it is for programs: its
+//! The report for people: objects with errors first, each fault on a line of its own that begins with `file:line`, what to do
+//! below it, and one line of counts at the end. A check that finds several faults is one error, as it is for programs: its
 //! faults stand below it.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;
 
+use crate::api::Kind;
 use crate::api::conditions::ConditionStatus;
 use crate::cli::check::report::{CheckReason, Entry, Finding, Part, Report, Summary, Verdict};
 use crate::cli::exit::printable;
-use crate::cli::input::source;
 use crate::cli::layout::{Paint, Style, remedy, wrapped};
+use crate::cli::report::painted;
 use crate::rules::finding::Severity;
 use crate::rules::text::counted;
 
 /// What stands before a finding, and before what to do about it.
-const FINDING: usize = 4;
+const FINDING: usize = 2;
 /// How much further in the faults of one finding stand, where it has several; and what to do about a fault.
 const STEP: usize = 2;
 
+/// How many objects without an error or a warning are shown. The rest are counted, so that they do not bury what is wrong.
+const SHOWN: usize = 5;
+
 /// The report without its counts.
 pub fn render(report: &Report, style: Style) -> String {
+    let mut entries: Vec<_> = report.results.iter().filter(|entry| !entry.on_stderr).collect();
+    let has = |entry: &Entry, severity| entry.with_severity(severity).next().is_some();
+    entries.sort_by_key(|entry| (!has(entry, Severity::Error), !has(entry, Severity::Warning)));
     let mut notes = HashSet::new();
     let mut text = String::new();
-    let (mut last_file, mut last_heading) = (None, String::new());
-    for entry in report.results.iter().filter(|entry| !entry.on_stderr) {
+    let mut last_document = None;
+    let mut harmless = 0;
+    for entry in entries {
         let mut lines = Vec::new();
         for finding in &entry.findings {
             // A note that applies to many objects is shown once.
             if finding.severity != Severity::Note || notes.insert(&finding.message) {
-                lines.extend(finding_lines(finding, style));
+                lines.extend(finding_lines(entry, finding, style));
             }
         }
-        lines.extend(entry.doubts.iter().map(|part| ReportLine::single(None, None, part, "", style)));
+        lines.extend(entry.doubts.iter().map(|part| ReportLine::single(entry, None, None, part, "", style)));
         if lines.is_empty() {
             continue;
         }
-        if last_file.replace(&entry.file) != Some(&entry.file) {
-            let gap = if text.is_empty() { "" } else { "\n" };
-            let file = printable(source::display_name(&entry.file));
-            let _ = writeln!(text, "{gap}{}", style.paint(Paint::Bold, &file));
-            last_heading.clear();
+        if !has(entry, Severity::Error) && !has(entry, Severity::Warning) {
+            harmless += 1;
+            if harmless > SHOWN {
+                continue;
+            }
         }
         // Broken items of one list all have the heading of its document.
-        if last_heading != heading(entry) {
-            last_heading = heading(entry);
-            let _ = writeln!(text, "  {last_heading}");
+        let document = entry.kind.is_none().then_some((&entry.file, entry.document));
+        if std::mem::replace(&mut last_document, document) != document || document.is_none() {
+            let gap = if text.is_empty() { "" } else { "\n" };
+            let _ = writeln!(text, "{gap}{}", style.paint(Paint::Bold, &heading(entry)));
         }
         text += &with_remedies(&lines, style);
+    }
+    if harmless > SHOWN {
+        let rest = counted(harmless - SHOWN, "more object");
+        let _ = writeln!(text, "\n…and {rest} with only notes or unknowns (-o json lists them)");
     }
     if text.is_empty() { text } else { text + "\n" }
 }
 
-/// What an object is called, and what would become of it.
+/// The line for an input without a contract, of whose Secrets `check` says nothing.
+pub fn pointer_to_scan(report: &Report) -> &'static str {
+    let is_contract = |entry: &Entry| entry.kind.as_deref() == Some(Kind::SecretContract.as_str());
+    if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
+        ""
+    } else {
+        "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n"
+    }
+}
+
+/// Where an object is, what it is called, and what would become of it.
 fn heading(entry: &Entry) -> String {
     let title = match entry.kind.as_deref() {
-        Some("") => format!("{} (line {})", entry.title(), entry.line),
-        Some(kind) => format!("{kind} {} (line {})", entry.title(), entry.line),
+        Some("") => entry.title(),
+        Some(kind) => format!("{kind} {}", entry.title()),
         None => format!("document {}", entry.document),
     };
-    format!("{}{}", printable(&title), outcome(entry))
+    format!("{}: {}{}", entry.position(entry.line), printable(&title), outcome(entry))
 }
 
 fn outcome(entry: &Entry) -> &'static str {
@@ -85,51 +108,52 @@ struct ReportLine<'a> {
 impl<'a> ReportLine<'a> {
     /// A finding with a single fault, or without a severity something that is unknown.
     fn single(
+        entry: &Entry,
         severity: Option<Severity>,
         subject: Option<&str>,
         part: &'a Part,
         hint: &'a str,
         style: Style,
     ) -> Self {
-        let taken = label(severity, Style { colour: false, ..style }).len();
-        let text = label(severity, style) + &wrapped(&fault(part, subject), taken, taken, style.width);
+        let start = format!("{:FINDING$}{}", "", position(entry, part));
+        let taken = start.chars().count() + label(severity, Style { colour: false, ..style }).len();
+        let fault =
+            subject.map_or_else(|| part.message.clone(), |subject| format!("{subject}: {}", part.message));
+        let fault = wrapped(&printable(&fault), taken, FINDING + 2 * STEP, style.width);
+        let text = start + &label(severity, style) + &fault;
         Self { text, indentation: FINDING + STEP, remedies: [&part.remedy, hint] }
     }
 }
 
-fn finding_lines(finding: &Finding, style: Style) -> Vec<ReportLine<'_>> {
+fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<ReportLine<'a>> {
     let reason = Some(finding.reason).filter(|reason| *reason != CheckReason::InputUnreadable.as_str());
     let subject = finding.field.as_deref().or(reason);
     let hint = finding.hint.as_deref().unwrap_or_default();
     if let [part] = finding.parts.as_slice() {
-        return vec![ReportLine::single(Some(finding.severity), subject, part, hint, style)];
+        return vec![ReportLine::single(entry, Some(finding.severity), subject, part, hint, style)];
     }
-    let text = label(Some(finding.severity), style) + &printable(subject.unwrap_or_default());
+    let (label, subject) = (label(Some(finding.severity), style), printable(subject.unwrap_or_default()));
+    let text = format!("{:FINDING$}{label}{subject}", "");
     let (taken, indentation) = (FINDING + STEP, FINDING + 2 * STEP);
     let mut lines = vec![ReportLine { text, indentation, remedies: ["", ""] }];
     for part in &finding.parts {
-        let text = format!("{:taken$}{}", "", wrapped(&fault(part, None), taken, indentation, style.width));
+        let start = format!("{:taken$}{}", "", position(entry, part));
+        let fault = wrapped(&printable(&part.message), start.chars().count(), indentation, style.width);
+        let text = start + &fault;
         lines.push(ReportLine { text, indentation, remedies: [&part.remedy, hint] });
     }
     lines
 }
 
-/// The start of a finding's line: its indentation and `error: `.
+/// `error: `.
 fn label(severity: Option<Severity>, style: Style) -> String {
-    let word = severity.map_or("unknown", Severity::as_str);
-    let painted = match severity {
-        Some(Severity::Error) => style.paint(Paint::Red, word),
-        Some(Severity::Warning) => style.paint(Paint::Yellow, word),
-        _ => word.to_owned(),
-    };
-    format!("{:FINDING$}{painted}: ", "")
+    severity.map_or_else(|| "unknown".to_owned(), |severity| painted(severity.as_str(), severity, style))
+        + ": "
 }
 
-/// `line 7: SUBJECT: MESSAGE`. The subject is a field, or the reason of a condition.
-fn fault(part: &Part, subject: Option<&str>) -> String {
-    let line = part.line.map(|line| format!("line {line}"));
-    let words: Vec<_> = [line.as_deref(), subject, Some(&part.message)].into_iter().flatten().collect();
-    printable(&words.join(": "))
+/// `web.yaml:7: `; empty for a fault of the whole entry.
+fn position(entry: &Entry, part: &Part) -> String {
+    part.line.map(|line| entry.position(line) + ": ").unwrap_or_default()
 }
 
 /// Adjacent faults with the same remedy get it once, below the last of them.

@@ -41,7 +41,7 @@ pub(super) fn content<'a>(
 /// The keys that a Secret will have which files do not hold as such, and what they hold instead.
 pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &'static str)> {
     let sealed = facts.sealed_keys.as_ref().map(|keys| (keys, "sealed Secret"));
-    sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that the ExternalSecret makes")))
+    sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that will be made")))
 }
 
 /// The type that the Secret has or will have, where that is known.
@@ -62,16 +62,18 @@ pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<Str
 /// It is not known whether the Secret exists; where files say what it is made from, its keys are known all the same.
 fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts: &ContractFacts) -> Verdict {
     let name = contract.secret_name.unwrap_or_default();
+    let made = format!("made by {} of the input", facts.made_by.as_deref().unwrap_or("an ExternalSecret"));
     let Some((keys, _)) = future_keys(facts) else {
+        if facts.made_by.is_some() && matches!(secret, Lookup::NotInInput) {
+            let summary = format!("Secret \"{name}\" is {made}, which does not list its keys");
+            return Verdict::unknown(ContractReason::NotInInput, summary)
+                .advising("--server looks it up in your cluster");
+        }
         return Verdict::unread(&format!("Secret \"{name}\""), secret);
     };
     let has_all = contract.keys.iter().any(|key| key.required) && missing_from(contract, keys).is_empty();
     let keys = if has_all { "every required one is among them" } else { "nothing more" };
-    let form = if facts.sealed_keys.is_some() {
-        "part of the input only in encrypted form"
-    } else {
-        "made by an ExternalSecret of the input"
-    };
+    let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
     Verdict::unknown(
         ContractReason::NotInInput,
         format!("Secret \"{name}\" is {form}: its keys are known, {keys}"),

@@ -102,17 +102,6 @@ pub fn encrypted_keys(secret: &Value) -> Option<BTreeSet<String>> {
     Some(holders.flat_map(Map::keys).cloned().collect())
 }
 
-/// The keys that a SealedSecret will give its Secret; none when it does not tell (the old form seals the Secret whole).
-/// What it seals cannot be read, here or anywhere outside its cluster.
-pub fn sealed_keys(object: &Value) -> Option<BTreeSet<String>> {
-    let spec = raw::object(Some(object), "spec")?;
-    let whole = spec.get("data").is_some_and(|data| !data.is_null());
-    let sealed = raw::object(Some(spec), "encryptedData");
-    let templated = raw::object(raw::object(Some(spec), "template"), "data");
-    let maps = [sealed, templated].into_iter().flatten().filter_map(Value::as_object);
-    (!whole).then(|| maps.flat_map(Map::keys).cloned().collect())
-}
-
 /// What keeps a cluster from taking a fact.
 pub fn faults(object: &Object) -> Vec<Finding> {
     let mut faults = Vec::new();

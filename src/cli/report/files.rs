@@ -21,9 +21,10 @@ impl Files {
         Self { root: root.map_or_else(|| folder.clone(), PathBuf::from), folder, in_workflow }
     }
 
-    /// The name of a file as the repository knows it; none for standard input. A file outside keeps its whole path.
+    /// The name of a file as the repository knows it; none for standard input and for the cluster. A file outside keeps
+    /// its whole path.
     pub fn name(&self, file: &str) -> Option<String> {
-        if file == "-" {
+        if file == "-" || file.is_empty() {
             return None;
         }
         let path = straight(&self.folder.join(file));

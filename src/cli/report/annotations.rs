@@ -4,7 +4,7 @@
 //! can neither end its command nor begin another one.
 
 use super::files::Files;
-use crate::cli::check::report::{Entry, Finding, Report};
+use super::{Entry, Finding, findings};
 use crate::cli::exit::printable;
 use crate::rules::finding::Severity;
 
@@ -12,10 +12,10 @@ use crate::rules::finding::Severity;
 const SHOWN: usize = 10;
 
 /// One command for each finding.
-pub fn render(report: &Report, files: &Files) -> String {
-    let mut text: String = report.findings().map(|(entry, finding)| command(entry, finding, files)).collect();
-    let notes = report.findings().filter(|(_, finding)| finding.severity == Severity::Note).count();
-    if report.summary.errors.max(report.summary.warnings).max(notes) > SHOWN {
+pub fn render(entries: &[Entry], files: &Files) -> String {
+    let mut text: String = findings(entries).map(|(entry, finding)| command(entry, finding, files)).collect();
+    let count = |severity| findings(entries).filter(|(_, finding)| finding.severity == severity).count();
+    if [Severity::Error, Severity::Warning, Severity::Note].into_iter().any(|level| count(level) > SHOWN) {
         text += "::notice title=covenant::";
         text += "GitHub shows only the first 10 errors, warnings and notices of a step; its log has all\n";
     }

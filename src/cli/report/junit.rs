@@ -3,23 +3,27 @@
 
 use std::fmt::Write as _;
 
-use crate::cli::check::report::{Entry, Finding, Report};
+use super::{Entry, Finding};
 use crate::cli::exit::printable;
 use crate::cli::input::source;
 use crate::go::quote::is_print;
 use crate::rules::finding::Severity;
 
 /// The report as an XML document.
-pub fn render(report: &Report) -> String {
+pub fn render(command: &str, entries: &[Entry]) -> String {
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    let _ = writeln!(xml, "<testsuites name=\"covenant check\" {}>", counts(&report.results));
-    for suite in report.results.chunk_by(|entry, next| entry.file == next.file) {
-        let name = suite.first().map_or("", |entry| source::display_name(&entry.file));
+    let _ = writeln!(xml, "<testsuites name=\"covenant {command}\" {}>", counts(entries));
+    for suite in entries.chunk_by(|entry, next| entry.file == next.file) {
+        let name = suite.first().map_or("", origin);
         let _ = writeln!(xml, "  <testsuite name=\"{}\" {}>", escaped(name), counts(suite));
         xml.extend(suite.iter().map(case));
         xml += "  </testsuite>\n";
     }
     xml + "</testsuites>\n"
+}
+
+fn origin(entry: &Entry) -> &str {
+    if entry.has_position() { source::display_name(&entry.file) } else { "cluster" }
 }
 
 fn counts(entries: &[Entry]) -> String {
@@ -37,12 +41,14 @@ fn case(entry: &Entry) -> String {
         None => format!("document {}", entry.document),
     };
     let line = errors.first().map_or(entry.line, |first| entry.line_of(first));
+    let position =
+        entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(&entry.file)));
     let mut xml = format!(
-        "    <testcase classname=\"{}\" name=\"{}\" file=\"{}\" line=\"{line}\" time=\"0\"",
+        "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
         // Of cases with one class and name GitLab keeps the last.
-        escaped(source::display_name(&entry.file)),
+        escaped(origin(entry)),
         escaped(&name),
-        escaped(&entry.file),
+        position.unwrap_or_default(),
     );
     if entry.findings.is_empty() {
         return xml + "/>\n";
@@ -69,13 +75,12 @@ fn details(entry: &Entry, findings: &[&Finding]) -> String {
     let mut lines = Vec::new();
     for finding in findings {
         let (severity, reason) = (finding.severity.as_str(), finding.reason);
-        let (file, line) = (&entry.file, entry.line_of(finding));
-        lines.push(format!("{file}:{line}: {severity}: {reason}: {}", finding.sentence()));
+        let at = |line| if entry.has_position() { entry.position(line) + ": " } else { String::new() };
+        let position = at(entry.line_of(finding));
+        lines.push(format!("{position}{severity}: {reason}: {}", finding.sentence()));
         lines.extend(finding.hint.iter().map(|hint| format!("  {hint}")));
         let related = finding.related().iter();
-        lines.extend(
-            related.map(|related| format!("  {file}:{}: {}", entry.line_at(related), related.message)),
-        );
+        lines.extend(related.map(|related| format!("  {}{}", at(entry.line_at(related)), related.message)));
     }
     lines.join("\n")
 }

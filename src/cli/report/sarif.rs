@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::files::Files;
-use crate::cli::check::report::{Entry, Finding, Report};
+use super::{Entry, Finding, findings};
 use crate::cli::exit::printable;
 use crate::cli::words;
 use crate::format::uri;
@@ -22,12 +22,11 @@ const FINGERPRINT: &str = "covenantFinding/v1";
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
-pub fn log(report: &Report, files: &Files) -> Value {
+pub fn log(entries: &[Entry], files: &Files) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
     // How often each fingerprint was given.
     let mut fingerprints = HashMap::new();
-    let results: Vec<_> = report
-        .findings()
+    let results: Vec<_> = findings(entries)
         .map(|(entry, finding)| result(entry, finding, files, &ids, &mut fingerprints))
         .collect();
     json!({
@@ -43,7 +42,7 @@ pub fn log(report: &Report, files: &Files) -> Value {
             "originalUriBaseIds": {ROOT: {"description": message("The root of the repository.")}},
             "columnKind": "unicodeCodePoints",
             "results": results,
-            "invocations": [{"executionSuccessful": report.summary.unreadable == 0}],
+            "invocations": [{"executionSuccessful": !entries.iter().any(Entry::is_unreadable)}],
         }],
     })
 }
@@ -75,7 +74,10 @@ fn result(
 ) -> BTreeMap<&'static str, Value> {
     let id = finding.identifier();
     let hint = finding.hint.as_ref().map_or_else(String::new, |hint| format!("\n{hint}"));
-    let place = physical(entry, entry.line_of(finding), files);
+    let mut location = BTreeMap::from([("logicalLocations", json!([logical(entry, finding)]))]);
+    if entry.has_position() {
+        location.insert("physicalLocation", physical(entry, entry.line_of(finding), files));
+    }
     let fingerprint = fingerprint(entry, finding, files, fingerprints);
     let mut prints = BTreeMap::from([(FINGERPRINT, &fingerprint)]);
     if !files.in_workflow {
@@ -85,7 +87,7 @@ fn result(
         ("ruleId", json!(id)),
         ("level", json!(finding.severity.as_str())),
         ("message", message(&format!("{}{hint}", finding.sentence()))),
-        ("locations", json!([{"physicalLocation": place, "logicalLocations": [logical(entry, finding)]}])),
+        ("locations", json!([location])),
         ("partialFingerprints", json!(prints)),
     ]);
     if let Some(index) = rule_ids.iter().position(|known| known == id) {

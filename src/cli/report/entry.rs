@@ -1,0 +1,309 @@
+//! One entry of a report, and its findings. The field names and their order are fixed.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::api::Message;
+use crate::api::conditions::ConditionStatus;
+use crate::api::words::closed_words;
+use crate::cli::exit::printable;
+use crate::cli::input::object::{Object, Place};
+use crate::rules::finding::Severity;
+
+/// One object, or one thing that could not be read.
+#[derive(Debug, Default, JsonSchema, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[schemars(deny_unknown_fields)]
+pub struct Entry {
+    /// File as it was named; `-` is standard input.
+    pub file: String,
+    /// Document in the file, from 1.
+    #[schemars(range(min = 1))]
+    pub document: u32,
+    /// Line in the file, from 1.
+    #[schemars(range(min = 1))]
+    pub line: u32,
+    /// `apiVersion` of the object; null where a document cannot be read.
+    pub api_version: Option<String>,
+    /// `kind` of the object; null where a document cannot be read.
+    pub kind: Option<String>,
+    /// Its namespace; null for cluster-scoped kinds.
+    pub namespace: Option<String>,
+    /// Its name; null where it has none.
+    pub name: Option<String>,
+    /// What admission would answer; null where nothing is judged.
+    pub verdict: Option<Verdict>,
+    /// The status of Ready; null where files are not enough to judge it.
+    pub ready: Option<ConditionStatus>,
+    /// Every condition of a contract.
+    pub conditions: Vec<Condition>,
+    /// Required keys that the Secret does not have, sorted.
+    pub missing_keys: Vec<String>,
+    /// Rules that a value breaks, sorted.
+    pub violations: Vec<Violation>,
+    /// What keeps workloads from getting the Secret's keys, sorted.
+    pub workload_findings: Vec<WorkloadFinding>,
+    /// Every finding of every chain.
+    pub findings: Vec<Finding>,
+    /// What keeps people from knowing whether a contract is Ready, where no finding says it.
+    #[serde(skip)]
+    pub doubts: Vec<Part>,
+    /// Whether it is printed on standard error, and so left out of the text.
+    #[serde(skip)]
+    pub on_stderr: bool,
+}
+
+/// What admission would answer.
+#[derive(Clone, Copy, Debug, JsonSchema, PartialEq, Eq, Serialize)]
+pub enum Verdict {
+    /// Admitted.
+    Valid,
+    /// Refused.
+    Invalid,
+}
+
+/// One condition, as a cluster would show it.
+#[derive(Debug, JsonSchema, Serialize)]
+#[schemars(deny_unknown_fields)]
+pub struct Condition {
+    /// `SecretExists`, `KeysValid`, ….
+    #[serde(rename = "type")]
+    pub type_: &'static str,
+    /// Whether it holds.
+    pub status: ConditionStatus,
+    /// A word of the closed list.
+    pub reason: &'static str,
+    /// A sentence for people.
+    #[schemars(length(min = 1))]
+    pub message: String,
+}
+
+/// A rule that a value breaks.
+#[derive(Debug, JsonSchema, Serialize)]
+#[schemars(deny_unknown_fields)]
+pub struct Violation {
+    /// Key of the Secret.
+    pub key: String,
+    /// The field of the rule that is broken, or `representation`.
+    pub rule: &'static str,
+    /// A word for programs.
+    pub reason: &'static str,
+    /// A sentence for people.
+    pub message: String,
+}
+
+/// What keeps a workload from getting a key.
+#[derive(Debug, JsonSchema, Serialize)]
+#[schemars(deny_unknown_fields)]
+pub struct WorkloadFinding {
+    /// Kind of the workload.
+    pub kind: String,
+    /// Name of the workload.
+    pub name: String,
+    /// The container.
+    pub container: String,
+    /// The key; null where no key is concerned.
+    pub key: Option<String>,
+    /// A word of the closed list.
+    pub reason: &'static str,
+    /// A sentence for people.
+    pub message: String,
+}
+
+/// One finding.
+#[derive(Debug, JsonSchema, Serialize)]
+#[schemars(deny_unknown_fields)]
+pub struct Finding {
+    /// How much it weighs.
+    #[serde(serialize_with = "severity")]
+    #[schemars(with = "String", extend("enum" = ["error", "warning", "note"]))]
+    pub severity: Severity,
+    /// A word for programs.
+    pub reason: &'static str,
+    /// Where in the object; null where the whole of it is meant.
+    pub field: Option<String>,
+    /// Which key of the Secret; null where no single one is meant.
+    pub key: Option<String>,
+    /// What is wrong and what is right.
+    #[schemars(length(min = 1))]
+    pub message: String,
+    /// The rule that found it, by its identifier. None where no rule of admission did: then the reason says which check.
+    #[serde(skip)]
+    pub rule: Option<String>,
+    /// The field with every keyed item named by its key, so that it stays the same when items are moved.
+    #[serde(skip)]
+    pub place: Option<String>,
+    /// What people are told: at least one fault, each with the line that it is about.
+    #[serde(skip)]
+    pub parts: Vec<Part>,
+    /// What else may help a person, beside the API server's own words.
+    #[serde(skip)]
+    pub hint: Option<String>,
+}
+
+/// A fault, and the line that it is about.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Part {
+    /// Line of the file, from 1; none where the whole entry is meant.
+    pub line: Option<u32>,
+    /// What is wrong there.
+    pub message: String,
+    /// What to do, and in which file and line if it is another one.
+    pub remedy: String,
+}
+
+closed_words! {
+    /// The reasons that only the command line gives, beside those of admission and of conditions.
+    pub enum CheckReason {
+        /// A file or a document cannot be read, so nothing is known of what is in it. The message says where and why.
+        InputUnreadable,
+        /// What Ready of a PostgreSQL kind will be takes passes of the controller, which write; `--server` quotes what it
+        /// last said of the stored object, and this reason stands where it has said nothing.
+        ReadyNotJudged,
+        /// A map has a key several times, in an object that is not judged. The last one counts, as for kubectl.
+        DuplicateKey,
+        /// A file is a patch of kustomize or a template of Helm, and so only a part of an object. It is not judged: check
+        /// what the tool builds from it.
+        PartOfObject,
+        /// An object is given twice, by kind, namespace and name. The last one counts, as when one is applied after the
+        /// other.
+        DuplicateObject,
+    }
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the signature that serde wants")]
+fn severity<S: serde::Serializer>(severity: &Severity, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(severity.as_str())
+}
+
+impl Entry {
+    /// An entry for what stands at `place`, with nothing said about it yet.
+    pub fn at(place: &Place) -> Self {
+        Self { file: place.file.to_string(), document: place.document, line: place.line, ..Self::default() }
+    }
+
+    /// The entry of an object that is in `namespace` unless it names another.
+    pub fn of_object(object: &Object, namespace: &str, findings: Vec<Finding>) -> Self {
+        Self {
+            api_version: Some(object.api_version().to_owned()),
+            kind: Some(object.kind().to_owned()),
+            namespace: Some(object.namespace().unwrap_or(namespace).to_owned()),
+            name: object.name().map(str::to_owned),
+            findings,
+            ..Self::at(&object.place)
+        }
+    }
+
+    /// The entry of a document or file that cannot be read.
+    pub fn unreadable(place: &Place, problem: &Message) -> Self {
+        let finding = Finding::unreadable(place.line, &problem.summary, &problem.remedy);
+        Self { findings: vec![finding], ..Self::at(place) }
+    }
+
+    /// Whether it is about something in a file. What was read from a cluster has neither file nor line.
+    pub const fn has_position(&self) -> bool {
+        !self.file.is_empty()
+    }
+
+    /// `file:line`, which editors and terminals follow.
+    pub fn position(&self, line: u32) -> String {
+        printable(&format!("{}:{line}", self.file))
+    }
+
+    /// Namespace and name for people: `shop/web`.
+    pub fn title(&self) -> String {
+        let name = self.name.as_deref().unwrap_or("(without a name)");
+        self.namespace.as_ref().map_or_else(|| name.to_owned(), |namespace| format!("{namespace}/{name}"))
+    }
+
+    /// Its findings of one severity.
+    pub fn with_severity(&self, severity: Severity) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |finding| finding.severity == severity)
+    }
+
+    /// Whether it is about something that cannot be read.
+    pub fn is_unreadable(&self) -> bool {
+        self.findings.iter().any(|finding| finding.reason == CheckReason::InputUnreadable.as_str())
+    }
+
+    /// The line of a finding, from 1.
+    pub fn line_of(&self, finding: &Finding) -> u32 {
+        finding.parts.first().map_or(self.line, |first| self.line_at(first)).max(1)
+    }
+
+    /// The line of one of its faults.
+    pub fn line_at(&self, part: &Part) -> u32 {
+        part.line.unwrap_or(self.line)
+    }
+}
+
+impl Part {
+    /// A fault on a line, and what to do.
+    pub fn new(line: u32, message: &str, remedy: &str) -> Self {
+        Self { line: Some(line), message: message.to_owned(), remedy: remedy.to_owned() }
+    }
+}
+
+impl Finding {
+    /// A finding about the whole object: `fault` says what is wrong, `remedy` what to do.
+    pub fn new(severity: Severity, reason: &'static str, fault: &str, remedy: &str) -> Self {
+        let message = if remedy.is_empty() { fault.to_owned() } else { format!("{fault}; {remedy}") };
+        let part = Part { line: None, message: fault.to_owned(), remedy: remedy.to_owned() };
+        Self {
+            severity,
+            reason,
+            field: None,
+            key: None,
+            message,
+            rule: None,
+            place: None,
+            parts: vec![part],
+            hint: None,
+        }
+    }
+
+    /// The error about input that cannot be read.
+    pub fn unreadable(line: u32, fault: &str, remedy: &str) -> Self {
+        Self::new(Severity::Error, CheckReason::InputUnreadable.as_str(), fault, remedy).at(line)
+    }
+
+    /// The note about a patch or a template, which is only a part of an object.
+    pub fn part_of_object(note: &Message) -> Self {
+        Self::new(Severity::Note, CheckReason::PartOfObject.as_str(), &note.summary, &note.remedy)
+    }
+
+    /// The same finding about one line.
+    #[must_use]
+    pub fn at(mut self, line: impl Into<Option<u32>>) -> Self {
+        let line = line.into();
+        self.parts.iter_mut().for_each(|part| part.line = line);
+        self
+    }
+
+    /// The same finding with other words for people, if there are any. It stands at the line of the first.
+    #[must_use]
+    pub fn with_parts(mut self, parts: Vec<Part>) -> Self {
+        if !parts.is_empty() {
+            self.parts = parts;
+        }
+        self
+    }
+
+    /// Its faults beside the first.
+    pub fn related(&self) -> &[Part] {
+        self.parts.get(1..).unwrap_or_default()
+    }
+
+    /// Field and message, as they stand in one line.
+    pub fn sentence(&self) -> String {
+        match &self.field {
+            Some(field) => format!("{field}: {}", self.message),
+            None => self.message.clone(),
+        }
+    }
+
+    /// What the finding goes by, for tools that group findings: its rule, else its reason.
+    pub fn identifier(&self) -> &str {
+        self.rule.as_deref().unwrap_or(self.reason)
+    }
+}

@@ -1,0 +1,69 @@
+//! What `check` and `scan` report, and the formats that they share.
+
+mod annotations;
+mod entry;
+mod files;
+mod junit;
+mod sarif;
+
+use std::io::{self, IsTerminal as _};
+
+use schemars::JsonSchema;
+
+pub use self::entry::{CheckReason, Condition, Entry, Finding, Part, Verdict, Violation, WorkloadFinding};
+use self::files::Files;
+use super::exit::{Code, Failure};
+use super::layout::{Paint, Style};
+use super::{print, print_json};
+use crate::rules::finding::Severity;
+
+/// Every finding with its entry.
+pub fn findings(entries: &[Entry]) -> impl Iterator<Item = (&Entry, &Finding)> {
+    entries.iter().flat_map(|entry| entry.findings.iter().map(move |finding| (entry, finding)))
+}
+
+/// The exit code that these entries call for.
+pub fn exit_code(entries: &[Entry]) -> Code {
+    if entries.iter().any(Entry::is_unreadable) {
+        Code::Unusable
+    } else if findings(entries).any(|(_, finding)| finding.severity == Severity::Error) {
+        Code::Found
+    } else {
+        Code::Good
+    }
+}
+
+/// Whether the output goes to the log of a GitHub Actions workflow, where annotations are the default.
+pub fn is_for_workflow() -> bool {
+    std::env::var_os("GITHUB_ACTIONS").is_some_and(|value| value == "true") && !io::stdout().is_terminal()
+}
+
+/// The workflow commands that annotate the findings in GitHub.
+pub fn annotations(entries: &[Entry]) -> String {
+    annotations::render(entries, &Files::of_process())
+}
+
+/// Prints the findings as a SARIF log.
+pub fn print_sarif(entries: &[Entry]) -> Result<Code, Failure> {
+    print_json(&sarif::log(entries, &Files::of_process()))
+}
+
+/// Prints the entries as the JUnit report of `command`.
+pub fn print_junit(command: &str, entries: &[Entry]) -> Result<Code, Failure> {
+    print(&junit::render(command, entries))
+}
+
+/// The JSON Schema of a report, generated from its types.
+pub fn schema<T: JsonSchema>() -> String {
+    let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
+    format!("{:#}\n", settings.into_generator().into_root_schema_for::<T>().to_value())
+}
+
+/// A word in the colour of a severity.
+pub fn painted(word: &str, severity: Severity, style: Style) -> String {
+    match severity {
+        Severity::Error => style.paint(Paint::Red, word),
+        Severity::Warning => style.paint(Paint::Yellow, word),
+        Severity::Note => word.to_owned(),
+    }
+}
