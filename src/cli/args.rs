@@ -8,7 +8,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use super::exit::Failure;
 use super::server::Server;
-use super::{check, crds, status};
+use super::{check, crds, scan, status};
 use crate::format;
 
 /// What `--version` says: the version, the Kubernetes releases that Covenant is made for and tested with, and the Go
@@ -30,6 +30,15 @@ pub struct Arguments {
 /// What `covenant` can do. The help of each command is what stands here; that of its flags stands with them.
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Find references to Secrets and keys that nothing makes, in manifests or in a cluster. It needs no contract.
+    ///
+    /// Compares what Pod templates, Ingresses and Gateways take with what Secrets, ExternalSecrets, SealedSecrets,
+    /// Certificates and others make. No value is printed. Nothing is sent anywhere, unless --server asks your cluster.
+    ///
+    /// Examples: kubectl kustomize prod | covenant scan -; covenant scan --server -A; covenant scan deploy --contracts
+    ///
+    /// Exit code: 0 without errors, 1 with at least one error, 2 when a flag is wrong or something cannot be read.
+    Scan(scan::Flags),
     /// Check manifests before they are applied, and Secrets against their contracts.
     ///
     /// Two things are told of each object: whether admission would refuse it, and whether a SecretContract would be Ready

@@ -15,6 +15,7 @@ pub mod kinds;
 pub mod layout;
 pub mod manpages;
 pub mod report;
+pub mod scan;
 mod secret;
 pub mod server;
 pub mod status;
@@ -56,6 +57,7 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 
 fn run(command: Command) -> Result<Code, Failure> {
     match command {
+        Command::Scan(flags) => scan::run(&flags),
         Command::Check(flags) => check::run(&flags),
         Command::Status(flags) => status::run(&flags),
         Command::Explain { topic } => print(&explain::explain(topic.as_deref())?),

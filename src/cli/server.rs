@@ -3,7 +3,9 @@
 
 use std::time::Duration;
 
+use futures::StreamExt as _;
 use kube::Client;
+use serde::Deserialize;
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
@@ -11,12 +13,17 @@ use super::args::ClusterFlags;
 use super::exit::Failure;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
+use crate::cluster::pages::{self, Items};
 use crate::cluster::{client, contract_facts, objects, request, stored_secret};
 use crate::rules::Installation;
-use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
+use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts};
+use crate::rules::scan::SecretName;
 
 /// How often an API server that is busy is asked again.
 const BUSY: u32 = 5;
+
+/// How many Secrets are read at a time.
+const CONCURRENT_READS: usize = 16;
 
 /// A connection to the cluster.
 pub struct Server {
@@ -103,7 +110,63 @@ impl Server {
         self.wait(contract_facts::read(&self.client, namespace, contract, installation))
     }
 
+    /// Calls `each` for the objects of a resource, in a namespace or in all of them, page by page.
+    pub fn for_each(
+        &self,
+        api_version: &str,
+        plural: &str,
+        namespace: Option<&str>,
+        each: impl FnMut(Value),
+    ) -> Result<(), ReadFailure> {
+        let Some(path) = collection(api_version, plural, namespace) else { return Ok(()) };
+        self.wait(pages::for_each(&self.client, &path, Items::Whole, each))
+    }
+
+    /// Calls `each` for the names of the Secrets, without reading their content.
+    pub fn for_each_secret_name(
+        &self,
+        namespace: Option<&str>,
+        mut each: impl FnMut(SecretName),
+    ) -> Result<(), ReadFailure> {
+        #[derive(Deserialize)]
+        struct Item {
+            metadata: SecretName,
+        }
+        let Some(path) = collection("v1", "secrets", namespace) else { return Ok(()) };
+        self.wait(pages::for_each(&self.client, &path, Items::Metadata, |item: Item| each(item.metadata)))
+    }
+
+    /// Reads these Secrets, several at a time, as long as `each` returns true.
+    pub fn read_secrets(
+        &self,
+        names: Vec<SecretName>,
+        mut each: impl FnMut(SecretName, Lookup<SecretFacts>) -> bool,
+    ) {
+        let read = async |secret: SecretName| {
+            if !objects::is_segment(&secret.namespace) {
+                return (secret, Lookup::Absent);
+            }
+            let get = async || stored_secret::read(&self.client, &secret.namespace, &secret.name).await;
+            let found =
+                pages::retrying(get, |it| if let Lookup::Failed(why) = it { Some(*why) } else { None }).await;
+            (secret, found.map(stored_secret::StoredSecret::into_facts))
+        };
+        self.wait(async {
+            let mut answers = futures::stream::iter(names).map(&read).buffer_unordered(CONCURRENT_READS);
+            while let Some((name, secret)) = answers.next().await
+                && each(name, secret)
+            {}
+        });
+    }
+
     fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
+}
+
+/// The address of a collection; none for a namespace that no cluster can have.
+fn collection(api_version: &str, plural: &str, namespace: Option<&str>) -> Option<String> {
+    let root = if api_version.contains('/') { "apis" } else { "api" };
+    let place = namespace.map(|namespace| format!("namespaces/{namespace}/")).unwrap_or_default();
+    namespace.is_none_or(objects::is_segment).then(|| format!("/{root}/{api_version}/{place}{plural}"))
 }

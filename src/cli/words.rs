@@ -10,6 +10,7 @@ use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::cli::check::report::CheckReason;
 use crate::rules::finding::Fault;
 use crate::rules::id::{Layer, RuleId};
+use crate::rules::scan::ScanReason;
 
 /// Where a person meets a word, in the order in which `covenant explain` lists them.
 pub const HEADINGS: [&str; 4] = [CONTRACT, CLAIM, REFUSAL, RULE];
@@ -67,6 +68,7 @@ pub fn all() -> Vec<Word> {
         REFUSAL: {
             Fault => "reason of a field in a refusal",
             CheckReason => "reason of covenant check",
+            ScanReason => "reason of covenant scan",
         }
     );
     let status = "status of a condition of any kind";

@@ -9,6 +9,7 @@ pub mod events;
 pub mod fence;
 pub mod lease;
 pub mod objects;
+pub mod pages;
 pub mod request;
 pub mod stored_secret;
 pub mod view;

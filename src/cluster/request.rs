@@ -172,6 +172,17 @@ pub(super) async fn send(
     media_type: &'static str,
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
+    exchange(client, method, target, [media_type, OBJECT], body).await
+}
+
+/// The same, with the media types of the body and of the wanted answer.
+pub(super) async fn exchange(
+    client: &Client,
+    method: Method,
+    target: &str,
+    [media_type, accept]: [&'static str; 2],
+    body: Option<Zeroizing<Vec<u8>>>,
+) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
     let exchange = async {
         // The connection gives the buffer back when it is sent, and only then is it overwritten.
         let body = body.map_or_else(Body::empty, |body| Body::from(Bytes::from_owner(body)));
@@ -179,7 +190,7 @@ pub(super) async fn send(
             .method(method)
             .uri(target)
             .header(http::header::CONTENT_TYPE, media_type)
-            .header(http::header::ACCEPT, OBJECT)
+            .header(http::header::ACCEPT, accept)
             .body(body)
             .map_err(|_| RequestError::malformed())?;
         let answer = client.send(request).await;

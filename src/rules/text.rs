@@ -32,7 +32,7 @@ pub fn listed<'a>(names: impl ExactSizeIterator<Item = &'a str>, most: usize) ->
 }
 
 /// The first `most` of the items, separated by commas, and how many more there are.
-pub(super) fn first_of(items: impl ExactSizeIterator<Item = String>, most: usize) -> String {
+pub fn first_of(items: impl ExactSizeIterator<Item = String>, most: usize) -> String {
     let total = items.len();
     let mut text = items.take(most).collect::<Vec<_>>().join(", ");
     if total > most {

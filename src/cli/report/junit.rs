@@ -23,7 +23,11 @@ pub fn render(command: &str, entries: &[Entry]) -> String {
 }
 
 fn origin(entry: &Entry) -> &str {
-    if entry.has_position() { source::display_name(&entry.file) } else { "cluster" }
+    match entry.kind {
+        _ if entry.has_position() => source::display_name(&entry.file),
+        Some(_) => "cluster",
+        None => "scan",
+    }
 }
 
 fn counts(entries: &[Entry]) -> String {
@@ -38,7 +42,8 @@ fn case(entry: &Entry) -> String {
         entry.findings.iter().partition(|finding| finding.severity == Severity::Error);
     let name = match &entry.kind {
         Some(kind) => format!("{kind} {}", entry.title()),
-        None => format!("document {}", entry.document),
+        None if entry.has_position() => format!("document {}", entry.document),
+        None => "all objects".to_owned(),
     };
     let line = errors.first().map_or(entry.line, |first| entry.line_of(first));
     let position =

@@ -26,7 +26,18 @@ pub fn log(entries: &[Entry], files: &Files) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
     // How often each fingerprint was given.
     let mut fingerprints = HashMap::new();
-    let results: Vec<_> = findings(entries)
+    // Code scanning refuses a result without a location, so what concerns the whole run is a notification.
+    let (general, located): (Vec<_>, Vec<_>) =
+        findings(entries).partition(|(entry, _)| entry.kind.is_none() && !entry.has_position());
+    let mut invocation =
+        BTreeMap::from([("executionSuccessful", json!(!entries.iter().any(Entry::is_unreadable)))]);
+    if !general.is_empty() {
+        let notes =
+            general.iter().map(|(_, note)| json!({"level": "note", "message": message(&note.message)}));
+        invocation.insert("toolExecutionNotifications", notes.collect());
+    }
+    let results: Vec<_> = located
+        .into_iter()
         .map(|(entry, finding)| result(entry, finding, files, &ids, &mut fingerprints))
         .collect();
     json!({
@@ -42,7 +53,7 @@ pub fn log(entries: &[Entry], files: &Files) -> Value {
             "originalUriBaseIds": {ROOT: {"description": message("The root of the repository.")}},
             "columnKind": "unicodeCodePoints",
             "results": results,
-            "invocations": [{"executionSuccessful": !entries.iter().any(Entry::is_unreadable)}],
+            "invocations": [invocation],
         }],
     })
 }

@@ -1,13 +1,52 @@
 //! Who uses a Secret, what makes it, and what is wrong between the two. No contract is needed.
 
+mod content;
+mod contracts;
+mod declaration;
+mod estate;
+mod evaluate;
+mod finding;
 pub mod makers;
+mod similar;
+mod template;
+mod users;
 
 use std::fmt;
 
 use serde_json::Value;
 
+use self::content::Content;
+pub use self::contracts::Contract;
+pub use self::declaration::Declaration;
+pub use self::estate::{Estate, Settings};
+pub use self::evaluate::{Presence, Row};
+pub use self::finding::{Finding, ScanReason};
+pub use self::users::{Use, User, Way};
 use crate::api::raw;
-use crate::go::quote::quote_bounded;
+use crate::go::quote::{quote_bounded, visible};
+
+/// Namespace and name of a Secret.
+#[derive(Clone, Debug, serde::Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub struct SecretName {
+    /// Its namespace.
+    pub namespace: String,
+    /// Its name.
+    pub name: String,
+}
+
+impl SecretName {
+    /// The Secret `name` in `namespace`.
+    pub fn new(namespace: &str, name: &str) -> Self {
+        Self { namespace: namespace.to_owned(), name: name.to_owned() }
+    }
+}
+
+/// `Secret "web"`.
+impl fmt::Display for SecretName {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "Secret {}", quote_bounded(&self.name))
+    }
+}
 
 /// An object of the input or of the cluster.
 #[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
@@ -55,7 +94,7 @@ type Identity = [String; 4];
 /// `Deployment "web"`.
 impl fmt::Display for ObjectRef {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} {}", self.kind, quote_bounded(&self.name))
+        write!(formatter, "{} {}", visible(&self.kind), quote_bounded(&self.name))
     }
 }
 

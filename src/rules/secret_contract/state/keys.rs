@@ -108,6 +108,17 @@ fn decode_base64(value: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     STANDARD.decode_vec(&*letters, &mut decoded).ok().map(|()| decoded)
 }
 
+/// Why Linux would not pass this variable on to a program, if it would not.
+pub fn variable_error(variable: &str, value: &[u8]) -> Option<&'static str> {
+    if value.contains(&0) {
+        Some("holds a zero byte, so it cannot be an environment variable")
+    } else if variable.len() + "=".len() + value.len() + "\0".len() > VARIABLE_BYTES {
+        Some("is too long for an environment variable, which has 128 KiB with its name")
+    } else {
+        None
+    }
+}
+
 impl Keys<'_> {
     /// Of a Secret that is still to be made only its keys are known: a required key that is not among them will be missing,
     /// whatever the values turn out to be.
@@ -175,14 +186,9 @@ impl Keys<'_> {
     /// A variable that Linux does not take keeps the container from starting.
     fn representation(&mut self, name: &str, variable: &str, secret: &SecretFacts) {
         let Some(value) = secret.value(name) else { return };
-        let wrong = if value.contains(&0) {
-            "holds a zero byte, so it cannot be an environment variable"
-        } else if variable.len() + "=".len() + value.len() + "\0".len() > VARIABLE_BYTES {
-            "is too long for an environment variable, which has 128 KiB with its name"
-        } else {
-            return;
-        };
-        self.violation(name, ViolationRule::Representation, wrong);
+        if let Some(wrong) = variable_error(variable, value) {
+            self.violation(name, ViolationRule::Representation, wrong);
+        }
     }
 
     fn lengths(&mut self, name: &str, key: &EffectiveKey<'_>, value: &[u8]) {

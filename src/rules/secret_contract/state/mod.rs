@@ -18,11 +18,11 @@ use std::borrow::Cow;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
-pub use keys::type_mismatch;
+pub use keys::{type_mismatch, variable_error};
 pub use plausibility::is_sops_ciphertext;
 pub use ready::counts;
 pub use workloads::{
-    doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, selected_containers,
+    doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, mount_errors, selected_containers,
 };
 
 use crate::api::Message;

@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 pub use self::message::{has_note, of_findings as message_of_findings};
 pub use self::selection::selected_containers;
 use self::start::Variables;
+pub use self::start::mount_errors;
 use super::{Verdict, WorkloadFinding};
 use crate::api::Message;
 use crate::api::conditions::ConditionStatus::{self, False, True, Unknown};

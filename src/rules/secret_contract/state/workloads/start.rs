@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::environment::sources;
 use super::files::{components, secrets, sub_path};
-use super::{Declared, Finding};
+use super::{Declared, Finding, cost};
 use crate::api::conditions::WorkloadFindingReason;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{
@@ -61,6 +61,20 @@ impl<'a> Variables<'a> {
         let is_unread = self.unread.iter().any(|prefix| name.starts_with(prefix));
         !is_of_a_service && !is_unread && !self.set.contains_key(name)
     }
+}
+
+/// The mounts that keep containers from starting whatever the Secrets hold, each as it follows the workload's name, and with
+/// its remedy. A template that is too large to evaluate has none.
+pub fn mount_errors(pod: &PodTemplate) -> Vec<(String, &'static str)> {
+    if cost::of_start(pod, 0) > cost::STEPS {
+        return Vec::new();
+    }
+    let declared = Declared { secret: "", keys: HashMap::new(), present: None, content: None, type_: None };
+    let containers = pod.init_containers.iter().chain(&pod.containers);
+    let of_containers =
+        containers.flat_map(|it| judge(it, pod, &declared, &Variables::of_container(it, &declared)));
+    let of_volumes = volumes(pod, &declared).into_iter().map(|(_, finding)| finding);
+    of_containers.chain(of_volumes).map(|(_, reason, error)| (error, reason.next_step())).collect()
 }
 
 /// What keeps this container from starting, and nothing about whole volumes.

@@ -1,0 +1,68 @@
+//! `--contracts`: prints the generated contracts as YAML.
+
+use serde::Serialize;
+
+use super::inventory::Inventory;
+use super::report::{Report, position};
+use crate::api::Kind;
+use crate::api::secret_contract::SecretContractSpec;
+use crate::cli::exit::{Code, Failure, tell};
+use crate::cli::report::{self as shared, Entry};
+use crate::rules::finding::Severity;
+use crate::rules::scan::ScanReason;
+use crate::rules::text::counted;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Manifest<'a> {
+    api_version: &'a str,
+    kind: &'a str,
+    metadata: Metadata<'a>,
+    spec: &'a SecretContractSpec,
+}
+
+#[derive(Serialize)]
+struct Metadata<'a> {
+    name: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    namespace: Option<&'a str>,
+}
+
+/// Prints the contracts. Unless `-n` is given, a contract has no namespace if its user has none: both go wherever they are
+/// applied.
+pub fn print(inventory: Inventory, is_namespace_given: bool) -> Result<Code, Failure> {
+    let kind = Kind::SecretContract;
+    let api_version = kind.api_version();
+    let mut text = String::new();
+    for contract in inventory.estate.contracts(&inventory.estate.rows()) {
+        let has_namespace = is_namespace_given
+            || contract.name.namespace != inventory.namespace
+            || inventory.sources.get(&contract.user.id).is_none_or(|source| source.has_namespace);
+        let namespace = has_namespace.then_some(contract.name.namespace.as_str());
+        let metadata = Metadata { name: &contract.name.name, namespace };
+        let manifest =
+            Manifest { api_version: &api_version, kind: kind.as_str(), metadata, spec: &contract.spec };
+        text += "---\n";
+        text += &serde_saphyr::to_string(&manifest).map_err(Failure::internal)?;
+    }
+    crate::cli::print(&text)?;
+    let report = Report::new(inventory);
+    // What makes the contracts incomplete.
+    let gaps = [ScanReason::NoPodTemplate.as_str(), ScanReason::NotReadable.as_str()];
+    for (entry, finding) in shared::findings(&report.entries).filter(|(entry, _)| !entry.on_stderr) {
+        if entry.is_unreadable() || gaps.contains(&finding.reason) {
+            tell(format!("{}{}", position(entry, finding), finding.message));
+        }
+    }
+    let errors =
+        report.findings.iter().filter(|finding| finding.severity == Severity::Error.as_str()).count();
+    if errors > 0 {
+        tell(format!(
+            "the scan has found {}; run it without --contracts to see them",
+            counted(errors, "error")
+        ));
+    } else if text.is_empty() {
+        tell("no Secret needs a contract");
+    }
+    Ok(if report.entries.iter().any(Entry::is_unreadable) { Code::Unusable } else { Code::Good })
+}

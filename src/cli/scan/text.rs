@@ -1,0 +1,134 @@
+//! The report for people: a table of Secrets, the findings with `file:line`, and one line of counts.
+
+use std::fmt::Write as _;
+
+use super::report::{Object, Outcome, Report, Secret, Summary, position};
+use crate::cli::exit::printable;
+use crate::cli::layout::{Paint, Style, remedy};
+use crate::cli::report::painted;
+use crate::format::dns_subdomain;
+use crate::go::quote::quote_bounded;
+use crate::rules::finding::Severity;
+use crate::rules::text::{counted, first_of};
+
+/// The titles of the table's columns.
+pub const COLUMNS: [&str; 5] = ["NAMESPACE", "SECRET", "MADE BY", "USED BY", "RESULT"];
+
+/// How many users a row names without `--all`.
+const USERS: usize = 2;
+
+/// The widest that a column is padded to, so that one long cell does not stretch every row.
+const WIDEST: usize = 60;
+
+/// The report without its counts.
+pub fn render(report: &Report, all: bool, style: Style) -> String {
+    let mut text = table(&rows(report, all), style);
+    text.extend(rest(report, all).map(|rest| rest + "\n"));
+    let findings = report.by_severity();
+    if !text.is_empty() {
+        text.push('\n');
+    }
+    for (entry, finding) in findings.iter().filter(|(entry, _)| !entry.on_stderr) {
+        let severity = painted(finding.severity.as_str(), finding.severity, style);
+        for part in &finding.parts {
+            // One line, as compilers write it: editors take it as the message.
+            let _ = writeln!(text, "{}{severity}: {}", position(entry, finding), printable(&part.message));
+            let steps = [Some(&part.remedy), finding.hint.as_ref()].into_iter().flatten();
+            text.extend(
+                steps.filter(|step| !step.is_empty()).map(|step| remedy(&printable(step), 2, usize::MAX)),
+            );
+        }
+    }
+    if findings.is_empty() { text } else { text + "\n" }
+}
+
+/// The cells of the rows that are shown, the worst first.
+pub fn rows(report: &Report, all: bool) -> Vec<[String; 5]> {
+    let mut shown: Vec<_> = report.secrets.iter().filter(|it| all || it.result <= Outcome::Warning).collect();
+    shown.sort_by_key(|secret| secret.result);
+    shown.into_iter().map(|secret| cells(secret, if all { usize::MAX } else { USERS })).collect()
+}
+
+fn cells(secret: &Secret, most: usize) -> [String; 5] {
+    let list = |objects: &[Object]| {
+        first_of(objects.iter().map(|it| format!("{}/{}", printable(&it.kind), name(&it.name))), most)
+    };
+    let made_by = match secret.made_by.as_slice() {
+        [] if secret.made_elsewhere => "elsewhere".to_owned(),
+        [] => "-".to_owned(),
+        makers => list(makers),
+    };
+    let result = match secret.result {
+        Outcome::Error => "error",
+        Outcome::Warning => "warning",
+        Outcome::NoMaker => "unknown",
+        Outcome::NotReadable => "not readable",
+        Outcome::KeysUnknown => "keys unknown",
+        Outcome::Ok => "ok",
+    };
+    [name(&secret.namespace), name(&secret.name), made_by, list(&secret.used_by), result.to_owned()]
+}
+
+/// A name as it is; in quotes if no cluster would accept it.
+fn name(name: &str) -> String {
+    if dns_subdomain(name).is_empty() { name.to_owned() } else { quote_bounded(name) }
+}
+
+/// The line that counts the rows that are not shown.
+pub fn rest(report: &Report, all: bool) -> Option<String> {
+    let parts = [
+        (Outcome::Ok, "fine"),
+        (Outcome::KeysUnknown, "made with keys that are not known"),
+        (Outcome::NoMaker, "without a maker in the input"),
+        (Outcome::NotReadable, "not readable"),
+    ];
+    let parts = parts.into_iter().filter_map(|(outcome, words)| {
+        let count = report.secrets.iter().filter(|secret| secret.result == outcome).count();
+        (count > 0).then(|| format!("{count} {words}"))
+    });
+    let parts = parts.collect::<Vec<_>>().join(", ");
+    let has_rows = report.secrets.iter().any(|secret| secret.result <= Outcome::Warning);
+    let start = if has_rows { "…and" } else { "Secrets:" };
+    (!all && !parts.is_empty()).then(|| format!("{start} {parts} (--all shows them)"))
+}
+
+fn table(rows: &[[String; 5]], style: Style) -> String {
+    if rows.is_empty() {
+        return String::new();
+    }
+    let mut widths = COLUMNS.map(str::len);
+    for row in rows {
+        let lengths = row.iter().map(|cell| cell.chars().count());
+        for (width, length) in widths.iter_mut().zip(lengths).filter(|(_, length)| *length <= WIDEST) {
+            *width = length.max(*width);
+        }
+    }
+    let line = |[cells @ .., result]: [&str; 5]| {
+        let mut line = String::new();
+        for (cell, width) in cells.iter().zip(widths) {
+            let _ = write!(line, "{cell:width$}  ");
+        }
+        let severity = [Severity::Error, Severity::Warning].into_iter().find(|it| it.as_str() == result);
+        line + &painted(result, severity.unwrap_or(Severity::Note), style)
+    };
+    let rows = rows.iter().map(|row| line(row.each_ref().map(String::as_str)) + "\n");
+    style.paint(Paint::Bold, &line(COLUMNS)) + "\n" + &rows.collect::<String>()
+}
+
+/// `12 Pod templates, 9 Secrets in use; 1 error, 0 warnings; 40 other objects skipped`.
+pub fn counts(summary: &Summary) -> String {
+    let mut text = format!(
+        "{}, {} in use; {}, {}",
+        counted(summary.pod_templates, "Pod template"),
+        counted(summary.secrets, "Secret"),
+        counted(summary.errors, "error"),
+        counted(summary.warnings, "warning"),
+    );
+    if summary.unreadable > 0 {
+        let _ = write!(text, "; {} unreadable", summary.unreadable);
+    }
+    if summary.skipped > 0 {
+        let _ = write!(text, "; {} skipped", counted(summary.skipped, "other object"));
+    }
+    text
+}

@@ -1,0 +1,69 @@
+//! Lists a collection of any size, with one page in memory at a time.
+
+use std::time::Duration;
+
+use http::Method;
+use kube::Client;
+use serde::de::DeserializeOwned;
+
+use super::objects::Page;
+use super::request::{OBJECT, exchange};
+use crate::format::uri::escape;
+use crate::rules::facts::ReadFailure;
+
+/// What the items of a list hold.
+#[derive(Clone, Copy, Debug)]
+pub enum Items {
+    /// The whole objects.
+    Whole,
+    /// Only their `metadata`.
+    Metadata,
+}
+
+/// How often a request is repeated while the API server is busy.
+const RETRIES: u32 = 5;
+
+/// Whether the same request may well succeed in a moment.
+const fn is_transient(failure: ReadFailure) -> bool {
+    matches!(failure, ReadFailure::Status(429) | ReadFailure::Timeout)
+}
+
+/// Repeats `request` a few times as long as `failure` finds a transient one in its answer.
+pub async fn retrying<T>(request: impl AsyncFn() -> T, failure: impl Fn(&T) -> Option<ReadFailure>) -> T {
+    for _ in 0..RETRIES {
+        let answer = request().await;
+        if !failure(&answer).is_some_and(is_transient) {
+            return answer;
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    request().await
+}
+
+/// Calls `each` for every object below `path`.
+pub async fn for_each<T: DeserializeOwned>(
+    client: &Client,
+    path: &str,
+    items: Items,
+    mut each: impl FnMut(T),
+) -> Result<(), ReadFailure> {
+    let (accept, limit) = match items {
+        Items::Whole => (OBJECT, 200),
+        Items::Metadata => ("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1", 500),
+    };
+    let mut token = String::new();
+    loop {
+        let target = format!("{path}?limit={limit}&continue={}", escape(&token).as_str());
+        let read = async || match exchange(client, Method::GET, &target, [OBJECT, accept], None).await {
+            Ok((200, body)) => serde_json::from_slice::<Page<T>>(&body).map_err(|_| ReadFailure::Malformed),
+            Ok((code, _)) => Err(ReadFailure::Status(code)),
+            Err(error) => Err(error.failure),
+        };
+        let page = retrying(read, |answer| answer.as_ref().err().copied()).await?;
+        page.items.into_iter().for_each(&mut each);
+        token = page.metadata.continue_.unwrap_or_default();
+        if token.is_empty() {
+            return Ok(());
+        }
+    }
+}

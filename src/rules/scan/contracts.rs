@@ -1,0 +1,192 @@
+//! Contracts to start from: one for each Secret and set of keys that containers take.
+//!
+//! One contract for each Secret would demand every key in every container, and its remedy would hand out keys that a
+//! container must not have.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use super::users::{User, Way};
+use super::{Estate, ObjectRef, Row, SecretName};
+use crate::api::Kind;
+use crate::api::secret_contract::effective::{Consumption, WorkloadKind};
+use crate::api::secret_contract::{
+    EffectiveContract, ExternalSecretRef, Policy, RequiredKey, SecretContractSpec, SecretRef, WorkloadRef,
+    limits,
+};
+use crate::format::secret_key;
+use crate::rules::facts::{ContractFacts, Lookup};
+use crate::rules::secret_contract::state::{Report, Settings};
+use crate::rules::{self, Installation};
+
+/// A generated contract.
+#[derive(Debug)]
+pub struct Contract {
+    /// Its namespace and name.
+    pub name: SecretName,
+    /// The first object that uses its Secret.
+    pub user: ObjectRef,
+    /// Its spec.
+    pub spec: SecretContractSpec,
+}
+
+/// Each key that is taken, and whether it is required.
+type Keys<'a> = BTreeMap<&'a str, bool>;
+
+/// A user with those of its containers that take one set of keys.
+type Taker<'a> = (&'a User, Vec<&'a str>);
+
+impl Estate {
+    /// The contracts of these rows. No name is that of an existing contract, so that applying them replaces none.
+    pub fn contracts(&self, rows: &[Row<'_>]) -> Vec<Contract> {
+        let mut taken = self.contracts.clone();
+        let mut contracts = Vec::new();
+        let is_denied = |row: &Row<'_>| row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it));
+        for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
+            let specs = specs(row);
+            let is_alone = specs.len() == 1;
+            for (user, spec) in specs {
+                let secret = &row.secret.name;
+                let wanted = if is_alone { secret.clone() } else { format!("{secret}-{}", user.object.name) };
+                let name = free_name(&row.secret.namespace, &wanted, &taken);
+                if is_admitted(&name, &spec) {
+                    taken.insert(name.clone());
+                    contracts.push(Contract { name, user: user.object.clone(), spec });
+                }
+            }
+        }
+        contracts
+    }
+}
+
+fn specs<'a>(row: &Row<'a>) -> Vec<(&'a User, SecretContractSpec)> {
+    let mut specs = Vec::new();
+    for ((keys, pulls), takers) in takers(row) {
+        let base = spec(row, &keys);
+        let named = takers.iter().filter_map(|taker| Some((taker.0, reference(&base, taker, pulls)?)));
+        let named: Vec<_> = named.collect();
+        for part in named.chunks(limits::WORKLOADS) {
+            let mut spec = base.clone();
+            spec.workload_refs = part.iter().map(|(_, reference)| reference.clone()).collect();
+            spec.policy.get_or_insert_default().require_workload_reference = Some(true);
+            specs.extend(part.first().map(|(user, _)| (*user, spec)));
+        }
+        specs.extend(takers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base)));
+    }
+    specs
+}
+
+/// The users of a Secret by the keys that they take, and by whether they pull images with it.
+fn takers<'a>(row: &Row<'a>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
+    let mut takers: BTreeMap<_, Vec<Taker<'a>>> = BTreeMap::new();
+    for (user, uses) in &row.users {
+        let mut containers: BTreeMap<(Option<&str>, bool), Keys<'a>> = BTreeMap::new();
+        let is_taken = |way, container: &Option<String>| container.is_some() || way >= Way::ImagePull;
+        for used in uses.iter().filter(|used| is_taken(used.way, &used.container)) {
+            let keys = containers.entry((used.container.as_deref(), used.way == Way::ImagePull)).or_default();
+            if let Some(key) = used.key.as_deref().filter(|key| secret_key(key).is_empty()) {
+                *keys.entry(key).or_default() |= !used.optional;
+            }
+        }
+        for ((container, pulls), keys) in containers {
+            let same = takers.entry((keys, pulls)).or_default();
+            match same.last_mut() {
+                Some((last, containers)) if std::ptr::eq(*last, *user) => containers.extend(container),
+                _ => same.push((user, Vec::from_iter(container))),
+            }
+        }
+    }
+    takers
+}
+
+/// A contract without workloads. No length and no pattern is guessed.
+fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
+    let rule = |(key, required): (&&str, &bool)| RequiredKey {
+        name: (*key).to_owned(),
+        required: (!required).then_some(false),
+        non_empty: row.content.is_some_and(|content| content.empty.contains(*key)).then_some(false),
+        ..RequiredKey::default()
+    };
+    let versions = Installation::default().external_secret_api_versions;
+    let external = match row.made_by().as_slice() {
+        [maker] if maker.kind == "ExternalSecret" && versions.contains(&maker.api_version) => {
+            let is_copy = row.makers.iter().any(|maker| maker.object.namespace != row.secret.namespace);
+            (!is_copy).then(|| ExternalSecretRef {
+                name: maker.name.clone(),
+                api_version: maker.api_version.clone(),
+            })
+        }
+        _ => None,
+    };
+    let is_plausible = row.content.is_none_or(|content| !content.is_implausible);
+    SecretContractSpec {
+        secret_ref: SecretRef { name: row.secret.name.clone(), ..SecretRef::default() },
+        required_keys: keys.iter().take(limits::KEYS).map(rule).collect(),
+        external_secret_ref: external,
+        policy: is_plausible.then(|| Policy { require_plausible_values: Some(true), ..Policy::default() }),
+        ..SecretContractSpec::default()
+    }
+}
+
+/// The reference to a workload; none if a contract cannot name it, or if the contract's own rules would not accept it.
+fn reference(base: &SecretContractSpec, (user, containers): &Taker<'_>, pulls: bool) -> Option<WorkloadRef> {
+    let (object, workload) = (&user.object, user.workload.as_ref()?);
+    let kind = WorkloadKind::from_word(&object.kind);
+    if !kind.is_known() || kind.api_version() != object.api_version {
+        return None;
+    }
+    let has_init = workload.pod.init_containers.iter().any(|it| containers.contains(&it.name.as_str()));
+    let reference = WorkloadRef {
+        api_version: object.api_version.clone(),
+        kind: object.kind.clone(),
+        name: object.name.clone(),
+        containers: containers.iter().map(|name| (*name).to_owned()).collect(),
+        include_init_containers: has_init.then_some(true),
+        consumption: pulls.then(|| Consumption::ImagePull.as_str().to_owned()),
+    };
+    let spec = SecretContractSpec { workload_refs: vec![reference.clone()], ..base.clone() };
+    let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
+    facts.workloads.push(Lookup::Found(workload.clone()));
+    let name = SecretName::new("default", "candidate");
+    let contract = manifest(&name, &spec);
+    let report = Report::judge(
+        &EffectiveContract::of_object(&contract),
+        &facts,
+        &Settings::default(),
+        Timestamp::UNIX_EPOCH,
+    );
+    (report.workload_findings.is_empty() && is_admitted(&name, &spec)).then_some(reference)
+}
+
+fn manifest(name: &SecretName, spec: &SecretContractSpec) -> Value {
+    let kind = Kind::SecretContract;
+    json!({
+        "apiVersion": kind.api_version(),
+        "kind": kind.as_str(),
+        "metadata": {"name": name.name, "namespace": name.namespace},
+        "spec": spec,
+    })
+}
+
+/// Names from the input may be anything, such as a variable that is substituted later.
+fn is_admitted(name: &SecretName, spec: &SecretContractSpec) -> bool {
+    let (kind, contract) = (Kind::SecretContract, manifest(name, spec));
+    !rules::metadata::check(kind, &contract).has_errors()
+        && !rules::shape(kind, &contract, &Installation::default()).has_errors()
+}
+
+/// `wanted` as a valid name, with a number if it is taken.
+fn free_name(namespace: &str, wanted: &str, taken: &BTreeSet<SecretName>) -> SecretName {
+    let is_valid = |letter: &char| matches!(letter, 'a'..='z' | '0'..='9' | '-' | '.');
+    let stem: String = wanted.chars().filter(is_valid).take(240).collect();
+    let stem = stem.trim_end_matches(['-', '.']);
+    let mut name = SecretName::new(namespace, stem);
+    let mut number = 1;
+    while taken.contains(&name) {
+        number += 1;
+        name.name = format!("{stem}-{number}");
+    }
+    name
+}

@@ -1,0 +1,49 @@
+//! `--made-elsewhere`: Secrets that a Job, an operator or a person makes.
+
+use std::collections::BTreeSet;
+use std::str::FromStr;
+
+use super::SecretName;
+use super::makers::matches;
+use crate::format::secret_key;
+
+/// `[NAMESPACE/]NAME[:KEY,KEY]`, where `*` in the namespace or the name stands for any text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Declaration {
+    namespace: String,
+    name: String,
+    /// All keys of the Secrets; none if they are not given.
+    pub(super) keys: Option<BTreeSet<String>>,
+}
+
+impl Declaration {
+    pub(super) fn covers(&self, secret: &SecretName) -> bool {
+        matches(&self.namespace, &secret.namespace) && matches(&self.name, &secret.name)
+    }
+}
+
+impl FromStr for Declaration {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (pattern, keys) = text.split_once(':').map_or((text, None), |(names, keys)| (names, Some(keys)));
+        let (namespace, name) = pattern.split_once('/').unwrap_or(("*", pattern));
+        let is_pattern = |part: &str| {
+            !part.is_empty()
+                && part.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'*'))
+        };
+        if !is_pattern(namespace) || !is_pattern(name) {
+            return Err(
+                "must be one [NAMESPACE/]NAME of lower-case letters, digits, '-', '.' and '*'; repeat the flag for more",
+            );
+        }
+        let keys: Option<BTreeSet<String>> =
+            keys.map(|keys| keys.split(',').map(|key| key.trim().to_owned()).collect());
+        if keys.iter().flatten().any(|key| key.is_empty() || !secret_key(key).is_empty()) {
+            return Err(
+                "must have keys of a Secret after the colon, separated by commas, as in 'token-*:user,password'",
+            );
+        }
+        Ok(Self { namespace: namespace.to_owned(), name: name.to_owned(), keys })
+    }
+}

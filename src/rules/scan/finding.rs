@@ -1,0 +1,77 @@
+//! What a scan finds.
+
+use super::{ObjectRef, SecretName};
+use crate::api::Message;
+use crate::api::words::closed_words;
+use crate::rules::finding::Severity;
+
+closed_words! {
+    /// The reasons of `covenant scan`.
+    pub enum ScanReason {
+        /// A workload, an Ingress or a Gateway takes a key that the Secret does not have and no maker makes.
+        KeyNotMade,
+        /// A Secret is used, and it does not exist in the cluster, or nothing makes it although --complete is given.
+        SecretNotMade,
+        /// Nothing makes a Secret that is used, but an unused one has a similar name, or the same in another namespace.
+        SimilarSecret,
+        /// The template of an ExternalSecret reads a field that spec.data does not fetch, so the operator cannot render it.
+        TemplateFieldMissing,
+        /// An object that makes a Secret is defined twice with different content. Only one reaches the cluster.
+        MakerDefinedTwice,
+        /// A Secret in imagePullSecrets has a type that the kubelet ignores.
+        PullSecretIgnored,
+        /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
+        ContainerCannotStart,
+        /// Nothing in the input makes some of the Secrets that are used. A Job, an operator or a person may.
+        MakerUnknown,
+        /// You may not read some objects of the cluster, so they are not checked.
+        NotReadable,
+        /// The input has no Pod template, so no workload was checked.
+        NoPodTemplate,
+    }
+}
+
+/// One error, warning or note.
+#[derive(Clone, Debug)]
+pub struct Finding {
+    /// How much it weighs.
+    pub severity: Severity,
+    /// A word for programs.
+    pub reason: ScanReason,
+    /// The object in which it is found.
+    pub object: ObjectRef,
+    /// The Secret that it is about, if there is one.
+    pub secret: Option<SecretName>,
+    /// The first key that it is about.
+    pub key: Option<String>,
+    /// What is wrong, and what to do.
+    pub text: Message,
+    /// Another object that the text speaks of.
+    pub related: Option<ObjectRef>,
+}
+
+impl Finding {
+    pub(super) fn error(reason: ScanReason, object: &ObjectRef, summary: String, remedy: &str) -> Self {
+        Self {
+            severity: Severity::Error,
+            reason,
+            object: object.clone(),
+            secret: None,
+            key: None,
+            text: Message { summary: summary.into(), remedy: remedy.to_owned().into() },
+            related: None,
+        }
+    }
+
+    pub(super) fn about(self, secret: &SecretName, key: Option<&str>) -> Self {
+        Self { secret: Some(secret.clone()), key: key.map(str::to_owned), ..self }
+    }
+
+    pub(super) fn with_severity(self, severity: Severity) -> Self {
+        Self { severity, ..self }
+    }
+
+    pub(super) fn related_to(self, object: Option<&ObjectRef>) -> Self {
+        Self { related: object.cloned(), ..self }
+    }
+}

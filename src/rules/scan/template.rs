@@ -1,0 +1,104 @@
+//! The fields that the template of an ExternalSecret reads. This is no parser of Go templates: where `.` may mean something
+//! else than the fetched data, it reports nothing.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{items_at, keys_at, word_at};
+use crate::rules::facts::produced_keys;
+
+const TEMPLATE: &str = "/spec/target/template/data";
+
+/// The names that `spec.data` gives to the values that it fetches.
+pub(super) fn fetched(external_secret: &Value) -> BTreeSet<&str> {
+    items_at(external_secret, "/spec/data").filter_map(|item| word_at(item, "/secretKey")).collect()
+}
+
+/// The fetched keys that do not reach the Secret, because the template replaces them.
+pub(super) fn replaced_keys(external_secret: &Value, secret: &str) -> BTreeSet<String> {
+    let Some(made) = produced_keys(external_secret, secret) else { return BTreeSet::new() };
+    fetched(external_secret).into_iter().filter(|key| !made.contains(*key)).map(str::to_owned).collect()
+}
+
+/// Each key of the template with a field that it reads and that `spec.data` does not fetch.
+pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
+    if items_at(external_secret, "/spec/dataFrom").next().is_some() {
+        return Vec::new();
+    }
+    let fetched = fetched(external_secret);
+    let mut unknown = Vec::new();
+    for key in keys_at(external_secret, TEMPLATE) {
+        let text = external_secret.pointer(TEMPLATE).and_then(|data| data.get(key)?.as_str());
+        let fields = fields(text.unwrap_or_default());
+        unknown.extend(fields.difference(&fetched).map(|field| (key.as_str(), *field)));
+    }
+    unknown
+}
+
+/// The fields of `.` that a template reads, up to the first action that rebinds `.`.
+fn fields(template: &str) -> BTreeSet<&str> {
+    let mut fields = BTreeSet::new();
+    let mut rest = template;
+    while let Some((_, action)) = rest.split_once("{{") {
+        rest = action.trim_start_matches('-').trim_start();
+        if ["range", "with", "define", "block"].iter().any(|keyword| rest.starts_with(keyword)) {
+            break;
+        }
+        rest = read_action(rest, &mut fields);
+    }
+    fields
+}
+
+/// Collects the fields of the action with which `text` begins, and returns the text after it.
+fn read_action<'a>(text: &'a str, fields: &mut BTreeSet<&'a str>) -> &'a str {
+    let is_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let after = |text: &'a str, end| text.split_once::<&str>(end).map_or("", |(_, rest)| rest);
+    let (mut rest, mut previous) = (text, ' ');
+    loop {
+        let mut letters = rest.chars();
+        let Some(letter) = letters.next() else { return "" };
+        rest = letters.as_str();
+        match letter {
+            '}' if rest.starts_with('}') => return rest,
+            '/' if rest.starts_with('*') => rest = after(rest, "*/"),
+            '`' => rest = after(rest, "`"),
+            '"' | '\'' => {
+                while let Some(next) = letters.next().filter(|next| *next != letter) {
+                    if next == '\\' {
+                        letters.next();
+                    }
+                }
+                rest = letters.as_str();
+            }
+            // After a name or a bracket, it is a field of that value.
+            '.' if !is_name(previous) && previous != ')' => {
+                let name = rest.split(|letter| !is_name(letter)).next().unwrap_or_default();
+                if name.starts_with(|first: char| !first.is_ascii_digit()) {
+                    fields.insert(name);
+                }
+            }
+            _ => {}
+        }
+        previous = letter;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_fields_of_the_fetched_data_are_found() {
+        for (template, expected) in [
+            ("postgres://{{ .user }}:{{.password|urlquery}}@db.example.com", &["password", "user"][..]),
+            ("{{- if .a -}} x.y {{ $.b }}{{ end }}", &["a", "b"]),
+            ("{{ (fromJson .a).b }} {{ .c.d }} {{ $e.f }} {{ mul 1.5 .5 }}", &["a", "c"]),
+            (r#"{{ index . "db.host" }} {{ printf "\" .a }}" .b }} {{ `{{ .c }}` }}"#, &["b"]),
+            ("{{/* .a */}}{{ .b }}{{ range .c }}{{ .d }}{{ end }}", &["b"]),
+            ("{{ \"open", &[]),
+        ] {
+            assert_eq!(Vec::from_iter(fields(template)), expected, "{template}");
+        }
+    }
+}

@@ -1,0 +1,234 @@
+//! What uses Secrets: pod templates, and the TLS sections of Ingress and Gateway.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde_json::Value;
+
+use super::makers::tls_secrets;
+use super::{ObjectRef, SecretName, items_at, word_at};
+use crate::rules::facts::{
+    Container, EnvFromSource, EnvSource, PodTemplate, ProjectedSource, SecretSource, VolumeSource,
+    WorkloadFacts,
+};
+
+/// An object that uses Secrets.
+#[derive(Clone, Debug)]
+pub struct User {
+    /// The object.
+    pub object: ObjectRef,
+    /// Its references to Secrets.
+    pub uses: Vec<Use>,
+    /// Whether its status reports running Pods.
+    pub is_running: bool,
+    /// Its pod template, if it has one.
+    pub workload: Option<WorkloadFacts>,
+}
+
+/// One reference to a Secret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Use {
+    /// The Secret.
+    pub secret: SecretName,
+    /// The key; none where the whole Secret is taken.
+    pub key: Option<String>,
+    /// How it is taken.
+    pub way: Way,
+    /// Whether the user works without it.
+    pub optional: bool,
+    /// The container that receives it, if one does.
+    pub container: Option<String>,
+}
+
+/// How a Secret is taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Way {
+    /// `env` or `envFrom`.
+    Variable,
+    /// A volume.
+    Volume,
+    /// A `subPath` of a volume without `items`. The Pod starts without the key, with a folder in place of the file.
+    SubPath,
+    /// `imagePullSecrets`.
+    ImagePull,
+    /// The certificate of an Ingress or a Gateway.
+    Tls,
+}
+
+impl User {
+    /// The object as a user; none for an object without a pod template that is neither Ingress nor Gateway.
+    pub fn of_object(object: &Value, reference: &ObjectRef) -> Option<Self> {
+        let (uses, workload) = match (reference.group(), reference.kind.as_str()) {
+            ("networking.k8s.io", "Ingress") | ("gateway.networking.k8s.io", "Gateway") => {
+                (of_tls(object, &reference.namespace), None)
+            }
+            (_, kind) => {
+                let path = WorkloadFacts::pod_spec_path(kind);
+                path.iter()
+                    .try_fold(object, |parent, name| parent.get(name))?
+                    .get("containers")?
+                    .as_array()?;
+                let workload = WorkloadFacts::of_object(object);
+                (of_pod(&workload.pod, &reference.namespace), Some(workload))
+            }
+        };
+        let count = |pointer| object.pointer(pointer).and_then(Value::as_u64).unwrap_or_default();
+        let is_running = count("/status/readyReplicas") + count("/status/numberReady") > 0
+            || word_at(object, "/status/phase") == Some("Running");
+        Some(Self { object: reference.clone(), uses, is_running, workload })
+    }
+}
+
+/// Whether an object will never start a container again: it has finished, is being deleted, or is a retired ReplicaSet.
+pub(super) fn is_finished(object: &Value, kind: &str) -> bool {
+    let has_ended = |condition: &Value| {
+        matches!(word_at(condition, "/type"), Some("Complete" | "Failed"))
+            && word_at(condition, "/status") == Some("True")
+    };
+    word_at(object, "/metadata/deletionTimestamp").is_some()
+        || match kind {
+            "Pod" => matches!(word_at(object, "/status/phase"), Some("Succeeded" | "Failed")),
+            "Job" => items_at(object, "/status/conditions").any(has_ended),
+            "ReplicaSet" => {
+                controller(object).is_some() && object.pointer("/spec/replicas") == Some(&0.into())
+            }
+            _ => false,
+        }
+}
+
+/// The UID of the object's controller.
+fn controller(object: &Value) -> Option<&str> {
+    let mut owners = items_at(object, "/metadata/ownerReferences");
+    word_at(owners.find(|owner| owner.get("controller") == Some(&Value::Bool(true)))?, "/uid")
+}
+
+/// Keeps a workload's ReplicaSets, Jobs and Pods from repeating its references. What only they have, because they are older
+/// or a webhook has added it, stays with the first of them. Owners must come first.
+#[derive(Debug, Default)]
+pub(super) struct Owners {
+    /// The UID of the topmost owner, by the UID of an owned object.
+    roots: HashMap<String, String>,
+    seen: HashMap<String, BTreeSet<(String, Option<String>)>>,
+}
+
+impl Owners {
+    /// Removes the references that the user's owner or siblings have. Returns whether the user still needs to be checked.
+    pub(super) fn deduplicate(&mut self, object: &Value, user: &mut User) -> bool {
+        let Some(uid) = word_at(object, "/metadata/uid") else { return true };
+        let reference = |used: &Use| (used.secret.name.clone(), used.key.clone());
+        let required = |user: &User| user.uses.iter().filter(|it| !it.optional).map(reference).collect();
+        let Some(owner) = controller(object) else {
+            self.seen.insert(uid.to_owned(), required(user));
+            return true;
+        };
+        let root = self.roots.get(owner).map_or(owner, String::as_str).to_owned();
+        if user.object.kind != "Pod" {
+            self.roots.insert(uid.to_owned(), root.clone());
+        }
+        // An operator's workloads are siblings, but no copies of each other.
+        let is_copy = matches!(user.object.kind.as_str(), "Pod" | "ReplicaSet" | "Job");
+        let is_first = !self.seen.contains_key(&root);
+        let seen = self.seen.entry(root).or_default();
+        if is_copy && !is_first {
+            user.uses.retain(|used| !used.optional && !seen.contains(&reference(used)));
+        }
+        seen.extend::<BTreeSet<_>>(required(user));
+        !is_copy || is_first || !user.uses.is_empty()
+    }
+}
+
+fn of_tls(object: &Value, own: &str) -> Vec<Use> {
+    let uses = tls_secrets(object).flat_map(|(namespace, name)| {
+        ["tls.crt", "tls.key"].map(|key| Use {
+            secret: SecretName::new(namespace.unwrap_or(own), name),
+            key: Some(key.to_owned()),
+            way: Way::Tls,
+            optional: false,
+            container: None,
+        })
+    });
+    uses.collect()
+}
+
+fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
+    let mut uses = Uses { namespace, all: Vec::new() };
+    let volumes: HashMap<&str, _> = pod.volumes.iter().map(|it| (it.name.as_str(), &it.source)).collect();
+    let mut mounted = BTreeSet::new();
+    for container in pod.init_containers.iter().chain(&pod.containers) {
+        uses.variables(container);
+        for mount in &container.volume_mounts {
+            mounted.insert(mount.name.as_str());
+            let Some(volume) = volumes.get(mount.name.as_str()) else { continue };
+            for source in secret_sources(volume) {
+                // In a projected volume, another source may have the file.
+                let is_alone = matches!(volume, VolumeSource::Secret(_));
+                uses.files(source, container, mount.sub_path.as_deref(), is_alone);
+            }
+        }
+    }
+    // The kubelet does not make a volume that no container mounts.
+    for volume in pod.volumes.iter().filter(|volume| !mounted.contains(volume.name.as_str())) {
+        for source in secret_sources(&volume.source) {
+            uses.add(&source.name, None, Way::Volume, true, None);
+        }
+    }
+    for name in &pod.image_pull_secrets {
+        uses.add(name, None, Way::ImagePull, false, None);
+    }
+    uses.all
+}
+
+fn secret_sources(volume: &VolumeSource) -> Vec<&SecretSource> {
+    match volume {
+        VolumeSource::Secret(source) => vec![source],
+        VolumeSource::Projected(sources) => {
+            let secrets = sources.iter().filter_map(|source| match source {
+                ProjectedSource::Secret(source) => Some(source),
+                ProjectedSource::Other { .. } => None,
+            });
+            secrets.collect()
+        }
+        VolumeSource::Other => Vec::new(),
+    }
+}
+
+struct Uses<'a> {
+    namespace: &'a str,
+    all: Vec<Use>,
+}
+
+impl Uses<'_> {
+    fn add(&mut self, name: &str, key: Option<&str>, way: Way, optional: bool, to: Option<&Container>) {
+        if !name.is_empty() {
+            let (secret, key) = (SecretName::new(self.namespace, name), key.map(str::to_owned));
+            self.all.push(Use { secret, key, way, optional, container: to.map(|to| to.name.clone()) });
+        }
+    }
+
+    fn variables(&mut self, container: &Container) {
+        for source in &container.env_from {
+            if let EnvFromSource::Secret(name) = &source.source {
+                self.add(name, None, Way::Variable, source.optional, Some(container));
+            }
+        }
+        for variable in &container.env {
+            if let EnvSource::SecretKey { name, key, optional } = &variable.source {
+                self.add(name, Some(key), Way::Variable, *optional, Some(container));
+            }
+        }
+    }
+
+    fn files(&mut self, source: &SecretSource, container: &Container, part: Option<&str>, is_alone: bool) {
+        let SecretSource { name, items, optional, .. } = source;
+        if items.is_empty() {
+            let key = part.filter(|part| is_alone && !part.contains('/') && *part != ".");
+            let way = if key.is_some() { Way::SubPath } else { Way::Volume };
+            self.add(name, key, way, *optional, Some(container));
+        }
+        for item in items {
+            // The Pod needs every item, also those that the container does not see.
+            let rest = item.path.strip_prefix(part.unwrap_or_default());
+            let is_seen = part.is_none() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+            self.add(name, Some(&item.key), Way::Volume, *optional, is_seen.then_some(container));
+        }
+    }
+}
