@@ -14,6 +14,7 @@ use crate::cli::input::object::Object;
 use crate::cli::text_at;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{OwnerReference, SecretBytes, SecretFacts};
+use crate::rules::secret_contract::state::is_sops_ciphertext;
 use crate::rules::suggestion;
 
 /// As the API server decodes: it does not look at the bits that the last letter has too many.
@@ -96,10 +97,22 @@ fn unknown_fields(secret: &Object) -> Vec<Finding> {
 }
 
 /// The keys of a Secret whose values SOPS has encrypted, as it stands in a repository; none for a Secret as a cluster has it.
-pub fn encrypted_keys(secret: &Value) -> Option<BTreeSet<String>> {
-    secret.get("sops")?;
+pub fn encrypted_keys(object: &Object) -> Option<BTreeSet<String>> {
+    let secret = &object.value;
+    if secret.get("sops").is_none() && undecrypted_keys(object).is_empty() {
+        return None;
+    }
     let holders = ["data", "stringData"].into_iter().filter_map(|holder| secret.get(holder)?.as_object());
     Some(holders.flat_map(Map::keys).cloned().collect())
+}
+
+/// The keys with ciphertext of SOPS in a manifest without a `sops` field, as kustomize generates it from encrypted files.
+/// None for a Secret that was read from a cluster: there it is too late to decrypt them.
+pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
+    let data = parse(secret).ok().filter(|facts| facts.uid.is_empty()).map(|facts| facts.data);
+    let is_encrypted =
+        |value: &SecretBytes| std::str::from_utf8(value.expose()).is_ok_and(is_sops_ciphertext);
+    data.into_iter().flatten().filter(|(_, value)| is_encrypted(value)).map(|(key, _)| key).collect()
 }
 
 /// What keeps a cluster from taking a fact.
@@ -112,7 +125,7 @@ pub fn faults(object: &Object) -> Vec<Finding> {
             let line = object.lines.line_of(["metadata", "name"]);
             faults.push(Finding::unreadable(line, "the Secret has no name", "give it a metadata.name"));
         }
-        if encrypted_keys(&object.value).is_none() {
+        if object.value.get("sops").is_none() {
             faults.extend(parse(object).err().unwrap_or_default());
         }
     }

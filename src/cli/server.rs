@@ -79,6 +79,20 @@ impl Server {
         self.wait(stored_secret::read(&self.client, namespace, name)).map(|secret| secret.resource_version)
     }
 
+    /// Reads a Secret.
+    pub fn secret(&self, namespace: &str, name: &str) -> Lookup<SecretFacts> {
+        self.wait(stored_secret::read(&self.client, namespace, name))
+            .map(stored_secret::StoredSecret::into_facts)
+    }
+
+    /// Lists the ExternalSecrets of a namespace; none if they cannot be read.
+    pub fn external_secrets(&self, namespace: &str) -> Vec<Value> {
+        let list = |version: &String| {
+            self.wait(objects::list(&self.client, &objects::external_secrets(version, namespace), &[])).ok()
+        };
+        Installation::default().external_secret_api_versions.iter().find_map(list).unwrap_or_default()
+    }
+
     /// Lists the objects of one of our kinds, in a namespace or in all of them.
     pub fn list(&self, kind: Kind, namespace: Option<&str>) -> Result<Vec<Value>, ReadFailure> {
         let path = objects::collection(kind, namespace);

@@ -253,7 +253,11 @@ impl<'a> ContractSource<'a> {
             add(&found.key, found.rule.as_str(), summary, &also(remedy, &place.unwrap_or_default()));
         }
         parts.sort_by_key(|(order, _)| *order);
-        parts.into_iter().map(|(_, part)| part).collect()
+        let of_type = report.type_mismatch.iter().map(|mismatch| {
+            let remedy = format!("set the type in the {target}, or correct this rule; a stored Secret must be deleted to change its type");
+            Part::new(self.line(&["secretRef", "type"]), mismatch, &remedy)
+        });
+        of_type.chain(parts.into_iter().map(|(_, part)| part)).collect()
     }
 
     fn place_of_container(self, workload: &Object, name: &str) -> String {

@@ -1,11 +1,12 @@
 //! The facts of the input, as it gave them: found by kind, namespace and name, and read when a contract asks for them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::cli::input::object::Object;
 use crate::cli::secret;
+use crate::format::dns_label;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts};
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::makers::{self, Maker, Makers};
@@ -67,12 +68,13 @@ impl InputFacts {
         let name = contract.secret_name.unwrap_or_default();
         let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
         let source = self.secret_source(contract, namespace);
+        let makers = self.makers.of_secret(namespace, name);
+        facts.future_type = makers.iter().find_map(|maker| maker.type_.clone());
         if source.is_none_or(|fact| fact.object.kind() == "ExternalSecret") {
-            let makers = self.makers.of_secret(namespace, name);
             facts.produced_keys = makers::combined_keys(&makers);
             facts.made_by = makers.first().map(|maker| maker.object.to_string());
         } else if let Some(Fact { object, is_readable: true }) = source {
-            match (object.kind(), secret::encrypted_keys(&object.value)) {
+            match (object.kind(), secret::encrypted_keys(object)) {
                 ("SealedSecret", _) => {
                     facts.sealed_keys = makers::sealed_keys(&object.value);
                     facts.made_by = Some(ObjectRef::new(&object.value, namespace, 0).to_string());
@@ -111,6 +113,24 @@ impl InputFacts {
     /// Whether an object of the input makes this Secret.
     pub fn has_maker(&self, namespace: &str, name: &str) -> bool {
         !self.makers.of_secret(namespace, name).is_empty()
+    }
+
+    /// The keys that the input gives a Secret, if it tells all of them.
+    pub fn keys_of_secret(&self, namespace: &str, name: &str) -> Option<BTreeSet<String>> {
+        makers::combined_keys(&self.makers.of_secret(namespace, name))
+    }
+
+    /// Every fact with its namespace.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &Fact)> {
+        self.facts.iter().map(|((_, _, namespace), fact)| (namespace.as_str(), fact))
+    }
+
+    /// The namespaces that have a fact. A name that no namespace can have is left out.
+    pub fn namespaces(&self) -> BTreeSet<&str> {
+        self.iter()
+            .map(|(namespace, _)| namespace)
+            .filter(|namespace| dns_label(namespace).is_empty())
+            .collect()
     }
 
     /// A fact of the input, readable or not.

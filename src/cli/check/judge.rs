@@ -8,23 +8,26 @@ use serde_json::Value;
 use super::contract_source::ContractSource;
 use super::facts::{key, referred};
 use super::inventory::Inventory;
-use super::report::{Entry, Report, Verdict};
-use super::{describe, lookup, stored};
+use super::report::{CheckReason, Entry, Finding, Report, Verdict};
+use super::{affected, describe, lookup, stored, undeclared};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::{Kind, raw};
 use crate::cli::input::object::Object;
+use crate::cli::secret;
 use crate::cli::server::Server;
 use crate::rules;
 use crate::rules::facts::{ContractFacts, Lookup};
-use crate::rules::finding::{Findings, Holder};
+use crate::rules::finding::{Findings, Holder, Severity};
 use crate::rules::secret_contract::state;
+use crate::rules::text::listed;
 use crate::rules::world::Objects;
 
-/// Judges all objects at the time `now`. What the input lacks is looked up in `server`. Returns the report, and the lines
-/// for standard error.
+/// Judges all objects at the time `now`. What the input lacks is looked up in `server`. With `--affected`, `affected` has
+/// the stored contracts to evaluate too. Returns the report, and the lines for standard error.
 pub fn judge(
     mut inventory: Inventory,
     server: Option<Server>,
+    affected: Option<Vec<Object>>,
     now: Timestamp,
     strict: bool,
 ) -> (Report, Vec<String>) {
@@ -42,10 +45,16 @@ pub fn judge(
             references.extend(referred(&EffectiveContract::of_object(&object.value), namespace));
         }
     }
+    let (is_preview, affected) = (affected.is_some(), affected.unwrap_or_default());
+    let mut of_facts = undeclared::warnings(&inventory, &affected);
+    if let Some(server) = server.as_ref().filter(|_| is_preview) {
+        of_facts.extend(affected::changed_values(server, &inventory));
+    }
+    let suggests_affected = !is_preview && inventory.facts.iter().next().is_some();
     let entries = std::mem::take(&mut inventory.entries);
     // Each object is freed once it is judged, which makes room for the report.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut judge = Judge { inventory, claims, server, now, strict };
+    let mut judge = Judge { inventory, claims, server, now, strict, is_preview };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
@@ -55,7 +64,17 @@ pub fn judge(
             results.push(entry);
         }
     }
-    (Report::new(results, judge.inventory.skipped), judge.inventory.diagnostics)
+    for object in &affected {
+        let mut entry = Entry::of_object(object, "", Vec::new());
+        let shape =
+            rules::shape(Kind::SecretContract, &rules::spec_of(&object.value), &judge.inventory.installation);
+        judge.contract(&mut entry, object, &shape);
+        results.push(entry);
+    }
+    results.extend(of_facts);
+    let mut report = Report::new(results, judge.inventory.skipped);
+    report.suggests_affected = suggests_affected;
+    (report, judge.inventory.diagnostics)
 }
 
 struct Judge {
@@ -66,6 +85,8 @@ struct Judge {
     now: Timestamp,
     /// Whether an Unknown Ready is an error.
     strict: bool,
+    /// `--affected`: whether the cluster is evaluated as it would be once the input is applied.
+    is_preview: bool,
 }
 
 impl Judge {
@@ -126,18 +147,28 @@ impl Judge {
             workloads: &workloads,
         };
         super::state::describe(entry, &report, source, self.strict);
+        entry.findings.extend(still_encrypted(source));
     }
 
     fn facts(&self, contract: &EffectiveContract<'_>, namespace: &str) -> ContractFacts {
         let Inventory { facts: given, installation, .. } = &self.inventory;
         let mut facts = given.of_contract(contract, namespace);
         if let Some(server) = &self.server {
-            lookup::complete(&mut facts, server.facts(namespace, contract, installation));
+            let mut stored = server.facts(namespace, contract, installation);
+            // The stored Secret would hide that its maker is about to drop a key.
+            if self.is_preview && lacks_required_key(contract, &facts) {
+                stored.secret = Lookup::NotInInput;
+            }
+            lookup::complete(&mut facts, stored);
         }
         // A Secret under a name that kustomize has changed will never have the name that the contract gives.
-        let is_unseen = matches!(facts.secret, Lookup::NotInInput) && facts.sealed_keys.is_none();
-        if is_unseen && given.generated(namespace, contract.secret_name.unwrap_or_default()).is_some() {
+        let is_unseen =
+            matches!(facts.secret, Lookup::NotInInput | Lookup::Absent) && facts.sealed_keys.is_none();
+        if is_unseen
+            && let Some(generated) = given.generated(namespace, contract.secret_name.unwrap_or_default())
+        {
             facts.secret = Lookup::Absent;
+            facts.generated_name = generated.name().map(str::to_owned);
         }
         facts
     }
@@ -165,6 +196,27 @@ impl Judge {
         let title = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
         Some(format!("{kind} {title} has it, {}", place.relative_to(file)))
     }
+}
+
+/// Whether the keys that the Secret will have are known, and a required one is not among them.
+fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> bool {
+    let mut required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
+    let future = facts.sealed_keys.as_ref().or(facts.produced_keys.as_ref());
+    future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
+}
+
+/// The note about ciphertext in a Secret that has no `sops` field, which a tool may or may not decrypt.
+fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
+    /// How many keys are named.
+    const KEYS: usize = 5;
+    let secret = &source.facts.get("Secret", source.namespace, source.contract.secret_name?)?.object;
+    let keys = Some(secret::undecrypted_keys(secret)).filter(|keys| !keys.is_empty())?;
+    let (keys, place) =
+        (listed(keys.iter().map(String::as_str), KEYS), secret.place.relative_to(&source.object.place.file));
+    let message = format!("the value of {keys} is still encrypted by SOPS, in the Secret {place}");
+    let remedy = "make sure that it is decrypted before it is applied";
+    let line = source.object.lines.line_of(["spec", "secretRef", "name"]);
+    Some(Finding::new(Severity::Note, CheckReason::StillEncrypted.as_str(), &message, remedy).at(line))
 }
 
 /// A manifest as a cluster would store it: in its namespace, and with the UID and the status of its former version.

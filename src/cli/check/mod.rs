@@ -6,6 +6,7 @@
 //! 2. Judge: `judge` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
 //! 3. Print: `output` renders the report.
 
+mod affected;
 pub(super) mod classify;
 mod contract_source;
 mod describe;
@@ -17,6 +18,7 @@ pub mod output;
 pub mod report;
 mod state;
 mod stored;
+mod undeclared;
 
 use std::path::{Path, PathBuf};
 
@@ -79,6 +81,11 @@ pub struct Flags {
     #[arg(long)]
     pub server: bool,
 
+    /// With --server, also evaluate the cluster's contracts that name a Secret or workload of the input, and note the
+    /// keys whose value would change.
+    #[arg(long, requires = "server")]
+    pub affected: bool,
+
     /// Which cluster --server asks.
     #[command(flatten)]
     pub cluster: ClusterFlags,
@@ -110,8 +117,10 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     for path in &paths {
         input.each(path, |item| inventory.add(item))?;
     }
+    let affected = server.as_ref().filter(|_| flags.affected);
+    let affected = affected.map(|server| affected::contracts(server, &mut inventory)).transpose()?;
     let (report, diagnostics) =
-        judge::judge(inventory, server, flags.now.unwrap_or_else(clock::now), flags.strict);
+        judge::judge(inventory, server, affected, flags.now.unwrap_or_else(clock::now), flags.strict);
     diagnostics.iter().for_each(tell);
     flags.output.unwrap_or_else(Output::by_default).print(&report, flags.quiet)?;
     Ok(exit_code(&report.results))

@@ -20,10 +20,14 @@ pub struct Report {
     #[schemars(extend("const" = API_VERSION))]
     api_version: &'static str,
     /// One entry for every object of Covenant's kinds, every broken document and every fact that is given twice, in the
-    /// order of the input.
+    /// order of the input. Then the cluster's contracts that `--affected` found, without a verdict, and the findings about
+    /// Secrets and workloads.
     pub results: Vec<Entry>,
     /// The counts.
     pub summary: Summary,
+    /// Whether the input has only objects that a cluster's contracts may name, and `--affected` was not given.
+    #[serde(skip)]
+    pub suggests_affected: bool,
 }
 
 impl Report {
@@ -44,7 +48,7 @@ impl Report {
             ready: with_ready(ConditionStatus::True),
             not_ready: with_ready(ConditionStatus::False),
         };
-        Self { api_version: API_VERSION, results, summary }
+        Self { api_version: API_VERSION, results, summary, suggests_affected: false }
     }
 
     /// Every finding with its entry.

@@ -168,6 +168,11 @@ closed_words! {
         /// An object is given twice, by kind, namespace and name. The last one counts, as when one is applied after the
         /// other.
         DuplicateObject,
+        /// With `--affected`: applying a Secret would replace the values of these keys, or the stored Secret could not be
+        /// read to compare them.
+        ValueChanges,
+        /// Values of a Secret are ciphertext of SOPS, although the Secret has no `sops` field. They are not checked.
+        StillEncrypted,
     }
 }
 

@@ -12,6 +12,8 @@ use crate::api::{Kind, names, raw};
 use crate::cli::server::Server;
 use crate::cli::text_at;
 use crate::format::shell::quote;
+use crate::rules::scan::ObjectRef;
+use crate::rules::scan::makers::Maker;
 
 /// What to do about a controller that does not act.
 pub(super) fn check_controller() -> Remedy {
@@ -72,21 +74,33 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
     R::ALL.iter().filter_map(problem).collect()
 }
 
-/// Replaces the advice to change a Secret that Covenant delivers: it would undo the change.
-pub(super) fn for_delivered_secrets(server: &Server, subjects: &mut [Subject]) {
+/// Replaces the advice to create or change a Secret that a Tenant or an ExternalSecret makes, which would undo the change.
+pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
     // By namespace; none where the caller may not list them.
-    let mut tenants = HashMap::new();
+    let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());
     for Subject { object: contract, report, .. } in subjects {
         let (Some(namespace), Some(secret)) =
             (&report.namespace, EffectiveContract::of_object(contract).secret_name)
         else {
             continue;
         };
+        let makes_it = |object: &&Value| {
+            let makers = Maker::of_object(object, &ObjectRef::new(object, namespace, 0));
+            text_at(object, "/status/secretName") == secret
+                || makers.iter().any(|maker| maker.secret == secret)
+        };
         for problem in &mut report.problems {
             let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
-            let tenants = tenants.entry(namespace.clone()).or_insert_with(list);
-            let tenant = tenants.iter().find(|tenant| text_at(tenant, "/status/secretName") == secret);
-            if let Some(remedy) = tenant.and_then(|tenant| of_delivered(&problem.reason, contract, tenant)) {
+            let tenant = tenants.entry(namespace.clone()).or_insert_with(list).iter().find(makes_it);
+            let remedy = if let Some(tenant) = tenant {
+                of_delivered(&problem.reason, contract, tenant)
+            } else {
+                let all = external_secrets
+                    .entry(namespace.clone())
+                    .or_insert_with(|| server.external_secrets(namespace));
+                all.iter().find(makes_it).and_then(|maker| of_external_secret(&problem.reason, maker))
+            };
+            if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);
                 if problem.reason == ContractReason::SecretNotFound.as_str() {
                     // The condition says to create it, which would block the delivery.
@@ -95,6 +109,22 @@ pub(super) fn for_delivered_secrets(server: &Server, subjects: &mut [Subject]) {
             }
         }
     }
+}
+
+fn of_external_secret(reason: &str, maker: &Value) -> Option<Remedy> {
+    let step = match ContractReason::from_word(reason)? {
+        ContractReason::SecretNotFound => {
+            "an ExternalSecret is to make it, and its status says why it has not"
+        }
+        ContractReason::KeysInvalid => {
+            "an ExternalSecret makes this Secret; correct that, its source, or the rules"
+        }
+        _ => return None,
+    };
+    let [namespace, name] =
+        ["/metadata/namespace", "/metadata/name"].map(|field| quote(text_at(maker, field)));
+    let command = format!("kubectl --namespace {namespace} describe externalsecret {name}");
+    Some(Remedy { step, command: Some(command), is_in_faults: false })
 }
 
 fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy> {

@@ -156,7 +156,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         Some(limit) => wait::wait(&server, limit, read)?,
         None => read()?,
     };
-    advice::for_delivered_secrets(&server, &mut subjects);
+    advice::for_made_secrets(&server, &mut subjects);
     match flags.output {
         Output::Json => {
             let results = subjects.iter().map(|subject| &subject.report).collect();

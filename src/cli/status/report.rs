@@ -130,6 +130,9 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         let is_in_faults =
             kind == Kind::SecretContract && (has_findings || says_what_to_do(&condition.reason));
         let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
+        let is_made = EffectiveContract::of_object(object).external_secret.is_some();
+        let is_missing = condition.reason == ContractReason::SecretNotFound.as_str();
+        let step = if is_made && is_missing { "check the ExternalSecret that is to make it" } else { step };
         let faults = listed
             .or_else(|| of_spec(kind, object, &condition.message))
             .unwrap_or_else(|| vec![condition.message.clone()]);

@@ -99,6 +99,8 @@ pub struct ContractFacts {
     pub produced_keys: Option<BTreeSet<String>>,
     /// The type that the Secret will have, where files hold only what it is made from and that tells the type.
     pub future_type: Option<String>,
+    /// The name that kustomize has generated for the Secret, where the contract does not follow it.
+    pub generated_name: Option<String>,
 }
 
 impl ContractFacts {
@@ -113,6 +115,7 @@ impl ContractFacts {
             made_by: None,
             produced_keys: None,
             future_type: None,
+            generated_name: None,
         }
     }
 }

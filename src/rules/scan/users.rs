@@ -7,8 +7,7 @@ use serde_json::Value;
 use super::makers::tls_secrets;
 use super::{ObjectRef, SecretName, items_at, word_at};
 use crate::rules::facts::{
-    Container, EnvFromSource, EnvSource, PodTemplate, ProjectedSource, SecretSource, VolumeSource,
-    WorkloadFacts,
+    Container, EnvFromSource, EnvSource, PodTemplate, SecretSource, VolumeSource, WorkloadFacts,
 };
 
 /// An object that uses Secrets.
@@ -158,7 +157,7 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
         for mount in &container.volume_mounts {
             mounted.insert(mount.name.as_str());
             let Some(volume) = volumes.get(mount.name.as_str()) else { continue };
-            for source in secret_sources(volume) {
+            for source in volume.secrets() {
                 // In a projected volume, another source may have the file.
                 let is_alone = matches!(volume, VolumeSource::Secret(_));
                 uses.files(source, container, mount.sub_path.as_deref(), is_alone);
@@ -167,7 +166,7 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
     }
     // The kubelet does not make a volume that no container mounts.
     for volume in pod.volumes.iter().filter(|volume| !mounted.contains(volume.name.as_str())) {
-        for source in secret_sources(&volume.source) {
+        for source in volume.source.secrets() {
             uses.add(&source.name, None, Way::Volume, true, None);
         }
     }
@@ -175,20 +174,6 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
         uses.add(name, None, Way::ImagePull, false, None);
     }
     uses.all
-}
-
-fn secret_sources(volume: &VolumeSource) -> Vec<&SecretSource> {
-    match volume {
-        VolumeSource::Secret(source) => vec![source],
-        VolumeSource::Projected(sources) => {
-            let secrets = sources.iter().filter_map(|source| match source {
-                ProjectedSource::Secret(source) => Some(source),
-                ProjectedSource::Other { .. } => None,
-            });
-            secrets.collect()
-        }
-        VolumeSource::Other => Vec::new(),
-    }
 }
 
 struct Uses<'a> {

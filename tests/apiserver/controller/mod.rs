@@ -3,6 +3,7 @@
 //! These tests have a control plane of their own: no webhook is installed in it, as if it were away. Each test has its
 //! own namespace and, where it matters who writes, a controller of its own that looks at this namespace alone.
 
+mod affected;
 mod caller;
 mod clocks;
 mod contracts;

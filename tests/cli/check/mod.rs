@@ -4,6 +4,7 @@ mod bad_input;
 mod facts;
 mod formats;
 mod harness;
+mod incidents;
 mod input;
 mod others;
 mod output;

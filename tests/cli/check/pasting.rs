@@ -1,8 +1,9 @@
 //! Text from the input stays text: in the commands that `check` suggests, and at the start of a line.
 
+use std::path::Path;
 use std::process::Command;
 
-use super::harness::{Folder, GOOD, check_input, contract};
+use super::harness::{Folder, GOOD, check_input, contract, run};
 
 #[test]
 fn a_pasted_command_gets_the_folder_as_one_argument() {
@@ -47,5 +48,21 @@ fn no_line_begins_with_a_workflow_command_from_the_input() {
             let is_injected = |line: &str| line.trim_start().starts_with("::error::made");
             assert!(!run.out.lines().chain(run.err.lines()).any(is_injected), "{format}: {}", run.out);
         }
+    }
+}
+
+#[test]
+fn no_line_of_a_scan_begins_with_a_workflow_command_from_the_input() {
+    let text = "::error::made up ".repeat(12);
+    let variable = format!("{{name: A, valueFrom: {{secretKeyRef: {{name: '{text}', key: '{text}'}}}}}}");
+    let metadata = format!("metadata: {{name: '{text}', namespace: '{text}'}}");
+    let input = format!(
+        "apiVersion: v1\nkind: Pod\n{metadata}\nspec: {{containers: [{{name: a, env: [{variable}]}}]}}\n---\n\
+         apiVersion: v1\nkind: Secret\n{metadata}\nstringData: {{other: x}}\n"
+    );
+    for format in ["text", "github", "junit", "markdown"] {
+        let scan = run(&["scan", "-o", format, "-"], Path::new("."), &input);
+        assert_eq!(scan.code, 1, "{}", scan.err);
+        assert!(!scan.out.lines().any(|line| line.trim_start().starts_with("::error::made")), "{}", scan.out);
     }
 }

@@ -69,6 +69,9 @@ pub fn pointer_to_scan(report: &Report) -> &'static str {
     let is_contract = |entry: &Entry| entry.kind.as_deref() == Some(Kind::SecretContract.as_str());
     if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
         ""
+    } else if report.suggests_affected {
+        "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n\
+         With --server --affected, it is checked against the contracts in your cluster.\n"
     } else {
         "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n"
     }
@@ -91,8 +94,11 @@ fn outcome(entry: &Entry) -> &'static str {
         (Some(Verdict::Valid), Some(ConditionStatus::True)) => ": would be Ready",
         (Some(Verdict::Valid), Some(ConditionStatus::False)) => ": would be admitted, and not Ready",
         (Some(Verdict::Valid), Some(ConditionStatus::Unknown)) => ": would be admitted; Ready is Unknown",
-        (None, _) if entry.is_unreadable() => ": cannot be read",
-        (None, _) => "",
+        (None, Some(ConditionStatus::True)) => ", in the cluster: would be Ready",
+        (None, Some(ConditionStatus::False)) => ", in the cluster: would not be Ready",
+        (None, Some(ConditionStatus::Unknown)) => ", in the cluster: Ready would be Unknown",
+        (None, None) if entry.is_unreadable() => ": cannot be read",
+        (None, None) => "",
     }
 }
 
@@ -183,9 +189,10 @@ pub fn counts(summary: &Summary) -> String {
     let faults = format!("{}, {}", counted(summary.errors, "error"), counted(summary.warnings, "warning"));
     let (holds, broken) = (summary.ready, summary.not_ready);
     let contracts = format!("contracts: {holds} Ready, {broken} not Ready, {} Unknown", summary.unknown);
+    let has_contracts = holds + broken + summary.unknown > 0;
     let parts = [
-        (true, objects),
-        (holds + broken + summary.unknown > 0, contracts),
+        (summary.objects > 0 || !has_contracts, objects),
+        (has_contracts, contracts),
         (summary.errors + summary.warnings > 0, faults),
         (summary.unreadable > 0, format!("{} unreadable", summary.unreadable)),
         (summary.skipped > 0, format!("{} skipped", counted(summary.skipped, "other object"))),

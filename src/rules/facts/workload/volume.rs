@@ -86,6 +86,21 @@ impl Volume {
     }
 }
 
+impl VolumeSource {
+    /// The Secrets that it takes files from.
+    pub fn secrets(&self) -> impl Iterator<Item = &SecretSource> {
+        let (own, projected) = match self {
+            Self::Secret(secret) => (Some(secret), &[][..]),
+            Self::Projected(sources) => (None, sources.as_slice()),
+            Self::Other => (None, &[][..]),
+        };
+        own.into_iter().chain(projected.iter().filter_map(|source| match source {
+            ProjectedSource::Secret(secret) => Some(secret),
+            ProjectedSource::Other { .. } => None,
+        }))
+    }
+}
+
 impl SecretSource {
     /// A projected source calls the Secret's name otherwise than a volume does.
     fn of_object(object: Option<&Value>, name: &str, mode: Option<i64>) -> Self {

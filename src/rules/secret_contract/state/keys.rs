@@ -92,7 +92,7 @@ pub(super) fn evaluate<'a>(
 }
 
 /// Says that the Secret has another type than `secretRef.type`, if that is known.
-pub fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<String> {
+pub(super) fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<String> {
     let (required, actual) = (contract.secret_type?, secret::type_(facts)?);
     let name = contract.secret_name.unwrap_or_default();
     (actual != required).then(|| {

@@ -18,7 +18,7 @@ use std::borrow::Cow;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
-pub use keys::{type_mismatch, variable_error};
+pub use keys::variable_error;
 pub use plausibility::is_sops_ciphertext;
 pub use ready::counts;
 pub use workloads::{
@@ -121,6 +121,7 @@ impl Evaluator {
                 uid: secret.uid.clone(),
                 resource_version: secret.resource_version.clone(),
             }),
+            type_mismatch: keys::type_mismatch(contract, facts),
             missing_keys: keys.missing,
             violations: keys.violations,
             workload_findings: workloads.findings,
@@ -264,6 +265,8 @@ pub struct Report {
     pub conditions: Vec<(ContractCondition, Verdict)>,
     /// The Secret that was read, if one was.
     pub observed_secret: Option<ObservedSecret>,
+    /// Says that the Secret has another type than the contract requires, if it has.
+    pub type_mismatch: Option<String>,
     /// Required keys that the Secret lacks, in no order.
     pub missing_keys: Vec<String>,
     /// Rules that present keys break, in no order.

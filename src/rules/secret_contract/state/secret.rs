@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::Verdict;
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
+use crate::go::quote::quote_bounded;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 
 /// Whether the Secret of the contract exists.
@@ -16,9 +17,24 @@ pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) ->
         }
         Lookup::Found(_) => Verdict::yes(ContractReason::SecretFound, format!("Secret \"{name}\" exists")),
         Lookup::Absent => {
-            Verdict::no(ContractReason::SecretNotFound, format!("Secret \"{name}\" does not exist"))
+            let verdict =
+                Verdict::no(ContractReason::SecretNotFound, format!("Secret \"{name}\" does not exist"));
+            verdict.advising(advice_for_missing(contract, facts))
         }
         other => unknown(contract, other, facts),
+    }
+}
+
+/// What to do about a missing Secret. If something else is to make it, one that is created by hand would be in the way.
+fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> String {
+    if let Some(name) = &facts.generated_name {
+        format!("kustomize has named it {}, and the contract must follow that name", quote_bounded(name))
+    } else if let Some(maker) = &facts.made_by {
+        format!("{maker} is to make it: apply that, and check its status")
+    } else if let Some(producer) = contract.external_secret.and_then(|reference| reference.name) {
+        format!("ExternalSecret \"{producer}\" is to make it: see the condition ExternalSecretReady")
+    } else {
+        ContractReason::SecretNotFound.next_step().to_owned()
     }
 }
 
@@ -33,7 +49,8 @@ pub(super) fn content<'a>(
         Lookup::Absent => Err(Verdict::unknown(
             ContractReason::SecretNotFound,
             format!("There is nothing to evaluate: Secret \"{name}\" does not exist"),
-        )),
+        )
+        .advising(advice_for_missing(contract, facts))),
         other => Err(unknown(contract, other, facts)),
     }
 }

@@ -212,16 +212,7 @@ impl<'a> Files<'a> {
 
 /// The sources of a volume that name the Secret.
 pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterator<Item = &'a SecretSource> {
-    let (single, sources) = match source {
-        VolumeSource::Secret(source) => (Some(source), &[][..]),
-        VolumeSource::Projected(sources) => (None, sources.as_slice()),
-        VolumeSource::Other => (None, &[][..]),
-    };
-    let projected = sources.iter().filter_map(|source| match source {
-        ProjectedSource::Secret(source) => Some(source),
-        ProjectedSource::Other { .. } => None,
-    });
-    single.into_iter().chain(projected).filter(move |source| source.name == secret)
+    source.secrets().filter(move |source| source.name == secret)
 }
 
 /// Something that writes a path, or leaves it alone where it may be absent.

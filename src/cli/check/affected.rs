@@ -1,0 +1,94 @@
+//! `--affected`: what applying the input would do to the contracts and Secrets that the cluster already has.
+
+use serde_json::Value;
+
+use super::facts::{Fact, key, referred};
+use super::inventory::Inventory;
+use super::lookup;
+use super::report::{CheckReason, Entry, Finding};
+use crate::api::Kind;
+use crate::api::secret_contract::EffectiveContract;
+use crate::cli::exit::Failure;
+use crate::cli::input::object::{Object, Place};
+use crate::cli::input::yaml::Lines;
+use crate::cli::server::Server;
+use crate::cli::{secret, text_at};
+use crate::go::quote::quote_bounded;
+use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::finding::Severity;
+use crate::rules::text::listed;
+
+/// How many keys a note names before it counts the rest.
+const KEYS: usize = 20;
+
+/// The stored contracts that name an object of the input, unless the input replaces them. Each is placed at that object,
+/// so that its findings annotate the file that changes.
+pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Object>, Failure> {
+    let mut affected = Vec::new();
+    for namespace in inventory.facts.namespaces() {
+        let stored = match server.list(Kind::SecretContract, Some(namespace)) {
+            Ok(stored) => stored,
+            Err(failure @ ReadFailure::Status(404)) => {
+                inventory.diagnostics.push(lookup::not_known(Kind::SecretContract, failure));
+                break;
+            }
+            // Success would claim that no contract breaks.
+            Err(failure) => {
+                let what =
+                    format!("in namespace {namespace}, {}", lookup::not_known(Kind::SecretContract, failure));
+                return Err(Failure::new(what, "--affected must be able to list them"));
+            }
+        };
+        affected.extend(stored.into_iter().filter_map(|value| {
+            let place = trigger(inventory, &value, namespace)?.clone();
+            Some(Object { lines: Lines::at(place.line), place, value, repeated: Vec::new() })
+        }));
+    }
+    Ok(affected)
+}
+
+/// Where the input has an object that a stored contract depends on.
+fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Option<&'a Place> {
+    let own = key(Kind::SecretContract.as_str(), namespace, text_at(stored, "/metadata/name"));
+    if inventory.place_of(&own).is_some() {
+        return None;
+    }
+    let contract = EffectiveContract::of_object(stored);
+    let named = || {
+        referred(&contract, namespace)
+            .iter()
+            .find_map(|(kind, name, _)| inventory.facts.get(kind, namespace, name))
+    };
+    inventory.facts.secret_source(&contract, namespace).or_else(named).map(|fact| &fact.object.place)
+}
+
+/// A note for each Secret of the input that would replace stored values. It names the keys and nothing of the values.
+pub fn changed_values(server: &Server, inventory: &Inventory) -> Vec<Entry> {
+    let note = |(namespace, Fact { object, .. }): (&str, &Fact)| {
+        let is_plain = object.kind() == "Secret" && secret::encrypted_keys(object).is_none();
+        let new = is_plain.then(|| secret::parse(object).ok())??;
+        let title = format!("Secret {} in namespace {namespace}", quote_bounded(&new.name));
+        let (message, remedy) = match server.secret(namespace, &new.name) {
+            Lookup::Absent => return None,
+            Lookup::Found(old) => {
+                let keys = new.data.keys().map(String::as_str);
+                let changed: Vec<&str> = keys
+                    .filter(|key| old.value(key).is_some_and(|old| Some(old) != new.value(key)))
+                    .collect();
+                if changed.is_empty() {
+                    return None;
+                }
+                let keys = listed(changed.into_iter(), KEYS);
+                let remedy =
+                    "if that is not meant, check for a chart that generates a new value at each upgrade";
+                (format!("the value of {keys} would change in {title}"), remedy)
+            }
+            Lookup::Forbidden => (format!("you may not read {title}, so its values are not compared"), ""),
+            _ => (format!("{title} could not be read, so its values are not compared"), ""),
+        };
+        let finding = Finding::new(Severity::Note, CheckReason::ValueChanges.as_str(), &message, remedy);
+        Some(Entry::of_object(object, namespace, vec![finding.at(object.place.line)]))
+    };
+    let namespaces = inventory.facts.namespaces();
+    inventory.facts.iter().filter(|(namespace, _)| namespaces.contains(namespace)).filter_map(note).collect()
+}

@@ -1,0 +1,66 @@
+//! Workloads of the input that need a key which a contract's Secret lacks, although no contract names them. The contract
+//! stays Ready, so without a warning this would look like approval.
+
+use std::collections::{BTreeSet, HashSet};
+
+use super::facts::{Fact, Key, key};
+use super::inventory::Inventory;
+use super::report::{Entry, Finding};
+use crate::api::Kind;
+use crate::api::conditions::WorkloadFindingReason::KeyNotInSecret;
+use crate::api::secret_contract::EffectiveContract;
+use crate::cli::input::object::Object;
+use crate::go::quote::quote_bounded;
+use crate::rules::facts::WorkloadFacts;
+use crate::rules::finding::Severity;
+use crate::rules::scan::{ObjectRef, User, Way};
+
+/// One entry for each such workload, given the contracts that are stored and affected.
+pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
+    let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
+    let mut secrets: HashSet<(&str, &str)> = HashSet::new();
+    // Each with the Secret of the contract that checks it.
+    let mut declared: HashSet<(Key, &str)> = HashSet::new();
+    for object in given.map(|(_, object)| object).chain(affected) {
+        let (contract, namespace) =
+            (EffectiveContract::of_object(&object.value), inventory.namespace_of(object));
+        let Some(secret) = contract.secret_name else { continue };
+        secrets.insert((namespace, secret));
+        let workloads = contract.workloads.iter();
+        declared.extend(
+            workloads.filter_map(|workload| {
+                Some((key(workload.kind?.as_str(), namespace, workload.name?), secret))
+            }),
+        );
+    }
+    let entry = |(namespace, Fact { object, .. }): (&str, &Fact)| {
+        if secrets.is_empty() {
+            return None;
+        }
+        let user = User::of_object(&object.value, &ObjectRef::new(&object.value, namespace, 0))?;
+        let own = key(object.kind(), namespace, object.name()?);
+        // A missing subPath does not keep the Pod from starting.
+        let required = user.uses.iter().filter(|used| !used.optional && used.way != Way::SubPath);
+        let required = required.filter_map(|used| Some((used.secret.name.as_str(), used.key.as_deref()?)));
+        let is_missing = |(secret, key): &(&str, &str)| {
+            secrets.contains(&(namespace, secret))
+                && !declared.contains(&(own.clone(), secret))
+                && inventory.facts.keys_of_secret(namespace, secret).is_some_and(|keys| !keys.contains(*key))
+        };
+        let missing: BTreeSet<(&str, &str)> = required.filter(is_missing).collect();
+        let findings: Vec<Finding> =
+            missing.into_iter().map(|(secret, key)| warning(object, secret, key)).collect();
+        (!findings.is_empty()).then(|| Entry::of_object(object, namespace, findings))
+    };
+    inventory.facts.iter().filter_map(entry).collect()
+}
+
+fn warning(workload: &Object, secret: &str, key: &str) -> Finding {
+    let (key, secret) = (quote_bounded(key), quote_bounded(secret));
+    let message =
+        format!("its Pods cannot start: they need the key {key}, which Secret {secret} does not have");
+    let remedy =
+        "add the key or correct the reference, and add this workload to spec.workloadRefs of the contract";
+    let line = workload.lines.line_of(WorkloadFacts::pod_spec_path(workload.kind()));
+    Finding::new(Severity::Warning, KeyNotInSecret.as_str(), &message, remedy).at(line)
+}

@@ -1,0 +1,90 @@
+//! `covenant check --server --affected`: the input against the contracts that the cluster already has.
+
+use serde_json::{Value, json};
+
+use super::caller::covenant;
+use super::contracts::{contract, secret};
+use super::{apply, kubectl, namespace, plane};
+use crate::support::program::Run;
+
+fn deployment(key: &str) -> String {
+    let variable = json!({"name": "PASSWORD", "valueFrom": {"secretKeyRef": {"name": "web", "key": key}}});
+    let labels = json!({"app": "web"});
+    json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
+        "replicas": 0, "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": "app", "env": [variable]}]}}}})
+    .to_string()
+}
+
+/// A namespace with a Secret, a Deployment and a contract that holds, all named `web`, and an unrelated contract.
+fn application() -> String {
+    let namespace = namespace("affected");
+    apply(&secret(&namespace, "web", &json!({"user": "shop", "password": "CANARY-stored-value"})));
+    apply(&deployment("password").replacen(
+        "\"metadata\":{",
+        &format!("\"metadata\":{{\"namespace\":\"{namespace}\","),
+        1,
+    ));
+    let spec = json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "password", "minLength": 16}],
+        "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
+        "policy": {"requireWorkloadReference": true}});
+    apply(&contract(&namespace, "web", &spec));
+    apply(&contract(&namespace, "unrelated", &json!({"secretRef": {"name": "absent"}})));
+    namespace
+}
+
+fn check(namespace: &str, flags: &[&str], input: &str) -> Run {
+    let run = covenant(
+        plane().kubeconfig(),
+        &[&["check", "--server", "-n", namespace, "-"], flags].concat(),
+        input,
+    );
+    assert!(!run.out.contains("CANARY") && !run.out.contains("unrelated"), "{}", run.out);
+    run
+}
+
+#[test]
+fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
+    let namespace = &application();
+    let with_password =
+        |password: &str| secret(namespace, "web", &json!({"user": "shop", "password": password}));
+    let without_flag = check(namespace, &["--strict"], &with_password("CANARY"));
+    assert!(without_flag.code == 0 && without_flag.out.contains("--affected"), "{}", without_flag.out);
+
+    let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "source"},
+        "spec": {"target": {"name": "web"}, "data": [{"secretKey": "renamed", "remoteRef": {"key": "web"}}]}});
+    for (input, code, text) in [
+        (with_password("CANARY"), 1, "\"password\" has fewer than 16 bytes"),
+        (deployment("other"), 1, "ReferenceMissing"),
+        (external.to_string(), 1, "\"password\" is missing"),
+        (with_password("CANARY-generated-again"), 0, "the value of \"password\" would change"),
+        (with_password("CANARY-stored-value"), 0, "contracts: 1 Ready"),
+    ] {
+        let run = check(namespace, &["--affected"], &input);
+        assert!(run.code == code && run.out.contains(text), "{text}: {}{}", run.out, run.err);
+    }
+
+    let renamed = secret(namespace, "web", &json!({"renamed": "CANARY"}))
+        + &contract(
+            namespace,
+            "web",
+            &json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "renamed"}]}),
+        );
+    let run = check(namespace, &["--affected", "-o", "json"], &renamed);
+    let report: Value = serde_json::from_str(&run.out).unwrap();
+    assert_eq!(
+        (run.code, report["results"].as_array().unwrap().len()),
+        (0, 1),
+        "the input's own contract counts"
+    );
+}
+
+#[test]
+fn the_advice_for_a_missing_secret_names_its_maker() {
+    let namespace = &application();
+    kubectl(&["delete", "secret", "web", "-n", namespace]);
+    let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
+        "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
+    let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
+    assert!(run.out.contains("is to make it") && !run.out.contains("create it"), "{}", run.out);
+}
