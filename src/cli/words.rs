@@ -73,12 +73,9 @@ pub fn all() -> Vec<Word> {
     );
     let status = "status of a condition of any kind";
     for (word, meaning) in [
-        ("True", "It was looked at and is so."),
-        ("False", "It was looked at and is not so; reason and message say why."),
-        (
-            "Unknown",
-            "It could not be found out: something is not there to look at, or may not be read. It is neither right nor wrong.",
-        ),
+        ("True", "It was checked, and it holds."),
+        ("False", "It was checked, and it does not hold; reason and message say why."),
+        ("Unknown", "It could not be checked, because something is missing or may not be read."),
     ] {
         found.push(Word::new(CONTRACT, word, status, meaning));
     }

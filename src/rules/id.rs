@@ -61,7 +61,7 @@ macro_rules! rules {
 }
 
 rules! {
-    ObjectName = "*/name", [Schema, Controller], "metadata.name is a name of the API's own grammar.";
+    ObjectName = "*/name", [Schema, Controller], "metadata.name is a valid Kubernetes object name.";
     FieldType = "*/type", [Schema, Webhook, Controller], "A field has the JSON type that the schema gives it.";
     FieldRequired = "*/required", [Schema, Webhook, Controller], "A required field is set.";
     FieldUnknown = "*/unknown-field", [FieldValidation], "An object has only the fields that its kind defines.";

@@ -13,7 +13,7 @@ pub fn template_note(file: &Path) -> Option<Message> {
         |folder: &&Path| folder.ends_with("templates") && folder.with_file_name("Chart.yaml").is_file();
     let chart = argument(file.ancestors().find(is_of_chart)?.parent()?);
     Some(Message {
-        summary: format!("templates of the chart {chart} are not judged by themselves").into(),
+        summary: format!("templates of the chart {chart} are not checked by themselves").into(),
         remedy: format!("check what Helm builds: helm template {chart} | covenant check -").into(),
     })
 }
@@ -44,7 +44,7 @@ impl Kustomizations {
         let command = format!("kubectl kustomize {}", argument(path.parent()?));
         let patches = self.0.entry(path.clone()).or_insert_with(|| patches(&path));
         patches.contains(file).then(|| Message {
-            summary: format!("patches of {} are not judged by themselves", path.display()).into(),
+            summary: format!("patches of {} are not checked by themselves", path.display()).into(),
             remedy: format!("check what kustomize builds: {command} | covenant check -").into(),
         })
     }

@@ -109,7 +109,7 @@ const LISTS_TOO_DEEP: Message =
 const NO_ITEMS: Message =
     Message::new("a List must have items: a list of objects, each after a dash (-)", "");
 const ITEM_IS_NO_OBJECT: Message =
-    Message::new("an item of this list is no object", "remove it, or mend its indentation");
+    Message::new("an item of this list is no object", "remove it, or fix its indentation");
 
 /// Gives what one document of `file` holds.
 pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {

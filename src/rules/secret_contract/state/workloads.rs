@@ -332,7 +332,7 @@ fn configured(checked: &[&EffectiveWorkload<'_>], declared: &Declared<'_>) -> St
     } else {
         let workloads = counted(checked.len(), "workload");
         format!(
-            "The contract requires no key of Secret \"{secret}\", so nothing is asked of its {workloads}."
+            "The contract requires no key of Secret \"{secret}\", so it requires nothing of its {workloads}."
         )
     }
 }

@@ -116,7 +116,7 @@ fn messages_say_what_and_where_and_what_to_do() {
             json!([]),
             json!({}),
             app(&json!({})),
-            "The contract requires no key of Secret \"web\", so nothing is asked of its 1 workload.".to_owned(),
+            "The contract requires no key of Secret \"web\", so it requires nothing of its 1 workload.".to_owned(),
         ),
         (
             k(),
