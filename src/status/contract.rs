@@ -128,6 +128,7 @@ mod tests {
     fn report(status: ConditionStatus, reason: ContractReason) -> Report {
         let verdict = |message: &str| Verdict { status, reason, text: message.into() };
         Report {
+            type_mismatch: None,
             conditions: ContractCondition::ALL
                 .iter()
                 .map(|condition| (*condition, verdict("Said.")))

@@ -26,7 +26,7 @@ pub(super) fn validate(
         return;
     }
     let refuse = |detail: &str| Finding::invalid(rule, field(), Shown::text(text), detail);
-    findings.push(match duration::parse(text).map(|parsed| parsed.nanoseconds()) {
+    findings.push(match duration::parse(text).map(duration::GoDuration::nanoseconds) {
         Err(error) => refuse("must be a Go duration (e.g. '720h')").found(error),
         Ok(..=0) if zero == Zero::Refused => refuse("must be greater than 0"),
         Ok(..0) => refuse("must be greater than or equal to 0"),
