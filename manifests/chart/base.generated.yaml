@@ -192,24 +192,23 @@ crds/postgresqldatabases.yaml: |
           description: >-
             A database on a PostgreSQLInstance with its one login role, managed by the
             platform. It belongs to no namespace and is bound to at most one PostgreSQLTenant.
-            Covenant makes one for a Tenant that asks for a new database; an administrator
-            makes one to import a database that exists.
+            Covenant creates one for a Tenant that asks for a new database; an administrator
+            creates one to import an existing database.
           properties:
             spec:
-              description: >-
-                Which database is meant, where it comes from, who has it, and what becomes of
-                it.
+              description: The database on the server, its source, its Tenant and its reclaim policy.
               properties:
                 credentialRef:
                   description: >-
-                    Where the credential of an imported database is kept. Required with source
-                    Import, forbidden with Provision. Fixed once the database was observed or bound.
+                    Where the credential of an imported database is stored. Required with source
+                    Import, forbidden with Provision. Immutable once the database was observed or bound.
                   properties:
                     mount:
                       description: >-
                         The store: `kubernetes` for Secrets in the namespace covenant-credentials, else
-                        the mount of a KV version 2 engine in OpenBao. No slashes at its ends. Required;
-                        at most 128 characters. The installation may allow only some mounts and paths.
+                        the mount of a KV version 2 engine in OpenBao. No leading or trailing slash.
+                        Required; at most 128 characters. The installation may allow only some mounts and
+                        paths.
                       maxLength: 128
                       minLength: 1
                       type: string
@@ -222,8 +221,8 @@ crds/postgresqldatabases.yaml: |
                         rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                     path:
                       description: >-
-                        The place in the store: with mount `kubernetes`, the name of the Secret. No
-                        slashes at its ends, and no `data/` in front. Required; at most 512 characters.
+                        The path in the store: with mount `kubernetes`, the name of the Secret. No
+                        leading or trailing slash, and no `data/` prefix. Required; at most 512 characters.
                       maxLength: 512
                       minLength: 1
                       type: string
@@ -245,8 +244,8 @@ crds/postgresqldatabases.yaml: |
                 database:
                   description: >-
                     Name of the database on the server. Required; a lower-case letter, then up to
-                    62 lower-case letters, digits and `_`; not one of the server's own databases.
-                    Fixed once the database was observed or bound.
+                    62 lower-case letters, digits and `_`; not postgres, template0 or template1.
+                    Immutable once the database was observed or bound.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -266,7 +265,7 @@ crds/postgresqldatabases.yaml: |
                       'template1'
                     rule: "!(self in ['postgres', 'template0', 'template1'])"
                 instanceRef:
-                  description: The Instance that the database is on. Required, and immutable from creation on.
+                  description: The Instance that the database is on. Required and immutable.
                   properties:
                     name:
                       description: >-
@@ -292,7 +291,7 @@ crds/postgresqldatabases.yaml: |
                   description: >-
                     Name on the server of the one role that owns the database and logs in to it.
                     Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
-                    not reserved by PostgreSQL. Fixed once the database was observed or bound.
+                    not reserved by PostgreSQL. Immutable once the database was observed or bound.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -314,27 +313,28 @@ crds/postgresqldatabases.yaml: |
                 reclaimPolicy:
                   default: Retain
                   description: >-
-                    What becomes of the database when its Tenant is deleted. Retain: it is kept and
-                    marked Released. Delete: it is dropped; setting this is the leave to do so.
-                    Default: Retain. May be changed until the release begins.
+                    What happens to the database when its Tenant is deleted. Retain: the database
+                    stays and becomes Released. Delete: Covenant drops the database and its data.
+                    Default: Retain. Can be changed until the release begins.
                   enum:
                   - Retain
                   - Delete
                   type: string
                 source:
                   description: >-
-                    Provision: Covenant makes database, role and credential. Import: all three
-                    exist and are only checked. Required: that something of the same name exists is never
-                    taken as leave to use it. Fixed once the database was observed or bound.
+                    Provision: Covenant creates the database, the role and the credential. Import:
+                    all three exist, and Covenant only verifies them. Required: an existing database
+                    of the same name is never adopted implicitly. Immutable once the database was
+                    observed or bound.
                   enum:
                   - Provision
                   - Import
                   type: string
                 tenantRef:
                   description: >-
-                    The Tenant that the database is bound to, written by Covenant. It is set whole
-                    where there is none, and removed whole to re-open a released database, which
-                    takes the right `reopen`; it is never changed. Omitted: not bound.
+                    The Tenant that the database is bound to, written by Covenant. It can be set or
+                    removed, but not modified. Removing it re-opens a Released database and requires
+                    the verb `reopen`. Omitted: not bound.
                   properties:
                     name:
                       description: >-
@@ -380,7 +380,7 @@ crds/postgresqldatabases.yaml: |
               type: object
               x-kubernetes-validations:
               - fieldPath: .credentialRef
-                message: "source Import needs the place of the existing credential: set mount and path"
+                message: "source Import needs the location of the existing credential: set mount and path"
                 optionalOldSelf: true
                 reason: FieldValueRequired
                 rule: >-
@@ -389,7 +389,7 @@ crds/postgresqldatabases.yaml: |
                   !has(oldSelf.value().credentialRef))
               - fieldPath: .credentialRef
                 message: >-
-                  may not be set with source Provision, which makes its own credential; remove
+                  may not be set with source Provision, which creates its own credential; remove
                   it, or use source Import for a database that exists
                 optionalOldSelf: true
                 reason: FieldValueForbidden
@@ -404,15 +404,15 @@ crds/postgresqldatabases.yaml: |
                   !has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef ==
                   oldSelf.tenantRef
             status:
-              description: What is known of the database and of its binding, written by Covenant alone.
+              description: Observed state of the database and its binding. Only Covenant writes it.
               properties:
                 attempt:
                   description: >-
-                    Evidence that work on the server or in the credential store was begun. Without
-                    it nothing there is ever removed.
+                    Set before Covenant first writes to the server or the credential store. Without
+                    it, Covenant removes nothing there.
                   properties:
                     startedAt:
-                      description: When the first work outside Kubernetes was about to begin.
+                      description: When provisioning started.
                       format: date-time
                       type: string
                   type: object
@@ -431,7 +431,7 @@ crds/postgresqldatabases.yaml: |
                         minLength: 1
                         type: string
                       observedGeneration:
-                        description: The generation of the object that this condition was judged for.
+                        description: The generation of the object that this condition was evaluated for.
                         format: int64
                         minimum: 0
                         type: integer
@@ -472,14 +472,14 @@ crds/postgresqldatabases.yaml: |
                   x-kubernetes-list-type: map
                 credentialURL:
                   description: >-
-                    The entry in OpenBao that holds the credential; absent if it is kept in the
-                    cluster. It carries no password and no token.
+                    The entry in OpenBao that holds the credential; absent if it is stored in the
+                    cluster. It contains no password and no token.
                   maxLength: 2048
                   type: string
                 identity:
                   description: >-
-                    What identifies the database on its server since it was first seen whole. What
-                    has the same name and another identity is not this database.
+                    The identity of the database on its server, recorded when it was first
+                    verified. A database with the same name and another identity is not trusted.
                   properties:
                     databaseOID:
                       description: The OID of the database.
@@ -492,7 +492,7 @@ crds/postgresqldatabases.yaml: |
                       minimum: 0
                       type: integer
                     systemIdentifier:
-                      description: The system identifier of the server; empty where the server does not tell it.
+                      description: The system identifier of the server; empty where the server does not report it.
                       maxLength: 64
                       type: string
                   type: object
@@ -503,17 +503,17 @@ crds/postgresqldatabases.yaml: |
                   maxLength: 128
                   type: string
                 lastRelease:
-                  description: The record of the last release, kept when the database was re-opened.
+                  description: The previous release, saved when the database was re-opened.
                   properties:
                     completed:
                       description: >-
-                        Whether the binding had been recorded on both sides. A half-made binding leaves
-                        nothing behind.
+                        Whether the binding had been recorded on both sides. An incomplete binding
+                        leaves nothing behind.
                       type: boolean
                     policy:
                       description: >-
                         The reclaim policy in force when the release began. A later change of the spec
-                        does not act on it.
+                        has no effect on the release.
                       maxLength: 63
                       type: string
                     releasedAt:
@@ -539,31 +539,31 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 observedGeneration:
                   description: >-
-                    The generation of the Database that the rest of the status is about. A deletion
-                    raises the Database's own.
+                    The generation of the Database that this status describes. A deletion
+                    increments metadata.generation too.
                   format: int64
                   minimum: 0
                   type: integer
                 phase:
                   description: >-
-                    How far things are: Pending, Validating, Available, Bound, Releasing, Released
-                    or Deleting. For the eye; it grants nothing.
+                    Current phase: Pending, Validating, Available, Bound, Releasing, Released or
+                    Deleting. Informational only.
                   maxLength: 63
                   type: string
                 release:
                   description: >-
-                    The record of the release that is under way or complete. Present until the
-                    database is re-opened.
+                    The release that is in progress or complete. Present until the database is
+                    re-opened.
                   properties:
                     completed:
                       description: >-
-                        Whether the binding had been recorded on both sides. A half-made binding leaves
-                        nothing behind.
+                        Whether the binding had been recorded on both sides. An incomplete binding
+                        leaves nothing behind.
                       type: boolean
                     policy:
                       description: >-
                         The reclaim policy in force when the release began. A later change of the spec
-                        does not act on it.
+                        has no effect on the release.
                       maxLength: 63
                       type: string
                     releasedAt:
@@ -589,16 +589,16 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 rotation:
                   description: >-
-                    The value of the annotation `database.ayatori.ddupan.top/rotate` that the
-                    present password answers.
+                    The value of the annotation `database.ayatori.ddupan.top/rotate` for which the
+                    current password was set.
                   maxLength: 256
                   type: string
                 tenant:
-                  description: The Tenant on record, as namespace/name, for the eye.
+                  description: The recorded Tenant as namespace/name, for display.
                   maxLength: 317
                   type: string
                 tenantRef:
-                  description: The Tenant on record as having the database.
+                  description: The Tenant that the controller has recorded as bound to the database.
                   properties:
                     name:
                       description: Name of the PostgreSQLTenant.
@@ -620,8 +620,8 @@ crds/postgresqldatabases.yaml: |
           x-kubernetes-validations:
           - fieldPath: .spec.database
             message: >-
-              cannot be changed once the database was observed on its server or bound; make a
-              new PostgreSQLDatabase for another database
+              cannot be changed once the database was observed on its server or bound; create
+              a new PostgreSQLDatabase for another database
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -718,15 +718,15 @@ crds/postgresqlinstances.yaml: |
               properties:
                 adminCredentialRef:
                   description: >-
-                    The Secret with the credential of the managing role, in the namespace of the
-                    Covenant controller. Required. The server is connected to anew when it changes;
-                    without it Ready is False.
+                    The Secret with the administrator's credential, in the namespace of the
+                    Covenant controller. Required. The controller reconnects when it changes; without it
+                    Ready is False.
                   properties:
                     caKey:
                       description: >-
-                        The key of the Secret that holds the certificates of the authorities that may
-                        sign the server's, in PEM. At most 253 characters. Omitted: `ca.crt` if the Secret
-                        has it, else the authorities of the system.
+                        The key of the Secret that holds the CA certificates for verifying the server,
+                        in PEM. At most 253 characters. Omitted: `ca.crt` if the Secret has it, else the
+                        public root CAs.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -778,8 +778,8 @@ crds/postgresqlinstances.yaml: |
                   type: object
                 endpoint:
                   description: >-
-                    Where the server listens and how its identity is checked. Required. A change
-                    makes earlier observations void; it moves no data.
+                    Where the server listens and how its identity is verified. Required. After a
+                    change the server is inspected again; no data is moved.
                   properties:
                     database:
                       default: postgres
@@ -812,7 +812,7 @@ crds/postgresqlinstances.yaml: |
                         rule: "!self.matches('(^|[.])[0-9]+$')"
                     hostaddr:
                       description: >-
-                        The one IPv4 or IPv6 address to connect to; host is not looked up. Required.
+                        The one IPv4 or IPv6 address to connect to; host is not resolved. Required.
                         With verify-full the server's certificate must cover it as an IP address.
                       maxLength: 64
                       minLength: 1
@@ -833,9 +833,9 @@ crds/postgresqlinstances.yaml: |
                       default: verify-full
                       description: >-
                         How the connection is protected: disable (no TLS), require (TLS, but any
-                        certificate is accepted), verify-ca (the certificate must be signed by a known
-                        authority), or verify-full (it must also cover both host and hostaddr). A warning is
-                        given for disable and require. Default: verify-full.
+                        certificate is accepted), verify-ca (the certificate must be signed by a trusted CA),
+                        or verify-full (it must also cover both host and hostaddr). A warning is given for
+                        disable and require. Default: verify-full.
                       enum:
                       - disable
                       - require
@@ -851,7 +851,7 @@ crds/postgresqlinstances.yaml: |
               - endpoint
               type: object
             status:
-              description: What is known of the server, written by Covenant alone.
+              description: Observed state of the server. Only Covenant writes it.
               properties:
                 availableExtensions:
                   description: The extensions that the server offers, sorted by name; at most 512.
@@ -875,8 +875,8 @@ crds/postgresqlinstances.yaml: |
                   x-kubernetes-list-type: atomic
                 conditions:
                   description: >-
-                    Ready says whether the server was reached, identified, and grants the rights
-                    that are needed.
+                    Ready says whether the server was reached, identified, and grants the required
+                    privileges.
                   items:
                     description: One observation about the object, in the form that all Kubernetes tools read.
                     properties:
@@ -890,7 +890,7 @@ crds/postgresqlinstances.yaml: |
                         minLength: 1
                         type: string
                       observedGeneration:
-                        description: The generation of the object that this condition was judged for.
+                        description: The generation of the object that this condition was evaluated for.
                         format: int64
                         minimum: 0
                         type: integer
@@ -930,14 +930,14 @@ crds/postgresqlinstances.yaml: |
                   - type
                   x-kubernetes-list-type: map
                 observedGeneration:
-                  description: The generation of the Instance that the rest of the status is about.
+                  description: The generation of the Instance that this status describes.
                   format: int64
                   minimum: 0
                   type: integer
                 phase:
                   description: >-
-                    How far things are: Pending, Validating, Ready or Deleting. For the eye; only
-                    the condition Ready counts.
+                    Current phase: Pending, Validating, Ready or Deleting. Informational only; rely
+                    on the condition Ready.
                   maxLength: 63
                   type: string
                 postgresqlVersion:
@@ -946,8 +946,8 @@ crds/postgresqlinstances.yaml: |
                   type: string
                 systemIdentifier:
                   description: >-
-                    The identity of the server's data, compared at each connection: another server
-                    at the same address is not trusted.
+                    The system identifier of the server, compared at each connection: another
+                    server at the same address is not trusted.
                   maxLength: 64
                   type: string
               type: object
@@ -1004,8 +1004,8 @@ crds/postgresqltenants.yaml: |
           description: >-
             A team's claim for a PostgreSQL database, either a new one on a
             PostgreSQLInstance or an existing PostgreSQLDatabase. Once bound, its credential is delivered as
-            a Secret in the claim's namespace. Deleting the claim gives the database back;
-            whether it is kept is decided by the platform.
+            a Secret in the claim's namespace. Deleting the claim releases the database; the
+            Database's reclaim policy decides whether it is dropped.
           properties:
             metadata:
               properties:
@@ -1019,14 +1019,14 @@ crds/postgresqltenants.yaml: |
                 databaseRef:
                   description: >-
                     Asks for an existing PostgreSQLDatabase that is Available; the Instance is that
-                    of the Database. Exactly one of provision and databaseRef must be set; fixed
+                    of the Database. Exactly one of provision and databaseRef must be set; immutable
                     once binding has begun.
                   properties:
                     name:
                       description: >-
                         Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253
                         characters. While that Database cannot be bound Ready is False with reason
-                        NotAvailable, and with reason Conflict when somebody else has it.
+                        NotAvailable, and with reason Conflict when it is bound to another Tenant.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1058,13 +1058,13 @@ crds/postgresqltenants.yaml: |
                 provision:
                   description: >-
                     Asks for a new database. Exactly one of provision and databaseRef must be set;
-                    fixed once binding has begun.
+                    immutable once binding has begun.
                   properties:
                     database:
                       description: >-
                         Name of the database on the server; a lower-case letter, then up to 62
-                        lower-case letters, digits and `_`; not one of the server's own databases. Omitted: the
-                        Tenant's name, which must then fit; nothing is replaced in it.
+                        lower-case letters, digits and `_`; not postgres, template0 or template1. Omitted: the
+                        Tenant's name, unchanged, which must then meet these rules.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -1085,7 +1085,7 @@ crds/postgresqltenants.yaml: |
                         rule: "!(self in ['postgres', 'template0', 'template1'])"
                     instanceRef:
                       description: >-
-                        The Instance to make the database on. Required. Its name and the Tenant's may
+                        The Instance to create the database on. Required. Its name and the Tenant's may
                         have 241 characters together.
                       properties:
                         name:
@@ -1108,8 +1108,8 @@ crds/postgresqltenants.yaml: |
                       description: >-
                         Name on the server of the role that owns the database and logs in to it; a
                         lower-case letter, then up to 62 lower-case letters, digits and `_`; not reserved by
-                        PostgreSQL. Omitted: the Tenant's name, which must then fit; nothing is replaced
-                        in it.
+                        PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet these
+                        rules.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -1135,7 +1135,7 @@ crds/postgresqltenants.yaml: |
                   description: >-
                     Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at
                     most 253 characters, unique among the Tenants of the namespace. Omitted:
-                    `<instance>-<tenant>-postgresql`. Fixed once binding has begun.
+                    `<instance>-<tenant>-postgresql`. Immutable once binding has begun.
                   maxLength: 253
                   minLength: 1
                   type: string
@@ -1162,7 +1162,7 @@ crds/postgresqltenants.yaml: |
                   has(self.provision) || has(self.databaseRef) || (oldSelf.hasValue() &&
                   !has(oldSelf.value().provision) && !has(oldSelf.value().databaseRef))
             status:
-              description: What is known of the binding and of the delivery, written by Covenant alone.
+              description: Observed state of the binding and the delivered Secret. Only Covenant writes it.
               properties:
                 binding:
                   description: >-
@@ -1175,7 +1175,7 @@ crds/postgresqltenants.yaml: |
                       type: string
                   type: object
                 conditions:
-                  description: Ready says whether the credential was delivered and tried.
+                  description: Ready says whether the credential was verified and delivered.
                   items:
                     description: One observation about the object, in the form that all Kubernetes tools read.
                     properties:
@@ -1189,7 +1189,7 @@ crds/postgresqltenants.yaml: |
                         minLength: 1
                         type: string
                       observedGeneration:
-                        description: The generation of the object that this condition was judged for.
+                        description: The generation of the object that this condition was evaluated for.
                         format: int64
                         minimum: 0
                         type: integer
@@ -1230,12 +1230,12 @@ crds/postgresqltenants.yaml: |
                   x-kubernetes-list-type: map
                 credentialURL:
                   description: >-
-                    Where the credential is kept in the credential store. It carries no password
-                    and no token.
+                    The URL of the credential in the credential store. It contains no password and
+                    no token.
                   maxLength: 2048
                   type: string
                 database:
-                  description: Name of the database on the server, as it was fixed when binding began.
+                  description: Name of the database on the server, recorded when binding began.
                   maxLength: 63
                   type: string
                 databaseRef:
@@ -1261,20 +1261,20 @@ crds/postgresqltenants.yaml: |
                   type: array
                   x-kubernetes-list-type: set
                 loginRole:
-                  description: Name of the login role on the server, as it was fixed when binding began.
+                  description: Name of the login role on the server, recorded when binding began.
                   maxLength: 63
                   type: string
                 observedGeneration:
                   description: >-
-                    The generation of the Tenant that the rest of the status is about. A deletion
-                    raises the Tenant's own.
+                    The generation of the Tenant that this status describes. A deletion increments
+                    metadata.generation too.
                   format: int64
                   minimum: 0
                   type: integer
                 phase:
                   description: >-
-                    How far things are: Pending, Binding, Bound, Provisioning, Ready, Releasing or
-                    Lost. From Binding on the target is fixed.
+                    Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
+                    From Binding on, only spec.extensions can be changed.
                   maxLength: 63
                   type: string
                 rotation:
@@ -1341,7 +1341,7 @@ crds/postgresqltenants.yaml: |
           - fieldPath: .spec.provision
             message: >-
               cannot be changed once binding has begun: a Tenant never moves to another
-              database; make a new Tenant instead
+              database; create a new Tenant instead
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -1350,7 +1350,7 @@ crds/postgresqltenants.yaml: |
           - fieldPath: .spec.databaseRef
             message: >-
               cannot be changed once binding has begun: a Tenant never moves to another
-              database; make a new Tenant instead
+              database; create a new Tenant instead
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -1359,8 +1359,8 @@ crds/postgresqltenants.yaml: |
               oldSelf.spec.databaseRef))
           - fieldPath: .spec.secretName
             message: >-
-              cannot be changed once binding has begun: workloads would lose the Secret; make
-              a new Tenant instead
+              cannot be changed once binding has begun: workloads would lose the Secret;
+              create a new Tenant instead
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -1765,7 +1765,7 @@ crds/secretcontracts.yaml: |
                         minLength: 1
                         type: string
                       observedGeneration:
-                        description: The generation of the object that this condition was judged for.
+                        description: The generation of the object that this condition was evaluated for.
                         format: int64
                         minimum: 0
                         type: integer

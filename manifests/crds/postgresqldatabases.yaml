@@ -50,24 +50,23 @@ spec:
         description: >-
           A database on a PostgreSQLInstance with its one login role, managed by the
           platform. It belongs to no namespace and is bound to at most one PostgreSQLTenant.
-          Covenant makes one for a Tenant that asks for a new database; an administrator
-          makes one to import a database that exists.
+          Covenant creates one for a Tenant that asks for a new database; an administrator
+          creates one to import an existing database.
         properties:
           spec:
-            description: >-
-              Which database is meant, where it comes from, who has it, and what becomes of
-              it.
+            description: The database on the server, its source, its Tenant and its reclaim policy.
             properties:
               credentialRef:
                 description: >-
-                  Where the credential of an imported database is kept. Required with source
-                  Import, forbidden with Provision. Fixed once the database was observed or bound.
+                  Where the credential of an imported database is stored. Required with source
+                  Import, forbidden with Provision. Immutable once the database was observed or bound.
                 properties:
                   mount:
                     description: >-
                       The store: `kubernetes` for Secrets in the namespace covenant-credentials, else
-                      the mount of a KV version 2 engine in OpenBao. No slashes at its ends. Required;
-                      at most 128 characters. The installation may allow only some mounts and paths.
+                      the mount of a KV version 2 engine in OpenBao. No leading or trailing slash.
+                      Required; at most 128 characters. The installation may allow only some mounts and
+                      paths.
                     maxLength: 128
                     minLength: 1
                     type: string
@@ -80,8 +79,8 @@ spec:
                       rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                   path:
                     description: >-
-                      The place in the store: with mount `kubernetes`, the name of the Secret. No
-                      slashes at its ends, and no `data/` in front. Required; at most 512 characters.
+                      The path in the store: with mount `kubernetes`, the name of the Secret. No
+                      leading or trailing slash, and no `data/` prefix. Required; at most 512 characters.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -103,8 +102,8 @@ spec:
               database:
                 description: >-
                   Name of the database on the server. Required; a lower-case letter, then up to
-                  62 lower-case letters, digits and `_`; not one of the server's own databases.
-                  Fixed once the database was observed or bound.
+                  62 lower-case letters, digits and `_`; not postgres, template0 or template1.
+                  Immutable once the database was observed or bound.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -124,7 +123,7 @@ spec:
                     'template1'
                   rule: "!(self in ['postgres', 'template0', 'template1'])"
               instanceRef:
-                description: The Instance that the database is on. Required, and immutable from creation on.
+                description: The Instance that the database is on. Required and immutable.
                 properties:
                   name:
                     description: >-
@@ -150,7 +149,7 @@ spec:
                 description: >-
                   Name on the server of the one role that owns the database and logs in to it.
                   Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
-                  not reserved by PostgreSQL. Fixed once the database was observed or bound.
+                  not reserved by PostgreSQL. Immutable once the database was observed or bound.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -172,27 +171,28 @@ spec:
               reclaimPolicy:
                 default: Retain
                 description: >-
-                  What becomes of the database when its Tenant is deleted. Retain: it is kept and
-                  marked Released. Delete: it is dropped; setting this is the leave to do so.
-                  Default: Retain. May be changed until the release begins.
+                  What happens to the database when its Tenant is deleted. Retain: the database
+                  stays and becomes Released. Delete: Covenant drops the database and its data.
+                  Default: Retain. Can be changed until the release begins.
                 enum:
                 - Retain
                 - Delete
                 type: string
               source:
                 description: >-
-                  Provision: Covenant makes database, role and credential. Import: all three
-                  exist and are only checked. Required: that something of the same name exists is never
-                  taken as leave to use it. Fixed once the database was observed or bound.
+                  Provision: Covenant creates the database, the role and the credential. Import:
+                  all three exist, and Covenant only verifies them. Required: an existing database
+                  of the same name is never adopted implicitly. Immutable once the database was
+                  observed or bound.
                 enum:
                 - Provision
                 - Import
                 type: string
               tenantRef:
                 description: >-
-                  The Tenant that the database is bound to, written by Covenant. It is set whole
-                  where there is none, and removed whole to re-open a released database, which
-                  takes the right `reopen`; it is never changed. Omitted: not bound.
+                  The Tenant that the database is bound to, written by Covenant. It can be set or
+                  removed, but not modified. Removing it re-opens a Released database and requires
+                  the verb `reopen`. Omitted: not bound.
                 properties:
                   name:
                     description: >-
@@ -238,7 +238,7 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .credentialRef
-              message: "source Import needs the place of the existing credential: set mount and path"
+              message: "source Import needs the location of the existing credential: set mount and path"
               optionalOldSelf: true
               reason: FieldValueRequired
               rule: >-
@@ -247,7 +247,7 @@ spec:
                 !has(oldSelf.value().credentialRef))
             - fieldPath: .credentialRef
               message: >-
-                may not be set with source Provision, which makes its own credential; remove
+                may not be set with source Provision, which creates its own credential; remove
                 it, or use source Import for a database that exists
               optionalOldSelf: true
               reason: FieldValueForbidden
@@ -262,15 +262,15 @@ spec:
                 !has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef ==
                 oldSelf.tenantRef
           status:
-            description: What is known of the database and of its binding, written by Covenant alone.
+            description: Observed state of the database and its binding. Only Covenant writes it.
             properties:
               attempt:
                 description: >-
-                  Evidence that work on the server or in the credential store was begun. Without
-                  it nothing there is ever removed.
+                  Set before Covenant first writes to the server or the credential store. Without
+                  it, Covenant removes nothing there.
                 properties:
                   startedAt:
-                    description: When the first work outside Kubernetes was about to begin.
+                    description: When provisioning started.
                     format: date-time
                     type: string
                 type: object
@@ -289,7 +289,7 @@ spec:
                       minLength: 1
                       type: string
                     observedGeneration:
-                      description: The generation of the object that this condition was judged for.
+                      description: The generation of the object that this condition was evaluated for.
                       format: int64
                       minimum: 0
                       type: integer
@@ -330,14 +330,14 @@ spec:
                 x-kubernetes-list-type: map
               credentialURL:
                 description: >-
-                  The entry in OpenBao that holds the credential; absent if it is kept in the
-                  cluster. It carries no password and no token.
+                  The entry in OpenBao that holds the credential; absent if it is stored in the
+                  cluster. It contains no password and no token.
                 maxLength: 2048
                 type: string
               identity:
                 description: >-
-                  What identifies the database on its server since it was first seen whole. What
-                  has the same name and another identity is not this database.
+                  The identity of the database on its server, recorded when it was first
+                  verified. A database with the same name and another identity is not trusted.
                 properties:
                   databaseOID:
                     description: The OID of the database.
@@ -350,7 +350,7 @@ spec:
                     minimum: 0
                     type: integer
                   systemIdentifier:
-                    description: The system identifier of the server; empty where the server does not tell it.
+                    description: The system identifier of the server; empty where the server does not report it.
                     maxLength: 64
                     type: string
                 type: object
@@ -361,17 +361,17 @@ spec:
                 maxLength: 128
                 type: string
               lastRelease:
-                description: The record of the last release, kept when the database was re-opened.
+                description: The previous release, saved when the database was re-opened.
                 properties:
                   completed:
                     description: >-
-                      Whether the binding had been recorded on both sides. A half-made binding leaves
-                      nothing behind.
+                      Whether the binding had been recorded on both sides. An incomplete binding
+                      leaves nothing behind.
                     type: boolean
                   policy:
                     description: >-
                       The reclaim policy in force when the release began. A later change of the spec
-                      does not act on it.
+                      has no effect on the release.
                     maxLength: 63
                     type: string
                   releasedAt:
@@ -397,31 +397,31 @@ spec:
                 type: object
               observedGeneration:
                 description: >-
-                  The generation of the Database that the rest of the status is about. A deletion
-                  raises the Database's own.
+                  The generation of the Database that this status describes. A deletion
+                  increments metadata.generation too.
                 format: int64
                 minimum: 0
                 type: integer
               phase:
                 description: >-
-                  How far things are: Pending, Validating, Available, Bound, Releasing, Released
-                  or Deleting. For the eye; it grants nothing.
+                  Current phase: Pending, Validating, Available, Bound, Releasing, Released or
+                  Deleting. Informational only.
                 maxLength: 63
                 type: string
               release:
                 description: >-
-                  The record of the release that is under way or complete. Present until the
-                  database is re-opened.
+                  The release that is in progress or complete. Present until the database is
+                  re-opened.
                 properties:
                   completed:
                     description: >-
-                      Whether the binding had been recorded on both sides. A half-made binding leaves
-                      nothing behind.
+                      Whether the binding had been recorded on both sides. An incomplete binding
+                      leaves nothing behind.
                     type: boolean
                   policy:
                     description: >-
                       The reclaim policy in force when the release began. A later change of the spec
-                      does not act on it.
+                      has no effect on the release.
                     maxLength: 63
                     type: string
                   releasedAt:
@@ -447,16 +447,16 @@ spec:
                 type: object
               rotation:
                 description: >-
-                  The value of the annotation `database.ayatori.ddupan.top/rotate` that the
-                  present password answers.
+                  The value of the annotation `database.ayatori.ddupan.top/rotate` for which the
+                  current password was set.
                 maxLength: 256
                 type: string
               tenant:
-                description: The Tenant on record, as namespace/name, for the eye.
+                description: The recorded Tenant as namespace/name, for display.
                 maxLength: 317
                 type: string
               tenantRef:
-                description: The Tenant on record as having the database.
+                description: The Tenant that the controller has recorded as bound to the database.
                 properties:
                   name:
                     description: Name of the PostgreSQLTenant.
@@ -478,8 +478,8 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec.database
           message: >-
-            cannot be changed once the database was observed on its server or bound; make a
-            new PostgreSQLDatabase for another database
+            cannot be changed once the database was observed on its server or bound; create
+            a new PostgreSQLDatabase for another database
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&

@@ -45,15 +45,15 @@ spec:
             properties:
               adminCredentialRef:
                 description: >-
-                  The Secret with the credential of the managing role, in the namespace of the
-                  Covenant controller. Required. The server is connected to anew when it changes;
-                  without it Ready is False.
+                  The Secret with the administrator's credential, in the namespace of the
+                  Covenant controller. Required. The controller reconnects when it changes; without it
+                  Ready is False.
                 properties:
                   caKey:
                     description: >-
-                      The key of the Secret that holds the certificates of the authorities that may
-                      sign the server's, in PEM. At most 253 characters. Omitted: `ca.crt` if the Secret
-                      has it, else the authorities of the system.
+                      The key of the Secret that holds the CA certificates for verifying the server,
+                      in PEM. At most 253 characters. Omitted: `ca.crt` if the Secret has it, else the
+                      public root CAs.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -105,8 +105,8 @@ spec:
                 type: object
               endpoint:
                 description: >-
-                  Where the server listens and how its identity is checked. Required. A change
-                  makes earlier observations void; it moves no data.
+                  Where the server listens and how its identity is verified. Required. After a
+                  change the server is inspected again; no data is moved.
                 properties:
                   database:
                     default: postgres
@@ -139,7 +139,7 @@ spec:
                       rule: "!self.matches('(^|[.])[0-9]+$')"
                   hostaddr:
                     description: >-
-                      The one IPv4 or IPv6 address to connect to; host is not looked up. Required.
+                      The one IPv4 or IPv6 address to connect to; host is not resolved. Required.
                       With verify-full the server's certificate must cover it as an IP address.
                     maxLength: 64
                     minLength: 1
@@ -160,9 +160,9 @@ spec:
                     default: verify-full
                     description: >-
                       How the connection is protected: disable (no TLS), require (TLS, but any
-                      certificate is accepted), verify-ca (the certificate must be signed by a known
-                      authority), or verify-full (it must also cover both host and hostaddr). A warning is
-                      given for disable and require. Default: verify-full.
+                      certificate is accepted), verify-ca (the certificate must be signed by a trusted CA),
+                      or verify-full (it must also cover both host and hostaddr). A warning is given for
+                      disable and require. Default: verify-full.
                     enum:
                     - disable
                     - require
@@ -178,7 +178,7 @@ spec:
             - endpoint
             type: object
           status:
-            description: What is known of the server, written by Covenant alone.
+            description: Observed state of the server. Only Covenant writes it.
             properties:
               availableExtensions:
                 description: The extensions that the server offers, sorted by name; at most 512.
@@ -202,8 +202,8 @@ spec:
                 x-kubernetes-list-type: atomic
               conditions:
                 description: >-
-                  Ready says whether the server was reached, identified, and grants the rights
-                  that are needed.
+                  Ready says whether the server was reached, identified, and grants the required
+                  privileges.
                 items:
                   description: One observation about the object, in the form that all Kubernetes tools read.
                   properties:
@@ -217,7 +217,7 @@ spec:
                       minLength: 1
                       type: string
                     observedGeneration:
-                      description: The generation of the object that this condition was judged for.
+                      description: The generation of the object that this condition was evaluated for.
                       format: int64
                       minimum: 0
                       type: integer
@@ -257,14 +257,14 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               observedGeneration:
-                description: The generation of the Instance that the rest of the status is about.
+                description: The generation of the Instance that this status describes.
                 format: int64
                 minimum: 0
                 type: integer
               phase:
                 description: >-
-                  How far things are: Pending, Validating, Ready or Deleting. For the eye; only
-                  the condition Ready counts.
+                  Current phase: Pending, Validating, Ready or Deleting. Informational only; rely
+                  on the condition Ready.
                 maxLength: 63
                 type: string
               postgresqlVersion:
@@ -273,8 +273,8 @@ spec:
                 type: string
               systemIdentifier:
                 description: >-
-                  The identity of the server's data, compared at each connection: another server
-                  at the same address is not trusted.
+                  The system identifier of the server, compared at each connection: another
+                  server at the same address is not trusted.
                 maxLength: 64
                 type: string
             type: object

@@ -43,8 +43,8 @@ spec:
         description: >-
           A team's claim for a PostgreSQL database, either a new one on a
           PostgreSQLInstance or an existing PostgreSQLDatabase. Once bound, its credential is delivered as
-          a Secret in the claim's namespace. Deleting the claim gives the database back;
-          whether it is kept is decided by the platform.
+          a Secret in the claim's namespace. Deleting the claim releases the database; the
+          Database's reclaim policy decides whether it is dropped.
         properties:
           metadata:
             properties:
@@ -58,14 +58,14 @@ spec:
               databaseRef:
                 description: >-
                   Asks for an existing PostgreSQLDatabase that is Available; the Instance is that
-                  of the Database. Exactly one of provision and databaseRef must be set; fixed
+                  of the Database. Exactly one of provision and databaseRef must be set; immutable
                   once binding has begun.
                 properties:
                   name:
                     description: >-
                       Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253
                       characters. While that Database cannot be bound Ready is False with reason
-                      NotAvailable, and with reason Conflict when somebody else has it.
+                      NotAvailable, and with reason Conflict when it is bound to another Tenant.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -97,13 +97,13 @@ spec:
               provision:
                 description: >-
                   Asks for a new database. Exactly one of provision and databaseRef must be set;
-                  fixed once binding has begun.
+                  immutable once binding has begun.
                 properties:
                   database:
                     description: >-
                       Name of the database on the server; a lower-case letter, then up to 62
-                      lower-case letters, digits and `_`; not one of the server's own databases. Omitted: the
-                      Tenant's name, which must then fit; nothing is replaced in it.
+                      lower-case letters, digits and `_`; not postgres, template0 or template1. Omitted: the
+                      Tenant's name, unchanged, which must then meet these rules.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -124,7 +124,7 @@ spec:
                       rule: "!(self in ['postgres', 'template0', 'template1'])"
                   instanceRef:
                     description: >-
-                      The Instance to make the database on. Required. Its name and the Tenant's may
+                      The Instance to create the database on. Required. Its name and the Tenant's may
                       have 241 characters together.
                     properties:
                       name:
@@ -147,8 +147,8 @@ spec:
                     description: >-
                       Name on the server of the role that owns the database and logs in to it; a
                       lower-case letter, then up to 62 lower-case letters, digits and `_`; not reserved by
-                      PostgreSQL. Omitted: the Tenant's name, which must then fit; nothing is replaced
-                      in it.
+                      PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet these
+                      rules.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -174,7 +174,7 @@ spec:
                 description: >-
                   Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at
                   most 253 characters, unique among the Tenants of the namespace. Omitted:
-                  `<instance>-<tenant>-postgresql`. Fixed once binding has begun.
+                  `<instance>-<tenant>-postgresql`. Immutable once binding has begun.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -201,7 +201,7 @@ spec:
                 has(self.provision) || has(self.databaseRef) || (oldSelf.hasValue() &&
                 !has(oldSelf.value().provision) && !has(oldSelf.value().databaseRef))
           status:
-            description: What is known of the binding and of the delivery, written by Covenant alone.
+            description: Observed state of the binding and the delivered Secret. Only Covenant writes it.
             properties:
               binding:
                 description: >-
@@ -214,7 +214,7 @@ spec:
                     type: string
                 type: object
               conditions:
-                description: Ready says whether the credential was delivered and tried.
+                description: Ready says whether the credential was verified and delivered.
                 items:
                   description: One observation about the object, in the form that all Kubernetes tools read.
                   properties:
@@ -228,7 +228,7 @@ spec:
                       minLength: 1
                       type: string
                     observedGeneration:
-                      description: The generation of the object that this condition was judged for.
+                      description: The generation of the object that this condition was evaluated for.
                       format: int64
                       minimum: 0
                       type: integer
@@ -269,12 +269,12 @@ spec:
                 x-kubernetes-list-type: map
               credentialURL:
                 description: >-
-                  Where the credential is kept in the credential store. It carries no password
-                  and no token.
+                  The URL of the credential in the credential store. It contains no password and
+                  no token.
                 maxLength: 2048
                 type: string
               database:
-                description: Name of the database on the server, as it was fixed when binding began.
+                description: Name of the database on the server, recorded when binding began.
                 maxLength: 63
                 type: string
               databaseRef:
@@ -300,20 +300,20 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               loginRole:
-                description: Name of the login role on the server, as it was fixed when binding began.
+                description: Name of the login role on the server, recorded when binding began.
                 maxLength: 63
                 type: string
               observedGeneration:
                 description: >-
-                  The generation of the Tenant that the rest of the status is about. A deletion
-                  raises the Tenant's own.
+                  The generation of the Tenant that this status describes. A deletion increments
+                  metadata.generation too.
                 format: int64
                 minimum: 0
                 type: integer
               phase:
                 description: >-
-                  How far things are: Pending, Binding, Bound, Provisioning, Ready, Releasing or
-                  Lost. From Binding on the target is fixed.
+                  Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
+                  From Binding on, only spec.extensions can be changed.
                 maxLength: 63
                 type: string
               rotation:
@@ -380,7 +380,7 @@ spec:
         - fieldPath: .spec.provision
           message: >-
             cannot be changed once binding has begun: a Tenant never moves to another
-            database; make a new Tenant instead
+            database; create a new Tenant instead
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -389,7 +389,7 @@ spec:
         - fieldPath: .spec.databaseRef
           message: >-
             cannot be changed once binding has begun: a Tenant never moves to another
-            database; make a new Tenant instead
+            database; create a new Tenant instead
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -398,8 +398,8 @@ spec:
             oldSelf.spec.databaseRef))
         - fieldPath: .spec.secretName
           message: >-
-            cannot be changed once binding has begun: workloads would lose the Secret; make
-            a new Tenant instead
+            cannot be changed once binding has begun: workloads would lose the Secret;
+            create a new Tenant instead
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||

@@ -377,7 +377,7 @@ spec:
                       minLength: 1
                       type: string
                     observedGeneration:
-                      description: The generation of the object that this condition was judged for.
+                      description: The generation of the object that this condition was evaluated for.
                       format: int64
                       minimum: 0
                       type: integer

@@ -1,4 +1,4 @@
-//! The phases of the database kinds: words for a person's eye. A phase grants nothing and proves nothing.
+//! The phases of the database kinds: informational only.
 //!
 //! In `status` a phase is a plain string, so that an object of a later version still parses.
 
@@ -7,9 +7,9 @@ use super::words::closed_words;
 closed_words! {
     /// The phases of a `PostgreSQLInstance`.
     pub enum InstancePhase {
-        /// Nothing was tried yet.
+        /// The controller has not inspected it yet.
         Pending,
-        /// The connection, the server's identity and the rights are being checked.
+        /// The connection, the server's identity and the administrator's privileges are being verified.
         Validating,
         /// The server can be used.
         Ready,
@@ -21,17 +21,17 @@ closed_words! {
 closed_words! {
     /// The phases of a `PostgreSQLDatabase`.
     pub enum DatabasePhase {
-        /// Nothing was tried yet.
+        /// The controller has not inspected it yet.
         Pending,
-        /// The database is being made or checked.
+        /// The database is being created or verified.
         Validating,
         /// The database was verified and is free to be bound.
         Available,
         /// The database belongs to the Tenant in `spec.tenantRef`.
         Bound,
-        /// The Tenant is going and the release is recorded.
+        /// The Tenant is being deleted and the release is recorded.
         Releasing,
-        /// The Tenant is gone and the database was kept; an administrator may re-open it.
+        /// The Tenant is gone and the database was retained; an administrator may re-open it.
         Released,
         /// The Database is being deleted.
         Deleting,
@@ -41,19 +41,19 @@ closed_words! {
 closed_words! {
     /// The phases of a `PostgreSQLTenant`.
     pub enum TenantPhase {
-        /// Nothing is fixed yet: the spec can still be edited.
+        /// Binding has not begun: the spec can still be edited.
         Pending,
-        /// Binding has begun: the target is fixed as it was written.
+        /// Binding has begun: only spec.extensions can be changed.
         Binding,
         /// Tenant and Database have recorded each other.
         Bound,
-        /// The database is being made and its credential delivered.
+        /// The Secret is delivered, but an extension of spec.extensions is not installed yet.
         Provisioning,
-        /// The credential was delivered and tried.
+        /// The credential was verified and delivered.
         Ready,
-        /// The Tenant is being deleted and gives its database back first.
+        /// The Tenant is being deleted and releases its database first.
         Releasing,
-        /// The bound Database is gone, for good.
+        /// The bound Database is gone. A new Database of the same name does not replace it.
         Lost,
     }
 }

@@ -1,6 +1,6 @@
-//! References from one object to another, as they stand in `spec` and `status`.
+//! References from one object to another, as they appear in `spec` and `status`.
 //!
-//! A name locates, a UID identifies: only a reference with a UID says which object is meant once and for all.
+//! A name locates, a UID identifies: only a reference with a UID is unambiguous over time.
 
 use kube::KubeSchema;
 use schemars::JsonSchema;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cel;
 
-/// The PostgreSQLInstance that is meant.
+/// A reference to a PostgreSQLInstance.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct InstanceRef {
@@ -23,8 +23,8 @@ pub struct InstanceRef {
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DatabaseRef {
-    /// Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253 characters. While that Database cannot
-    /// be bound Ready is False with reason NotAvailable, and with reason Conflict when somebody else has it.
+    /// Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253 characters. While that Database cannot be
+    /// bound Ready is False with reason NotAvailable, and with reason Conflict when it is bound to another Tenant.
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("PostgreSQLDatabase"))]
     pub name: String,
@@ -48,7 +48,7 @@ pub struct TenantRef {
     pub uid: String,
 }
 
-/// A tenant's identity as a record in `status`; every field may be missing in what is read.
+/// A tenant's identity as recorded in `status`. Every field is optional.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TenantIdentity {
@@ -63,7 +63,7 @@ pub struct TenantIdentity {
     pub uid: String,
 }
 
-/// A database's identity as a record in `status`; every field may be missing in what is read.
+/// A database's identity as recorded in `status`. Every field is optional.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DatabaseIdentity {

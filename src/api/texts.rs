@@ -1,5 +1,5 @@
-//! What the PostgreSQL kinds' rules say to a person. The CEL of the definitions and the rules of webhook and command line
-//! speak with these words, so that a fault reads the same wherever it is found.
+//! The validation messages of the PostgreSQL kinds. The CRDs' CEL rules, the webhook and the CLI share them, so that an
+//! error reads the same wherever it is found.
 
 use super::Message;
 
@@ -23,10 +23,10 @@ pub const DELIVERED_NAME: &str = "must have at most 241 characters together with
 pub const EXTENSION_NAME: &str = "must be the name of an extension: letters, digits and '_', with single '-' between them (e.g. 'pg_trgm', 'uuid-ossp')";
 /// An import has no credential.
 pub const IMPORT_NEEDS_A_CREDENTIAL: &str =
-    "source Import needs the place of the existing credential: set mount and path";
+    "source Import needs the location of the existing credential: set mount and path";
 /// A database that Covenant makes has a credential of its own.
 pub const PROVISION_FORBIDS_A_CREDENTIAL: Message = Message::new(
-    "may not be set with source Provision, which makes its own credential",
+    "may not be set with source Provision, which creates its own credential",
     "remove it, or use source Import for a database that exists",
 );
 /// A mount or path has segments that are empty or climb.
@@ -54,12 +54,12 @@ pub const SECRET_KEY: &str =
 /// An update would move a Tenant to another database.
 pub const FROZEN_TARGET: Message = Message::new(
     "cannot be changed once binding has begun: a Tenant never moves to another database",
-    "make a new Tenant instead",
+    "create a new Tenant instead",
 );
 /// An update would move what is delivered to a Tenant.
 pub const FROZEN_SECRET_NAME: Message = Message::new(
     "cannot be changed once binding has begun: workloads would lose the Secret",
-    "make a new Tenant instead",
+    "create a new Tenant instead",
 );
 /// An update removes installed extensions; their list follows.
 pub const EXTENSIONS_STAY: &str = "extensions that are installed cannot be removed; put back";
@@ -72,7 +72,7 @@ pub const TENANT_COMES_AND_GOES_WHOLE: &str =
 /// An update would let a Database mean another database.
 pub const FROZEN_DATABASE: Message = Message::new(
     "cannot be changed once the database was observed on its server or bound",
-    "make a new PostgreSQLDatabase for another database",
+    "create a new PostgreSQLDatabase for another database",
 );
 /// An update changes what is fixed for a database that is known.
 pub const FROZEN_FIELD: Message =
@@ -85,28 +85,28 @@ pub const FROZEN_CREDENTIAL: Message = Message::new(
 /// An update changes the reclaim policy too late.
 pub const FROZEN_POLICY: Message =
     Message::new("cannot be changed while the database is being released", "it can be once it was re-opened");
-/// A database on the server is somebody else's. This and the next ones are short enough for a warning with its field.
+/// A database on the server belongs to another claim. This and the next ones are short enough for a warning with its field.
 pub const DATABASE_IS_TAKEN: Message =
     Message::new("is taken on this Instance by another claim", "choose another name");
-/// A role on the server is somebody else's.
+/// A role on the server belongs to another claim.
 pub const ROLE_IS_TAKEN: Message =
     Message::new("is taken on this Instance by another claim", "choose another role");
-/// A database on the server is still kept for a claim that is gone or going.
+/// A database on the server is still held for a deleted or terminating claim.
 pub const DATABASE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another name or have that one deleted");
-/// A role on the server is still kept for a claim that is gone or going.
+/// A role on the server is still held for a deleted or terminating claim.
 pub const ROLE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another role or have that one deleted");
-/// A credential's place is somebody else's.
+/// A credential's location belongs to another claim.
 pub const CREDENTIAL_IS_TAKEN: Message =
-    Message::new("is the place of another Database's credential", "each needs its own");
-/// A Secret is delivered to somebody else.
+    Message::new("is the location of another Database's credential", "each needs its own");
+/// A Secret is delivered to another Tenant.
 pub const SECRET_IS_TAKEN: Message =
     Message::new("is delivered to another Tenant in this namespace", "set another secretName");
 /// Instance and Tenant give a name that two others already give.
 pub const DELIVERY_IS_TAKEN: Message =
     Message::new("is taken in this namespace by another Tenant", "rename this one");
-/// The database that an Instance is to connect to is somebody's.
+/// The database that an Instance is to connect to belongs to a claim.
 pub const OWN_DATABASE_IS_TAKEN: Message =
     Message::new("is the database of a claim on this Instance", "connect to another one");
 /// A name is the database that the administrator connects to.

@@ -1,4 +1,4 @@
-//! The rules of a `PostgreSQLInstance`: all of them judge one field.
+//! The rules of a `PostgreSQLInstance`: each validates one field.
 
 use kube::core::Rule;
 

@@ -1,11 +1,12 @@
-//! The CEL rules of the database kinds, as they stand in the definitions.
+//! The CEL rules of the database kinds, as they appear in the CRDs.
 //!
 //! Three demands hold for each of them, because the API server applies rules to every write, also of labels, status
 //! and finalizers, and also to objects that were stored before the rule:
 //!
 //! - It never raises an error. An error is not forgiven on an unchanged object, and would keep it from losing its last
 //!   finalizer. So fields are read with `.?`, and nothing is converted, indexed or parsed.
-//! - It sits on the field that it judges, or compares old and new, or spares what was already stored (`optionalOldSelf`).
+//! - It sits on the field that it validates, or compares old and new, or spares what was already stored
+//! (`optionalOldSelf`).
 //! - Its message says what to write instead, and never needs a number made into text, which costs too much.
 //!
 //! `SecretContract` has no rules here: all that its schema cannot say comes from the webhook in one answer.

@@ -94,7 +94,7 @@ pub fn secret_name_is_frozen() -> Rule {
 }
 
 /// An extension that was installed stays in `spec.extensions`. One that was removed before it was installed, and is in
-/// `status` since, must not block the object: so only what the stored `spec` still holds is judged.
+/// `status` since, must not block the object: so only what the stored `spec` still holds is validated.
 pub fn installed_extensions_stay() -> Rule {
     const INSTALLED: &str = "e in oldSelf.status.installedExtensions";
     const WANTED: &str = "has(self.spec) && has(self.spec.extensions) && e in self.spec.extensions";

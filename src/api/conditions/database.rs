@@ -1,17 +1,15 @@
-//! The words in the status of the three PostgreSQL kinds: condition types and reasons.
+//! The condition types and reasons of the three PostgreSQL kinds.
 
 use crate::api::words::closed_words;
 
 closed_words! {
     /// The conditions of `PostgreSQLInstance`, `PostgreSQLDatabase` and `PostgreSQLTenant`.
     pub enum DatabaseCondition {
-        /// Instance: True when the server was reached, identified, and grants the rights that are needed.
-        /// Database: True when the database was verified and is free to be bound, or is bound and verified.
-        /// Tenant: True when the credential was delivered and tried. False: the reason says what stands in the way.
-        /// Unknown: it could not be found out.
+        /// Instance: True when the server was reached, identified, and grants the required privileges. Database: True when
+        /// the database was verified and is free to be bound, or is bound and verified. Tenant: True when the credential
+        /// was verified and delivered. False: the reason names the blocker. Unknown: it could not be determined.
         Ready,
-        /// Tenant: False while the server of the database does not answer. Ready says then what was last proven: a credential
-        /// that was delivered and tried stays so.
+        /// Tenant: False while the server of the database is unreachable. Ready then keeps its last verified value.
         ServerReachable,
     }
 }
@@ -19,94 +17,97 @@ closed_words! {
 closed_words! {
     /// The reasons of an Instance's Ready: a closed list.
     pub enum InstanceReason {
-        /// False: no connection to the server has confirmed anything yet.
+        /// False: the controller has not inspected the server yet.
         ServerNotObserved => "wait a moment; if this stays, check that the controller is running",
-        /// True: the server was reached, identified, and grants the rights that are needed.
+        /// True: the server was reached, identified, and grants the required privileges.
         Ready,
         /// False: the Secret with the administrator's credential does not exist, or lacks a key that the Instance names.
         CredentialNotFound
             => "create the Secret, or correct spec.adminCredentialRef, as the message says",
         /// False: the server does not accept the administrator's name and password.
         CredentialRefused
-            => "correct the administrator's name and password in the Secret; it is tried again at once",
-        /// False: nothing at the endpoint answers as a server that can be used: the address or port is wrong, or the server is
-        /// down, starting, full, or too slow.
+            => "correct the administrator's name and password in the Secret; the controller retries at once",
+        /// False: no usable server answers at the endpoint: the address or port is wrong, or the server is down, starting,
+        /// full, or too slow.
         ServerUnreachable
-            => "check that the server runs at spec.endpoint and the controller may reach it; it is tried again by itself",
-        /// False: the server offers no TLS, its certificate does not fit, or it asks for the password in clear text.
+            => "check that the server runs at spec.endpoint and the controller may reach it; the controller retries automatically",
+        /// False: the server offers no TLS, its certificate cannot be verified, or it asks for the password in clear text.
         ConnectionNotSecure
-            => "correct the server's certificate or the authorities in the Secret, as the message says",
-        /// False: the administrator lacks rights that are needed; the message prints the statement that grants them.
+            => "correct the server's certificate or the CA in the Secret, as the message says",
+        /// False: the administrator lacks required privileges; the message prints the statement that grants them.
         RightsMissing => "run the statement in the message as the server's superuser",
-        /// False: the server takes no changes: it is a standby, or was made read-only.
+        /// False: the server accepts no writes: it is a standby, or was made read-only.
         ServerReadOnly => "point spec.endpoint at the primary server",
         /// False: the server is older than PostgreSQL 14.
         VersionNotSupported => "use a server of PostgreSQL 14 or newer",
-        /// False: another server than the one on record answers at the endpoint. Nothing on it is trusted until a person
-        /// confirms; the message prints the command.
+        /// False: a different server than the recorded one answers at the endpoint. Nothing on it is trusted until an
+        /// administrator confirms it; the message prints the command.
         InstanceIdentityChanged
             => "find out which server answers at the endpoint; if it is the right one, run the command in the message",
         /// False: the Instance is being deleted but is still in use; the message lists by what.
         DeletionBlocked => "delete what the message lists first",
-        /// False: the stored spec breaks a rule that admission would refuse today. Nothing is done until it is mended.
+        /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
+        /// fixed.
         InvalidSpec
-            => "correct the fields that are named; covenant check finds all faults before they are applied",
+            => "correct the fields that are named; covenant check finds all errors before they are applied",
     }
 }
 
 closed_words! {
     /// The reasons of a Database's Ready: a closed list.
     pub enum DatabaseReason {
-        /// False: no connection to the server has confirmed the database yet.
-        ServerNotObserved => "wait a moment; if this stays, look at its Instance",
+        /// False: the controller has not verified the database on the server yet.
+        ServerNotObserved => "wait a moment; if this stays, check its Instance",
         /// True: the database was verified and is free to be bound by a tenant.
         Available,
         /// True: the database is bound to the tenant in `spec.tenantRef` and was verified.
         Bound,
-        /// False: the database, its role and its credential are being made or checked.
-        Provisioning => "wait a moment; it goes on by itself",
-        /// False: the server cannot be used now; the Instance says why. It is tried again by itself.
-        ServerUnreachable => "look at its Instance, which says what is wrong with the server",
-        /// False: the database or its role, which existed before, is gone from the server. Nothing is made in its place.
+        /// False: the database, its role and its credential are being created or verified.
+        Provisioning => "wait a moment; provisioning continues automatically",
+        /// False: the server cannot be used now; the Instance says why. The controller retries automatically.
+        ServerUnreachable => "check its Instance, which says what is wrong with the server",
+        /// False: the database or its role, which existed before, is gone from the server. It is not recreated.
         DatabaseLost => "restore the database on the server, or give it up as the message says",
-        /// False: the stored credential of the role is gone. It is never made anew by itself; the message prints the command.
+        /// False: the stored credential of the role is gone. It is never replaced automatically; the message prints the
+        /// command.
         CredentialLost
             => "restore the credential, or ask for a new password with the command in the message",
-        /// False: the role does not accept the stored password: somebody has changed it, or the role may not log in. The password
-        /// is never set by itself; the message prints the command.
+        /// False: the role does not accept the stored password: it was changed on the server, or the role may not log in.
+        /// The password is never reset automatically; the message prints the command.
         CredentialRefused
             => "restore the credential, or ask for a new password with the command in the message",
-        /// False: the credential cannot be read or written where it is kept: OpenBao is sealed or down, or a right is missing.
-        /// A Secret that was delivered goes on working.
-        CredentialStoreFailed => "correct what the message names; it is tried again by itself",
-        /// False: what is to be imported is not as it must be; the message lists everything that differs.
-        ImportRefused => "correct what the message lists; it is looked at again by itself",
-        /// False: its tenant is going; the release is recorded but not complete.
+        /// False: the credential cannot be read or written in its store: OpenBao is sealed or down, or a permission is
+        /// missing. A Secret that was delivered keeps working.
+        CredentialStoreFailed => "correct what the message names; the controller retries automatically",
+        /// False: the database, role or credential to import does not meet the requirements; the message lists every
+        /// problem.
+        ImportRefused => "correct what the message lists; the controller checks again automatically",
+        /// False: its tenant is being deleted; the release is recorded but not complete.
         Releasing => "wait until its Tenant is gone",
-        /// False: the tenant is gone and the database was kept. It is not bound again until an administrator re-opens
+        /// False: the tenant is gone and the database was retained. It is not bound again until an administrator re-opens
         /// it; the message prints the command.
         Released
-            => "re-open it with the command in the message (for the verb reopen), or delete it; with reclaimPolicy Retain, its data \
+            => "re-open it with the command in the message (needs the verb reopen), or delete it; with reclaimPolicy Retain, its data \
                 and names stay on the server",
-        /// False: somebody else has the same database or role, or the binding was changed past the rules. A person has
-        /// to decide; the message says what is sure and what is not.
+        /// False: another owner has the same database or role, or the binding was changed while bypassing admission. An
+        /// administrator must decide; the message says what is known.
         Conflict
-            => "decide who the database belongs to; the message says what is sure, what is not and what to check",
-        /// False: the Database is being deleted, but what is on the server is not what the record says. Nothing is
-        /// dropped.
+            => "decide who the database belongs to; the message says what is known and what to check",
+        /// False: the Database is being deleted, but the server does not match the recorded identity. Nothing is dropped.
         ConflictOnDelete
             => "compare what the message says with the server, and correct the record; nothing is dropped until then",
         /// False: the Database is being deleted but is in use; the message says by what.
         DeletionBlocked => "delete what the message names first",
         /// False: the Instance that `spec.instanceRef` names does not exist.
         InstanceNotFound => "create the Instance that spec.instanceRef names, or correct the name",
-        /// False: the Instance of that name is not the one that was observed before. Nothing is trusted until a person
-        /// confirms.
+        /// False: the Instance of that name is not the one that was observed before. Nothing is trusted until an
+        /// administrator confirms it.
         InstanceIdentityChanged
             => "find out which server this is; the message, or that of the Instance, says how to confirm it",
-        /// False: the stored spec breaks a rule that admission would refuse today. Nothing is done until it is mended.
+        /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
+        /// fixed.
         InvalidSpec
-            => "correct the fields that are named; covenant check finds all faults before they are applied",
+            => "correct the fields that are named; covenant check finds all errors before they are applied",
     }
 }
 
@@ -115,18 +116,20 @@ closed_words! {
     pub enum TenantReason {
         /// True: the credential was tried and is delivered in the Secret that `status.secretName` names.
         Ready,
-        /// False: both sides have recorded the binding; the database is being made or checked, and delivery is still to come.
+        /// False: both sides have recorded the binding; the database is being created or verified, and delivery is still to
+        /// come.
         BindingComplete
-            => "wait a moment; if this stays, ask the platform team to look at the Database",
+            => "wait a moment; if this stays, ask the platform team to check the Database",
         /// False: the binding has begun and is not recorded on both sides yet.
-        Binding => "wait a moment; binding goes on by itself",
+        Binding => "wait a moment; binding continues automatically",
         /// False: the Instance that the tenant asks for does not exist.
         InstanceNotFound
             => "correct the name of the Instance in spec, or ask the platform team to create it",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting => "choose another Instance, or ask the platform team",
-        /// False: the Database that the tenant asks for is bound to somebody else; or the name of the database or role that it
-        /// asks for is taken, perhaps by a Database that was kept when its tenant went; or the records contradict each other.
+        /// False: the Database that the tenant asks for is bound to another tenant; or the name of the database or role
+        /// that it asks for is taken, perhaps by a Database that was retained when its tenant was deleted; or the records
+        /// contradict each other.
         Conflict
             => "choose another database, or ask the platform team to settle it; the message says what is known",
         /// False: the Database that the tenant asks for cannot be bound now: it does not exist, is not verified, or is
@@ -138,32 +141,34 @@ closed_words! {
         /// False: the database that the tenant was bound to is gone. A new one of the same name is not adopted.
         DatabaseLost
             => "ask the platform team to restore the database, or give it up as the message says",
-        /// False: the database could not be made or checked; the message says why.
+        /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed
-            => "do what the message says, or ask the platform team to look at the Database",
-        /// False: the database does not accept the delivered password any more: somebody has changed it.
+            => "do what the message says, or ask the platform team to check the Database",
+        /// False: the database does not accept the delivered password any more: it was changed on the server.
         CredentialRefused
-            => "ask the platform team for a new password; who has changed it can also set the one in the Secret",
+            => "ask the platform team for a new password, or set the role's password back to the one in the Secret",
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
-        /// False: a Secret of the name to deliver exists and was not made for this tenant. It is left alone.
+        /// False: a Secret of the name to deliver exists and was not created for this tenant. It is not modified.
         SecretNameTaken => "delete or rename the Secret that is in the way, if nobody needs it",
-        /// False: the External Secrets Operator has not written the present credential into the Secret yet.
+        /// False: the External Secrets Operator has not written the current credential into the Secret yet.
         DeliveryPending => "wait a moment; if this stays, ask the platform team whether the operator runs",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.
         DeliveryFailed
-            => "correct what the message names, such as a quota; it is tried again by itself",
+            => "correct what the message names, such as a quota; the controller retries automatically",
         /// False: the Instance behind the bound Database is not the one that was observed before.
         InstanceIdentityChanged => "ask the platform team to confirm the Instance",
         /// False: a quota, a policy or the webhook definitely refused the binding. The tenant can be edited again.
         AdmissionDenied => "change what the message names; the spec can be edited again",
-        /// False: the binding could not be admitted for now, because something did not answer. It is tried again.
+        /// False: the binding could not be admitted for now, because an admission webhook did not answer. The controller
+        /// retries.
         AdmissionUnavailable
-            => "it is tried again by itself; if this stays, ask the platform team to look at the webhook",
-        /// False: the stored spec breaks a rule that admission would refuse today. Nothing is done until it is mended.
+            => "the controller retries automatically; if this stays, ask the platform team to check the webhook",
+        /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
+        /// fixed.
         InvalidSpec
-            => "correct the fields that are named; covenant check finds all faults before they are applied",
+            => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// False: the tenant is being deleted; its delivery is removed and its database released first.
         Releasing => "wait until its database is released; then it is gone",
     }

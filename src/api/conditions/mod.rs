@@ -70,7 +70,7 @@ pub struct Condition {
     /// True, False, or Unknown when it could not be decided. Only a condition of the current generation counts.
     #[serde(default)]
     pub status: ConditionStatus,
-    /// The generation of the object that this condition was judged for.
+    /// The generation of the object that this condition was evaluated for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,

@@ -14,7 +14,7 @@ use super::cel::database as rules;
 use super::conditions::Condition;
 use super::refs::{InstanceRef, TenantIdentity, TenantRef};
 
-/// Which database is meant, where it comes from, who has it, and what becomes of it.
+/// The database on the server, its source, its Tenant and its reclaim policy.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -29,8 +29,8 @@ use super::refs::{InstanceRef, TenantIdentity, TenantRef};
     selectable = ".spec.tenantRef.uid",
     selectable = ".spec.instanceRef.name",
     doc = "A database on a PostgreSQLInstance with its one login role, managed by the platform. It belongs to no \
-           namespace and is bound to at most one PostgreSQLTenant. Covenant makes one for a Tenant that asks for a \
-           new database; an administrator makes one to import a database that exists.",
+           namespace and is bound to at most one PostgreSQLTenant. Covenant creates one for a Tenant that asks for a \
+           new database; an administrator creates one to import an existing database.",
     validation = rules::database_is_frozen(),
     validation = rules::login_role_is_frozen(),
     validation = rules::source_is_frozen(),
@@ -57,52 +57,53 @@ use super::refs::{InstanceRef, TenantIdentity, TenantRef};
     validation = rules::tenant_is_set_or_removed_whole()
 )]
 pub struct PostgreSQLDatabaseSpec {
-    /// The Instance that the database is on. Required, and immutable from creation on.
+    /// The Instance that the database is on. Required and immutable.
     #[x_kube(validation = rules::instance_is_immutable())]
     pub instance_ref: InstanceRef,
-    /// Name of the database on the server. Required; a lower-case letter, then up to 62 lower-case letters, digits and
-    /// `_`; not one of the server's own databases. Fixed once the database was observed or bound.
+    /// Name of the database on the server. Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
+    /// not postgres, template0 or template1. Immutable once the database was observed or bound.
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::database_not_reserved())]
     pub database: String,
-    /// Name on the server of the one role that owns the database and logs in to it. Required; a lower-case letter, then
-    /// up to 62 lower-case letters, digits and `_`; not reserved by PostgreSQL. Fixed once the database was observed or
+    /// Name on the server of the one role that owns the database and logs in to it. Required; a lower-case letter, then up
+    /// to 62 lower-case letters, digits and `_`; not reserved by PostgreSQL. Immutable once the database was observed or
     /// bound.
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::role_not_reserved())]
     pub login_role: String,
-    /// Provision: Covenant makes database, role and credential. Import: all three exist and are only checked. Required:
-    /// that something of the same name exists is never taken as leave to use it. Fixed once the database was observed or
-    /// bound.
+    /// Provision: Covenant creates the database, the role and the credential. Import: all three exist, and Covenant only
+    /// verifies them. Required: an existing database of the same name is never adopted implicitly. Immutable once the
+    /// database was observed or bound.
     #[schemars(extend("enum" = Source::VALUES))]
     pub source: String,
-    /// Where the credential of an imported database is kept. Required with source Import, forbidden with Provision.
-    /// Fixed once the database was observed or bound.
+    /// Where the credential of an imported database is stored. Required with source Import, forbidden with Provision.
+    /// Immutable once the database was observed or bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub credential_ref: Option<CredentialRef>,
-    /// What becomes of the database when its Tenant is deleted. Retain: it is kept and marked Released. Delete: it is
-    /// dropped; setting this is the leave to do so. Default: Retain. May be changed until the release begins.
+    /// What happens to the database when its Tenant is deleted. Retain: the database stays and becomes Released. Delete:
+    /// Covenant drops the database and its data. Default: Retain. Can be changed until the release begins.
     #[serde(default = "default_reclaim_policy")]
     #[schemars(extend("enum" = ReclaimPolicy::VALUES))]
     pub reclaim_policy: String,
-    /// The Tenant that the database is bound to, written by Covenant. It is set whole where there is none, and removed
-    /// whole to re-open a released database, which takes the right `reopen`; it is never changed. Omitted: not bound.
+    /// The Tenant that the database is bound to, written by Covenant. It can be set or removed, but not modified. Removing
+    /// it re-opens a Released database and requires the verb `reopen`. Omitted: not bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant_ref: Option<TenantRef>,
 }
 
-/// Where an existing credential is kept, with the keys `username` and `password`: in a Secret in the namespace
+/// Where an existing credential is stored, with the keys `username` and `password`: in a Secret in the namespace
 /// covenant-credentials, or in OpenBao or Vault.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CredentialRef {
     /// The store: `kubernetes` for Secrets in the namespace covenant-credentials, else the mount of a KV version 2 engine
-    /// in OpenBao. No slashes at its ends. Required; at most 128 characters. The installation may allow only some mounts and paths.
+    /// in OpenBao. No leading or trailing slash. Required; at most 128 characters. The installation may allow only some
+    /// mounts and paths.
     #[schemars(length(min = 1, max = 128))]
     #[x_kube(validation = rules::segments_are_plain(), validation = rules::characters_are_plain())]
     pub mount: String,
-    /// The place in the store: with mount `kubernetes`, the name of the Secret. No slashes at its ends, and no `data/` in
-    /// front. Required; at most 512 characters.
+    /// The path in the store: with mount `kubernetes`, the name of the Secret. No leading or trailing slash, and no `data/`
+    /// prefix. Required; at most 512 characters.
     #[schemars(length(min = 1, max = 512))]
     #[x_kube(
         validation = rules::segments_are_plain(),
@@ -116,16 +117,15 @@ fn default_reclaim_policy() -> String {
     ReclaimPolicy::Retain.as_str().to_owned()
 }
 
-/// What is known of the database and of its binding, written by Covenant alone.
+/// Observed state of the database and its binding. Only Covenant writes it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PostgreSQLDatabaseStatus {
-    /// The generation of the Database that the rest of the status is about. A deletion raises the Database's own.
+    /// The generation of the Database that this status describes. A deletion increments metadata.generation too.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
-    /// How far things are: Pending, Validating, Available, Bound, Releasing, Released or Deleting. For the eye; it
-    /// grants nothing.
+    /// Current phase: Pending, Validating, Available, Bound, Releasing, Released or Deleting. Informational only.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,
@@ -133,32 +133,33 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(rename = "instanceUID", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 128))]
     pub instance_uid: Option<String>,
-    /// The Tenant on record as having the database.
+    /// The Tenant that the controller has recorded as bound to the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant_ref: Option<TenantIdentity>,
-    /// The Tenant on record, as namespace/name, for the eye.
+    /// The recorded Tenant as namespace/name, for display.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 317))]
     pub tenant: Option<String>,
-    /// Evidence that work on the server or in the credential store was begun. Without it nothing there is ever removed.
+    /// Set before Covenant first writes to the server or the credential store. Without it, Covenant removes nothing there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<Attempt>,
-    /// What identifies the database on its server since it was first seen whole. What has the same name and another identity is
-    /// not this database.
+    /// The identity of the database on its server, recorded when it was first verified. A database with the same name and
+    /// another identity is not trusted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identity: Option<ServerIdentity>,
-    /// The value of the annotation `database.ayatori.ddupan.top/rotate` that the present password answers.
+    /// The value of the annotation `database.ayatori.ddupan.top/rotate` for which the current password was set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
-    /// The entry in OpenBao that holds the credential; absent if it is kept in the cluster. It carries no password and no token.
+    /// The entry in OpenBao that holds the credential; absent if it is stored in the cluster. It contains no password and
+    /// no token.
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
-    /// The record of the release that is under way or complete. Present until the database is re-opened.
+    /// The release that is in progress or complete. Present until the database is re-opened.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<Release>,
-    /// The record of the last release, kept when the database was re-opened.
+    /// The previous release, saved when the database was re-opened.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_release: Option<Release>,
     /// Ready says whether the database was verified, and is free or bound.
@@ -169,21 +170,21 @@ pub struct PostgreSQLDatabaseStatus {
     pub conditions: Vec<Condition>,
 }
 
-/// Evidence that work outside Kubernetes was begun.
+/// Records that provisioning has started.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Attempt {
-    /// When the first work outside Kubernetes was about to begin.
+    /// When provisioning started.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub started_at: Option<String>,
 }
 
-/// What identifies a database on its server: a name can be given again, these numbers cannot.
+/// What identifies a database on its server: a name can be reused, these numbers cannot.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ServerIdentity {
-    /// The system identifier of the server; empty where the server does not tell it.
+    /// The system identifier of the server; empty where the server does not report it.
     #[schemars(length(max = 64))]
     pub system_identifier: String,
     /// The OID of the database.
@@ -196,11 +197,11 @@ pub struct ServerIdentity {
     pub role_oid: i64,
 }
 
-/// The record of a release: who had the database and what was decided when it was given back.
+/// A release: the Tenant that had the database, and the reclaim policy that applied.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Release {
-    /// The reclaim policy in force when the release began. A later change of the spec does not act on it.
+    /// The reclaim policy in force when the release began. A later change of the spec has no effect on the release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub policy: Option<String>,
@@ -211,7 +212,7 @@ pub struct Release {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub released_at: Option<String>,
-    /// Whether the binding had been recorded on both sides. A half-made binding leaves nothing behind.
+    /// Whether the binding had been recorded on both sides. An incomplete binding leaves nothing behind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
 }

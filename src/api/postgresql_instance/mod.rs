@@ -43,15 +43,15 @@ use super::conditions::Condition;
     )
 )]
 pub struct PostgreSQLInstanceSpec {
-    /// Where the server listens and how its identity is checked. Required. A change makes earlier observations void; it
-    /// moves no data.
+    /// Where the server listens and how its identity is verified. Required. After a change the server is inspected again;
+    /// no data is moved.
     pub endpoint: Endpoint,
-    /// The Secret with the credential of the managing role, in the namespace of the Covenant controller. Required. The
-    /// server is connected to anew when it changes; without it Ready is False.
+    /// The Secret with the administrator's credential, in the namespace of the Covenant controller. Required. The
+    /// controller reconnects when it changes; without it Ready is False.
     pub admin_credential_ref: AdminCredentialRef,
 }
 
-/// Where the server listens and how its identity is checked.
+/// Where the server listens and how its identity is verified.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Endpoint {
@@ -60,7 +60,7 @@ pub struct Endpoint {
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = rules::host_is_a_dns_name(), validation = rules::host_is_not_an_address())]
     pub host: String,
-    /// The one IPv4 or IPv6 address to connect to; host is not looked up. Required. With verify-full the server's
+    /// The one IPv4 or IPv6 address to connect to; host is not resolved. Required. With verify-full the server's
     /// certificate must cover it as an IP address.
     #[schemars(length(min = 1, max = 64))]
     #[x_kube(validation = rules::hostaddr_is_an_address())]
@@ -74,15 +74,15 @@ pub struct Endpoint {
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = rules::database_fits_the_server())]
     pub database: String,
-    /// How the connection is protected: disable (no TLS), require (TLS, but any certificate is accepted), verify-ca
-    /// (the certificate must be signed by a known authority), or verify-full (it must also cover both host and
-    /// hostaddr). A warning is given for disable and require. Default: verify-full.
+    /// How the connection is protected: disable (no TLS), require (TLS, but any certificate is accepted), verify-ca (the
+    /// certificate must be signed by a trusted CA), or verify-full (it must also cover both host and hostaddr). A warning
+    /// is given for disable and require. Default: verify-full.
     #[serde(default = "default_ssl_mode")]
     #[schemars(extend("enum" = SslMode::VALUES))]
     pub ssl_mode: String,
 }
 
-/// The Secret with the managing role's credential.
+/// The Secret with the administrator's credential.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AdminCredentialRef {
@@ -101,8 +101,8 @@ pub struct AdminCredentialRef {
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::secret_key())]
     pub password_key: String,
-    /// The key of the Secret that holds the certificates of the authorities that may sign the server's, in PEM. At most
-    /// 253 characters. Omitted: `ca.crt` if the Secret has it, else the authorities of the system.
+    /// The key of the Secret that holds the CA certificates for verifying the server, in PEM. At most 253 characters.
+    /// Omitted: `ca.crt` if the Secret has it, else the public root CAs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::secret_key())]
@@ -129,15 +129,15 @@ fn default_password_key() -> String {
     effective::DEFAULT_PASSWORD_KEY.to_owned()
 }
 
-/// What is known of the server, written by Covenant alone.
+/// Observed state of the server. Only Covenant writes it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PostgreSQLInstanceStatus {
-    /// The generation of the Instance that the rest of the status is about.
+    /// The generation of the Instance that this status describes.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
-    /// How far things are: Pending, Validating, Ready or Deleting. For the eye; only the condition Ready counts.
+    /// Current phase: Pending, Validating, Ready or Deleting. Informational only; rely on the condition Ready.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,
@@ -145,8 +145,7 @@ pub struct PostgreSQLInstanceStatus {
     #[serde(rename = "postgresqlVersion", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 128))]
     pub postgresql_version: Option<String>,
-    /// The identity of the server's data, compared at each connection: another server at the same address is not
-    /// trusted.
+    /// The system identifier of the server, compared at each connection: another server at the same address is not trusted.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 64))]
     pub system_identifier: Option<String>,
@@ -154,7 +153,7 @@ pub struct PostgreSQLInstanceStatus {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 512), extend("x-kubernetes-list-type" = "atomic"))]
     pub available_extensions: Vec<AvailableExtension>,
-    /// Ready says whether the server was reached, identified, and grants the rights that are needed.
+    /// Ready says whether the server was reached, identified, and grants the required privileges.
     #[schemars(
         length(max = 16),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])

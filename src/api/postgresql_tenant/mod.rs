@@ -34,7 +34,7 @@ const EXTENSIONS: usize = 64;
     selectable = ".status.databaseRef.uid",
     doc = "A team's claim for a PostgreSQL database, either a new one on a PostgreSQLInstance or an existing \
            PostgreSQLDatabase. Once bound, its credential is delivered as a Secret in the claim's namespace. \
-           Deleting the claim gives the database back; whether it is kept is decided by the platform.",
+           Deleting the claim releases the database; the Database's reclaim policy decides whether it is dropped.",
     validation = rules::default_database_fits(),
     validation = rules::default_login_role_fits(),
     validation = rules::delivery_name_fits(),
@@ -56,11 +56,11 @@ const EXTENSIONS: usize = 64;
 )]
 #[x_kube(validation = rules::not_both_sources(), validation = rules::one_source())]
 pub struct PostgreSQLTenantSpec {
-    /// Asks for a new database. Exactly one of provision and databaseRef must be set; fixed once binding has begun.
+    /// Asks for a new database. Exactly one of provision and databaseRef must be set; immutable once binding has begun.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provision: Option<Provision>,
     /// Asks for an existing PostgreSQLDatabase that is Available; the Instance is that of the Database. Exactly one of
-    /// provision and databaseRef must be set; fixed once binding has begun.
+    /// provision and databaseRef must be set; immutable once binding has begun.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub database_ref: Option<DatabaseRef>,
     /// The extensions to install in the database, as PostgreSQL names them; at most 64, each once. Omitted: none. More
@@ -73,53 +73,53 @@ pub struct PostgreSQLTenantSpec {
         transform = rules::extensions_are_names
     )]
     pub extensions: Vec<String>,
-    /// Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at most 253 characters, unique among
-    /// the Tenants of the namespace. Omitted: `<instance>-<tenant>-postgresql`. Fixed once binding has begun.
+    /// Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at most 253 characters, unique among the
+    /// Tenants of the namespace. Omitted: `<instance>-<tenant>-postgresql`. Immutable once binding has begun.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("Secret"))]
     pub secret_name: Option<String>,
 }
 
-/// A database to be made for the Tenant.
+/// A database to create for the Tenant.
 #[derive(Clone, Debug, Default, Deserialize, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Provision {
-    /// The Instance to make the database on. Required. Its name and the Tenant's may have 241 characters together.
+    /// The Instance to create the database on. Required. Its name and the Tenant's may have 241 characters together.
     pub instance_ref: InstanceRef,
-    /// Name of the database on the server; a lower-case letter, then up to 62 lower-case letters, digits and `_`; not one
-    /// of the server's own databases. Omitted: the Tenant's name, which must then fit; nothing is replaced in it.
+    /// Name of the database on the server; a lower-case letter, then up to 62 lower-case letters, digits and `_`; not
+    /// postgres, template0 or template1. Omitted: the Tenant's name, unchanged, which must then meet these rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::database_not_reserved())]
     pub database: Option<String>,
     /// Name on the server of the role that owns the database and logs in to it; a lower-case letter, then up to 62
-    /// lower-case letters, digits and `_`; not reserved by PostgreSQL. Omitted: the Tenant's name, which must then fit;
-    /// nothing is replaced in it.
+    /// lower-case letters, digits and `_`; not reserved by PostgreSQL. Omitted: the Tenant's name, unchanged, which must
+    /// then meet these rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::role_not_reserved())]
     pub login_role: Option<String>,
 }
 
-/// What is known of the binding and of the delivery, written by Covenant alone.
+/// Observed state of the binding and the delivered Secret. Only Covenant writes it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PostgreSQLTenantStatus {
-    /// The generation of the Tenant that the rest of the status is about. A deletion raises the Tenant's own.
+    /// The generation of the Tenant that this status describes. A deletion increments metadata.generation too.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
-    /// How far things are: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost. From Binding on the target
-    /// is fixed.
+    /// Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost. From Binding on, only
+    /// spec.extensions can be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,
-    /// Name of the database on the server, as it was fixed when binding began.
+    /// Name of the database on the server, recorded when binding began.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub database: Option<String>,
-    /// Name of the login role on the server, as it was fixed when binding began.
+    /// Name of the login role on the server, recorded when binding began.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub login_role: Option<String>,
@@ -133,7 +133,7 @@ pub struct PostgreSQLTenantStatus {
     /// The delivered Secret in the form of the Service Binding specification, so that a ServiceBinding can name the Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub binding: Option<DeliveredSecret>,
-    /// Where the credential is kept in the credential store. It carries no password and no token.
+    /// The URL of the credential in the credential store. It contains no password and no token.
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
@@ -145,7 +145,7 @@ pub struct PostgreSQLTenantStatus {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub installed_extensions: Vec<String>,
-    /// Ready says whether the credential was delivered and tried.
+    /// Ready says whether the credential was verified and delivered.
     #[schemars(
         length(max = 16),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])

@@ -131,7 +131,7 @@ fn targets_are_frozen_from_phase_binding_on() {
         (
             json!({"spec": {"provision": {"database": "other"}}}),
             "spec.provision: Forbidden: cannot be changed once binding has begun: a Tenant never moves to another database; \
-             make a new Tenant instead",
+             create a new Tenant instead",
         ),
         (
             json!({"spec": {"secretName": "other"}}),

@@ -93,7 +93,7 @@ fn what_is_delivered_has_one_owner_and_a_credential_one_database() {
     let of_existing = format!("spec.secretName: Duplicate value: \"main-legacy-postgresql\": {secret}");
     let same_name =
         format!("spec.provision.instanceRef.name: Duplicate value: \"main-a-b-postgresql\": {delivery}");
-    let place = "spec.credentialRef.path: Duplicate value: \"team/imported\": is the place of another \
+    let place = "spec.credentialRef.path: Duplicate value: \"team/imported\": is the location of another \
                  Database's credential; each needs its own";
     all_are_refused(
         &cluster,

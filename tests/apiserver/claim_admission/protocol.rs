@@ -199,7 +199,7 @@ fn a_credential_location_belongs_to_one_database() {
     };
     let owner = import("h07-owner", "kv", "team/orders");
     cluster.create(&owner).success();
-    let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the place of another Database's credential; each \
+    let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the location of another Database's credential; each \
                 needs its own";
     let thief = import("h07-thief", "kv", "team/orders");
     let printed = refused("an import of another one's credential", || cluster.rehearse(&thief));
