@@ -50,6 +50,12 @@ impl From<&str> for Message {
     }
 }
 
+impl From<&String> for Message {
+    fn from(remedy: &String) -> Self {
+        remedy.clone().into()
+    }
+}
+
 impl From<Message> for String {
     fn from(message: Message) -> Self {
         message.to_string()

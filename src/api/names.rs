@@ -81,6 +81,13 @@ pub const SECRET_CHANGED_ANNOTATION: &str = "secrets.codepop.tech/secret-changed
 /// Secret that holds the key of the fingerprints in the status of contracts.
 pub const FINGERPRINT_SECRET: &str = "covenant-fingerprint";
 
+/// Virtual verb on `postgresqldatabases`: may write `spec.tenantRef` where there is none.
+#[deprecated(note = "the admission policies check this verb; write \"bind\"")]
+pub const BIND_VERB: &str = "bind";
+/// Virtual verb on `postgresqldatabases`: may remove `spec.tenantRef` from a released database.
+#[deprecated(note = "the admission policies check this verb; write \"reopen\"")]
+pub const REOPEN_VERB: &str = "reopen";
+
 /// Annotation on a database's credential: the system identifier of the server that the database is on.
 pub const SYSTEM_IDENTIFIER_ANNOTATION: &str = "database.ayatori.ddupan.top/system-identifier";
 /// Annotation on a database's credential: the OID of the database.

@@ -103,9 +103,19 @@ fn every_kind_has_every_field() {
 #[test]
 fn every_object_is_installed_under_its_name() {
     for (overlay, objects) in released("objects") {
-        let today = installed(&format!("overlays/{overlay}"));
+        let today = installed(overlay);
         let today = today.iter().map(|object| format!("{}/{}", object.kind(), object.name())).collect();
         keeps(overlay, &objects, &today);
+    }
+}
+
+#[test]
+fn the_chart_has_every_value() {
+    let values = std::fs::read_to_string(manifests().join("chart/values.yaml")).unwrap();
+    let values: Value = serde_saphyr::from_str(&values).unwrap();
+    for key in &released("chart values")[""] {
+        let pointer = format!("/{}", key.replace('.', "/"));
+        assert!(values.pointer(&pointer).is_some(), "the chart has no {key} any more");
     }
 }
 

@@ -183,3 +183,23 @@ fn a_standby_forwards_or_is_named_as_the_cause() {
     proxy.forbid_forwarding();
     unavailable(bench.read(&store), "this standby does not forward requests");
 }
+
+#[test]
+fn the_entries_that_3bbf7ba_stored_are_read_whole() {
+    let released: serde_json::Value = serde_json::from_str(include_str!("3bbf7ba.json")).unwrap();
+    let bench = Bench::new(IN_MEMORY);
+    let store = bench.store(&[]);
+    for entry in ["entry", "entryDuringRotation"] {
+        let data = &released[entry]["data"];
+        let text = |key: &str| data[key].as_str().map(str::to_owned);
+        bench.vault.post(released["path"].as_str().unwrap(), &json!({"data": data}));
+        let stored = bench.runtime.block_on(store.read(&text("database-uid").unwrap()));
+        let credential = stored.unwrap().unwrap().credential;
+        assert_eq!(Some(credential.password), text("password").map(Password::new));
+        assert_eq!(credential.next, text("next-password").map(Password::new));
+        assert_eq!(credential.rotation, text("rotation-request"));
+        let system_identifier = text("system-identifier").unwrap();
+        let identity = ServerIdentity { system_identifier, database_oid: 16_540, role_oid: 16_539 };
+        assert_eq!(credential.evidence, Some(identity));
+    }
+}

@@ -2,6 +2,11 @@
 
 mod store;
 
+use std::collections::BTreeMap;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use covenant::api::names;
 use covenant::controlplane::ControlPlane;
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
@@ -46,7 +51,7 @@ impl Cluster {
     /// Finds what became of every row. Returns the custom resources: each as it was stored, and as it is now.
     #[track_caller]
     fn objects(&self) -> Vec<(Value, Value)> {
-        let kinds = "crd,namespaces,leases,secrets,deployments,secretcontracts,\
+        let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,pods,secretcontracts,\
                      postgresqlinstances,postgresqldatabases,postgresqltenants";
         let list: Value = serde_json::from_str(&self.kubectl(&["get", kinds, "-A", "-o", "json"])).unwrap();
         let objects = list["items"].as_array().unwrap();
@@ -58,11 +63,23 @@ impl Cluster {
         found.collect()
     }
 
+    /// The `data` of every Secret, by namespace and name.
+    fn secrets(&self) -> BTreeMap<String, Value> {
+        let list: Value =
+            serde_json::from_str(&self.kubectl(&["get", "secrets", "-A", "-o", "json"])).unwrap();
+        let entry = |secret: &Value| {
+            let [namespace, name] =
+                ["namespace", "name"].map(|key| secret["metadata"][key].as_str().unwrap());
+            (format!("{namespace}/{name}"), secret["data"].clone())
+        };
+        list["items"].as_array().unwrap().iter().map(entry).collect()
+    }
+
     /// Points every Instance at a server of the test: nobody may dial the addresses that were stored.
-    fn point_at(&self, server: &PostgreSql) {
-        let credential = json!({"username": server.administrator, "password": server.administrator_password,
-            "ca.crt": server.authority});
-        for (name, secret) in [("main", "main-admin"), ("spare", "spare-admin")] {
+    fn point_at(&self, main: &PostgreSql, spare: &PostgreSql) {
+        for (name, secret, server) in [("main", "main-admin", main), ("spare", "spare-admin", spare)] {
+            let credential = json!({"username": server.administrator, "password": server.administrator_password,
+                "ca.crt": server.authority});
             self.edit(&["secret", secret, "-n", "covenant-system"], &json!({"stringData": credential}));
             let spec = instance_spec(secret, server.port);
             self.edit(&["postgresqlinstance", name], &json!({"spec": spec}));
@@ -112,7 +129,7 @@ fn what_597d864_stored_opens_and_works_on() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
     let server = server(majors()[0]);
-    cluster.point_at(&server);
+    cluster.point_at(&server, &server);
 
     // The Lease of the former leader would only be waited for.
     let arguments = ["--leader-elect=false"];
@@ -144,6 +161,67 @@ fn what_597d864_stored_opens_and_works_on() {
         let same = |(stored, _): &&(Value, Value)| stored["metadata"]["uid"] == now["metadata"]["uid"];
         if let Some((stored, _)) = objects.iter().find(same) {
             assert_stands(stored, &now);
+        }
+    }
+}
+
+#[test]
+fn what_3bbf7ba_stored_opens_with_its_server_and_keeps_passwords_and_data() {
+    let cluster = Cluster::start(include_str!("3bbf7ba.jsonl"));
+    for (stored, now) in cluster.objects() {
+        assert_eq!(store::content(now), store::content(stored), "it is whole");
+    }
+    // The dump is of version 15. The server of the Instance `spare` never answered.
+    let (main, spare) = (server(*majors().last().unwrap()), server(majors()[0]));
+    main.psql("postgres", include_str!("3bbf7ba.sql")).success();
+    spare.stop().unwrap();
+    cluster.point_at(&main, &spare);
+    let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
+    let confirmed =
+        json!({"metadata": {"annotations": {names::CONFIRMED_SERVER_ANNOTATION: identifier.trim()}}});
+    cluster.edit(&["postgresqlinstance", "main"], &confirmed);
+    let secrets = cluster.secrets();
+
+    let arguments = ["--leader-elect=false"];
+    let controller = Controller::start_as(cluster.plane(), "covenant-controller", "released", &arguments);
+    let ready = |object: &Value| {
+        let conditions = object["status"]["conditions"].as_array()?;
+        Some(conditions.iter().find(|condition| condition["type"] == "Ready")?["reason"].clone())
+    };
+    let is_done = |(stored, now): &(Value, Value)| {
+        let is_checked = stored["kind"] != "SecretContract"
+            || now["status"]["lastCheckedTime"] != stored["status"]["lastCheckedTime"];
+        is_checked && now["status"]["phase"] == stored["status"]["phase"] && ready(now) == ready(stored)
+    };
+    let port = json!(STANDARD.encode(main.port.to_string()));
+    eventually("every delivered Secret has the new port", || {
+        (cluster.secrets().values().filter(|data| data["port"] == port).count() == 8).then_some(())
+    });
+    let objects = eventually("every object has the phase and the reason that it had", || {
+        Some(cluster.objects()).filter(|objects| objects.iter().all(is_done))
+    });
+    assert_eq!(controller.stop(), Some(0));
+
+    let secrets_now = cluster.secrets();
+    for (name, data) in &secrets {
+        assert_eq!(secrets_now[name]["password"], data["password"], "{name}");
+    }
+    for (stored, now) in &objects {
+        let bindings = ["/spec/tenantRef", "/status/tenantRef", "/status/databaseRef", "/status/instanceUID"];
+        for field in bindings.into_iter().chain(["/status/release", "/status/rotation"]) {
+            assert_eq!(now.pointer(field), stored.pointer(field), "{field} of {now:#}");
+        }
+        // The `uri` that this contract names has the port.
+        if stored["metadata"]["name"] != "checkout-database" {
+            let fingerprint = "/status/content/fingerprint";
+            assert_eq!(now.pointer(fingerprint), stored.pointer(fingerprint), "{now:#}");
+        }
+        if stored["status"]["secretName"].is_string() {
+            assert!(cluster.logs_in(now, &main), "{now:#}");
+        }
+        if stored["spec"]["instanceRef"]["name"] == "main" {
+            let database = stored["spec"]["database"].as_str().unwrap();
+            assert_eq!(main.psql(database, "TABLE marker").success().trim(), database);
         }
     }
 }

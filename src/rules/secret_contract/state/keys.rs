@@ -38,7 +38,7 @@ const VARIABLE_BYTES: usize = 128 << 10;
 /// The evaluation of one Secret's keys, and what it found.
 pub(super) struct Keys<'a> {
     evaluator: &'a Evaluator,
-    budget: Budget,
+    pub(super) budget: Budget,
     now: Timestamp,
     pub(super) missing: Vec<String>,
     pub(super) violations: Vec<Violation>,

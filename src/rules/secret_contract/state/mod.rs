@@ -3,6 +3,7 @@
 //! Each check has a file of its own. Texts are made from fixed words, the names of keys, rules and objects, and the
 //! bounds that the contract sets; never from anything that was read out of a Secret.
 
+mod deprecated;
 mod external_secret;
 mod keys;
 mod plausibility;
@@ -97,6 +98,16 @@ impl Evaluator {
 
     /// Judges a contract without errors of SHAPE.
     pub fn judge(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Report {
+        self.evaluate(contract, facts, now).0
+    }
+
+    /// The report, and the steps that its patterns have left.
+    fn evaluate(
+        &self,
+        contract: &EffectiveContract<'_>,
+        facts: &ContractFacts,
+        now: Timestamp,
+    ) -> (Report, u64) {
         let external_secret = external_secret::judge(contract, facts, now);
         let content = secret::content(contract, facts).ok();
         let permitted = content.filter(|secret| !self.is_denied(secret));
@@ -114,7 +125,7 @@ impl Evaluator {
         conditions.push((ContractCondition::Ready, ready::judge(contract.policy, &conditions)));
         let of = |condition, notes: Vec<String>| notes.into_iter().map(move |note| (condition, note));
         let changes = [rotation.next_change, external_secret.next_change, keys.next_change];
-        Report {
+        let report = Report {
             conditions,
             observed_secret: content.map(|secret| ObservedSecret {
                 name: secret.name.clone(),
@@ -130,7 +141,8 @@ impl Evaluator {
                 .chain(of(ContractCondition::WorkloadsConfigured, workloads.notes))
                 .collect(),
             next_change: changes.into_iter().flatten().min(),
-        }
+        };
+        (report, keys.budget.left())
     }
 }
 

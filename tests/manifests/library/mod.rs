@@ -1,0 +1,61 @@
+//! Every public function, constant, field and variant of the released library, with its type. This module stops compiling
+//! when one is removed or changes its type. Add to it at each release; never edit what it lists.
+#![allow(
+    dead_code,
+    clippy::type_complexity,
+    clippy::too_many_lines,
+    clippy::extra_unused_lifetimes,
+    reason = "the functions are lists of types, and only have to compile"
+)]
+
+macro_rules! signatures {
+    ($type:ty = $($function:path),+ $(,)?) => { $(let _: $type = $function;)+ };
+}
+
+macro_rules! constants {
+    ($type:ty => $($constant:path),+ $(,)?) => { $(let _: Option<$type> = Some($constant);)+ };
+}
+
+// Raw pointers, because a reference would also accept a type that only dereferences to the released one.
+macro_rules! fields {
+    ($owner:ty => $($name:ident: $type:ty),+ $(,)?) => {
+        let _ = |it: &$owner| { $(let _: *const $type = &raw const it.$name;)+ };
+    };
+}
+
+macro_rules! variants {
+    ($owner:ty => $($name:ident $(($($item:ty),+))? $({ $($field:ident: $type:ty),+ })?),+ $(,)?) => {
+        $(variants!(@one $owner, $name $(($($item),+))? $({ $($field: $type),+ })?);)+
+    };
+    (@one $owner:ty, $name:ident) => { let _: $owner = <$owner>::$name; };
+    (@one $owner:ty, $name:ident ($($item:ty),+)) => { let _: fn($($item),+) -> $owner = <$owner>::$name; };
+    (@one $owner:ty, $name:ident { $($field:ident: $type:ty),+ }) => {{
+        type Owner<'a> = $owner;
+        let _ = |it: &$owner| if let Owner::$name { $($field,)+ .. } = it { $(let _: *const $type = $field;)+ };
+    }};
+}
+
+/// What every enum of condition types, reasons or phases has.
+macro_rules! closed_words {
+    ($words:ident) => {
+        signatures! { fn($words) -> &'static str = $words::as_str, $words::explain, $words::next_step }
+        signatures! { fn(&str) -> Option<$words> = $words::from_word }
+        constants! { &[$words] => $words::ALL }
+    };
+}
+
+/// What every enum has that keeps unknown values.
+macro_rules! open_words {
+    ($words:ident) => {
+        signatures! { fn(&'static str) -> $words<'static> = $words::from_word }
+        signatures! { fn($words<'static>) -> &'static str = $words::as_str }
+        signatures! { fn($words<'static>) -> bool = $words::is_known }
+        constants! { &[&str] => $words::VALUES }
+    };
+}
+
+mod api;
+mod deprecated;
+mod kinds;
+mod parsers;
+mod rules;
