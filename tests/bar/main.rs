@@ -1,8 +1,8 @@
-//! `cargo bar q|m|n [ID…]`: the bar that the admission endpoint is held to, row by row, against the real process.
+//! `cargo bar quick|medium|nightly [NAME…]`: the limits that Covenant is held to, row by row, against the real processes.
 //!
-//! One line a row: `ID`, `PASS`, `FAIL` or `SKIP`, the figure, the pass line, with tabs between them; at the end the counts. It ends with 1
-//! when a row falls short, with 2 when it was not understood. `q` rows belong to every commit, `m` rows to a day, `n` rows to a
-//! night. A plain `cargo test` starts this program too and gives it no class: then it does nothing.
+//! One line a row: its name, `PASS`, `FAIL` or `SKIP`, the figure, the pass line, with tabs between them; at the end the counts. It ends with 1
+//! when a row falls short, with 2 when it was not understood. Quick rows belong to every commit, medium rows to a day, nightly
+//! rows to a night. A plain `cargo test` starts this program too and gives it no class: then it does nothing.
 //!
 //! What stands here: the rows, a caller that behaves like an API server, what they need to start and watch a process, and one
 //! control plane with Covenant in it, started when the first row asks for it.
@@ -59,7 +59,7 @@ fn main() -> ExitCode {
 }
 
 fn unknown_class(class: &str) -> String {
-    format!("{class:?} is no class of rows; use q, m or n")
+    format!("{class:?} is no class of rows; use quick, medium or nightly")
 }
 
 fn refuse(message: &str) -> ExitCode {
@@ -69,27 +69,29 @@ fn refuse(message: &str) -> ExitCode {
 
 fn run(class: Class, ids: &[&str]) -> ExitCode {
     let all = rows::all();
-    if let Some(unknown) = ids.iter().find(|id| !all.iter().any(|row| row.id == **id)) {
-        return refuse(&format!("there is no row {unknown}"));
+    if let Some(unknown) = ids.iter().find(|id| !all.iter().any(|row| [row.name, row.id].contains(id))) {
+        let names: Vec<&str> = all.iter().map(|row| row.name).collect();
+        return refuse(&format!("there is no row {unknown}; use one of {}", names.join(", ")));
     }
     let forms: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     for row in all {
         // A row that is asked for by its name runs whatever its class, but one with several forms in that of the class.
         let has_form = |row: &Row| forms.contains(&(row.id, class));
-        let is_named = ids.contains(&row.id) && (row.class == class || !has_form(&row));
+        let is_named =
+            (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_form(&row));
         let is_meant = if ids.is_empty() { row.class == class } else { is_named };
         if !is_meant {
             continue;
         }
-        eprintln!("bar: {} begins", row.id);
+        eprintln!("bar: {} begins", row.name);
         let outcome = row.run();
         match outcome.verdict {
             Verdict::Pass => passed += 1,
             Verdict::Fail => failed += 1,
             Verdict::Skip => skipped += 1,
         }
-        println!("{}\t{}\t{}\t{}", row.id, outcome.verdict.as_str(), outcome.figure, row.pass_line);
+        println!("{}\t{}\t{}\t{}", row.name, outcome.verdict.as_str(), outcome.figure, row.pass_line);
     }
     println!("{passed} passed, {failed} failed, {skipped} skipped");
     ExitCode::from(u8::from(failed > 0))

@@ -16,11 +16,11 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    pub(crate) fn parse(letter: &str) -> Option<Self> {
-        match letter {
-            "q" => Some(Self::Quick),
-            "m" => Some(Self::Medium),
-            "n" => Some(Self::Nightly),
+    pub(crate) fn parse(word: &str) -> Option<Self> {
+        match word {
+            "quick" | "q" => Some(Self::Quick),
+            "medium" | "m" => Some(Self::Medium),
+            "nightly" | "n" => Some(Self::Nightly),
             _ => None,
         }
     }
@@ -65,6 +65,8 @@ impl Outcome {
 
 /// A row.
 pub(crate) struct Row {
+    pub(crate) name: &'static str,
+    /// A short alias of the name. Rows are sorted by it.
     pub(crate) id: &'static str,
     pub(crate) class: Class,
     /// What it has to show.

@@ -1,7 +1,7 @@
 //! Many at once: what a binding costs, however many there are.
 //!
 //! `COVENANT_TEST_TENANTS` says how many (1,000 for a night's run). The time is printed, not judged: a busy machine proves
-//! nothing by being slow, and the rig and the judge are in the way. `cargo bar m H1` judges it on processes as they are shipped.
+//! nothing by being slow, and the rig and the judge are in the way. `cargo bar medium binding` judges it on processes as they are shipped.
 
 use std::collections::HashMap;
 use std::sync::Arc;

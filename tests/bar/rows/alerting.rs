@@ -1,4 +1,4 @@
-//! G2: the alert rules, in the fault of each, on a quiet day, and on the figures of both processes under steady requests.
+//! The alert rules, in the fault of each, on a quiet day, and on the figures of both processes under steady requests.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,6 +15,7 @@ const LOAD: Duration = Duration::from_secs(8);
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "alerts",
         id: "G2",
         class: Class::Quick,
         pass_line: "promtool: every alert fires in its fault and not before; all are silent on a quiet day and on the figures of both \

@@ -1,4 +1,4 @@
-//! H1: how long it takes to bind many Tenants that are made at once, and what each of them costs, with both processes as they are
+//! How long it takes to bind many Tenants that are made at once, and what each of them costs, with both processes as they are
 //! shipped.
 
 use std::time::{Duration, Instant};
@@ -18,6 +18,7 @@ use crate::support::health::ask;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "binding",
         id: "H1",
         class: Class::Medium,
         pass_line: "1,000 Tenants made at once by 16 users: all bound <= 60 s after the first was made, <= 6 writes to Tenant and \

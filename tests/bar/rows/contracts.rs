@@ -1,4 +1,4 @@
-//! H3: what many contracts cost the controller beside many Secrets that none of them names, and how soon a verdict follows the
+//! What many contracts cost the controller beside many Secrets that none of them names, and how soon a verdict follows the
 //! change of a Secret.
 
 use std::collections::HashMap;
@@ -22,6 +22,7 @@ use crate::support::health::ask;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "contracts",
         id: "H3",
         class: Class::Medium,
         pass_line: "10,000 contracts beside 50,000 Secrets of others: controller <= 80 MiB; 50 changes of Secrets a second: \

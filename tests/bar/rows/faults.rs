@@ -1,4 +1,4 @@
-//! B1, B2, B6, B8, B11: certificates that go wrong, connections that idle, processes that die, machines that lack something.
+//! Certificates that go wrong, connections that idle, processes that die, machines that lack something.
 
 use std::time::{Duration, Instant};
 
@@ -16,30 +16,35 @@ use crate::webhook::{PATIENCE, Webhook};
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "certificate-reload",
             id: "B1",
             class: Class::Medium,
             pass_line: "20 swaps of a mounted folder under 500/s: 0 failed, each new certificate served within 11 s",
             check: swaps,
         },
         Row {
+            name: "bad-certificates",
             id: "B2",
             class: Class::Quick,
             pass_line: "12 kinds of bad material: the last good pair stays in use, one log line each, and it recovers alone",
             check: bad_material,
         },
         Row {
+            name: "idle-connections",
             id: "B6",
             class: Class::Quick,
             pass_line: "idle for 2, 29, 61 and 91 s between two reviews on 20 connections each: 0 broken",
             check: idle,
         },
         Row {
+            name: "replica-killed",
             id: "B8",
             class: Class::Quick,
             pass_line: "SIGKILL of one of two replicas at 500/s: at most the calls in flight are lost",
             check: killed,
         },
         Row {
+            name: "scarce-resources",
             id: "B11",
             class: Class::Quick,
             pass_line: "no API server at all, no writable folder, 64 file descriptors and 200 connections: it serves, and recovers",

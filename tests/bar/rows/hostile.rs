@@ -1,4 +1,4 @@
-//! C1: bodies that no API server sends.
+//! Bodies that no API server sends.
 
 use axum::body::Bytes;
 use hyper::StatusCode;
@@ -12,6 +12,7 @@ use crate::webhook::Webhook;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "malformed-reviews",
         id: "C1",
         class: Class::Quick,
         pass_line: ">= 120 odd reviews: each answered as it has to be",

@@ -1,4 +1,4 @@
-//! C3: texts that are JSON and texts that only look so, inside an object.
+//! Texts that are JSON and texts that only look so, inside an object.
 
 use serde_json::Value;
 
@@ -11,6 +11,7 @@ use crate::webhook::Webhook;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "strict-json",
         id: "C3",
         class: Class::Quick,
         pass_line: "what is no JSON is refused and what is JSON is judged, inside the object, as a strict parser has it",

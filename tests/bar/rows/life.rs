@@ -1,4 +1,4 @@
-//! B7, C8, G1, G3 and G4: how it ends, what it speaks, what it says of itself, and what it refuses to start with.
+//! How it ends, what it speaks, what it says of itself, and what it refuses to start with.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -17,6 +17,7 @@ use crate::webhook::{PATIENCE, Webhook};
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "graceful-shutdown",
             id: "B7",
             class: Class::Quick,
             pass_line: "SIGTERM with an idle, a silent, a half-shaken, a mid-body connection and others asking: all that asked are \
@@ -24,24 +25,28 @@ pub(super) fn rows() -> Vec<Row> {
             check: stop,
         },
         Row {
+            name: "tls-versions",
             id: "C8",
             class: Class::Quick,
             pass_line: "TLS 1.2 and 1.3 alone, AEAD suites alone, no renegotiation",
             check: tls,
         },
         Row {
+            name: "metrics",
             id: "G1",
             class: Class::Quick,
             pass_line: "every metric has a type and a help text; <= 500 series after reviews of every verdict",
             check: metrics,
         },
         Row {
+            name: "log-format",
             id: "G3",
             class: Class::Quick,
             pass_line: "the log is JSON lines alone, at most one a review, also about a panic and a failed start",
             check: logs,
         },
         Row {
+            name: "bad-flags",
             id: "G4",
             class: Class::Quick,
             pass_line: "every flag with a wrong value: exit code 2, one line that names the flag",

@@ -1,4 +1,4 @@
-//! A1, A3 to A5, A9 and A10: how much it takes, and what it does when that is too much.
+//! How much it takes, and what it does when that is too much.
 
 use std::time::Duration;
 
@@ -15,24 +15,28 @@ use crate::webhook::Webhook;
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "steady-load",
             id: "A1",
             class: Class::Quick,
             pass_line: "2,000/s of 4 KiB on 25 connections for 60 s: 0 failed, p99 <= 5 ms, memory <= +2 MiB",
             check: steady,
         },
         Row {
+            name: "burst",
             id: "A3",
             class: Class::Quick,
             pass_line: "200 at once on fresh connections, 50 times: 0 failed, slowest <= 250 ms",
             check: bursts,
         },
         Row {
+            name: "large-burst",
             id: "A4",
             class: Class::Quick,
             pass_line: "1,000 at once: 0 failed, slowest <= 1.5 s",
             check: one_large_burst,
         },
         Row {
+            name: "overload",
             id: "A5",
             class: Class::Medium,
             pass_line: "ten times as many callers as fill it, 60 s: goodput >= 80 % of peak, the rest 429, memory <= +16 MiB, \
@@ -40,12 +44,14 @@ pub(super) fn rows() -> Vec<Row> {
             check: overload,
         },
         Row {
+            name: "memory-leak",
             id: "A9",
             class: Class::Nightly,
             pass_line: "10 M reviews of new names: memory within 2 MiB of that after 100,000, no new series",
             check: endless,
         },
         Row {
+            name: "startup",
             id: "A10",
             class: Class::Quick,
             pass_line: "exec to first good answer <= 100 ms (median of 9); idle memory <= 15 MiB",

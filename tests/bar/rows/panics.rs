@@ -1,4 +1,4 @@
-//! B12 and B13: a rule that panics and one that hangs. No rule does, so the real server runs here inside this process with a judge
+//! A rule that panics and one that hangs. No rule does, so the real server runs here inside this process with a judge
 //! that misbehaves on purpose; sockets, TLS and everything around the judge are those of the webhook.
 
 use std::net::SocketAddr;
@@ -23,12 +23,14 @@ use crate::row::{Class, Outcome, Row};
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "panics",
             id: "B12",
             class: Class::Quick,
             pass_line: "every 100th of 10,000 reviews panics: 100 times HTTP 500, 9,900 right",
             check: panics,
         },
         Row {
+            name: "hung-review",
             id: "B13",
             class: Class::Quick,
             pass_line: "a judge that hangs: HTTP 504 by its deadline, others judged, 10 s later not ready, 30 s later not alive",

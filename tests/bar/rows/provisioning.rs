@@ -1,4 +1,4 @@
-//! H2: how long many Tenants wait for their databases, beside what `psql` needs for the same statements on the same server.
+//! How long many Tenants wait for their databases, beside what `psql` needs for the same statements on the same server.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -17,6 +17,7 @@ use crate::support::{Finished as _, eventually};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "provisioning",
         id: "H2",
         class: Class::Medium,
         pass_line: "200 Tenants made at once: all Ready in at most twice the time that psql needs for the same statements over two \

@@ -1,4 +1,4 @@
-//! D7 and G6: the registered configuration, changed by somebody, and taken away in an emergency.
+//! The registered configuration, changed by somebody, and taken away in an emergency.
 
 use std::time::Duration;
 
@@ -12,12 +12,14 @@ const REST: Duration = Duration::from_secs(10);
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "configuration-drift",
             id: "D7",
             class: Class::Quick,
             pass_line: "100 edits of the configuration: each put right <= 5 s where optimised, with one write, and none in 10 s of rest",
             check: edits,
         },
         Row {
+            name: "emergency-recipe",
             id: "G6",
             class: Class::Quick,
             pass_line: "the documented emergency recipe, word for word, while the webhook is dead: writes pass, and the way back works",

@@ -1,4 +1,4 @@
-//! B4: the webhook's certificate lives for a minute, and is renewed again and again while the API server asks all the time;
+//! The webhook's certificate lives for a minute, and is renewed again and again while the API server asks all the time;
 //! across a renewal once the authority sleeps and once the webhook, as a machine does that was suspended.
 
 use std::io::Read as _;
@@ -35,6 +35,7 @@ const CALLERS: usize = 4;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "certificate-renewal",
         id: "B4",
         class: Class::Medium,
         pass_line: "10 renewals of a leaf of 60 s under requests, authority and webhook each asleep across one: 0 fail, each used <= 60 s \

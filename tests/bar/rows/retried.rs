@@ -1,4 +1,4 @@
-//! A6: the webhook sheds, and the API server tries again by itself.
+//! The webhook sheds, and the API server tries again by itself.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -17,6 +17,7 @@ use crate::support::PATIENCE;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "retry-after-429",
         id: "A6",
         class: Class::Quick,
         pass_line: "429 while the webhook is full, then success, through the API server: the user sees success within 5 s, 0 failed",

@@ -1,4 +1,4 @@
-//! C6: what each process may do: what is shipped, and nothing else.
+//! What each process may do: what is shipped, and nothing else.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,7 @@ use crate::support::installation::shipped;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "permissions",
         id: "C6",
         class: Class::Quick,
         pass_line: "both accounts may do what the shipped roles say, no verb more or less, and are refused nothing in a run",

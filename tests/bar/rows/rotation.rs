@@ -1,4 +1,4 @@
-//! B3: the authority of the webhook's certificate is replaced, ten times, while the API server asks all the time.
+//! The authority of the webhook's certificate is replaced, ten times, while the API server asks all the time.
 
 use std::time::Instant;
 
@@ -22,6 +22,7 @@ const ROTATIONS: usize = 10;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "ca-rotation",
         id: "B3",
         class: Class::Medium,
         pass_line: "10 replacements of the authority under requests through one API server (some 200/s where the machine can), at least \

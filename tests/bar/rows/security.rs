@@ -1,4 +1,4 @@
-//! C4, C5, C7 and C9: what is never told, what is never touched, and where the processes may run.
+//! What is never told, what is never touched, and where the processes may run.
 
 use std::process::Command;
 use std::time::Duration;
@@ -27,6 +27,7 @@ pub(super) const SYSTEM: &str = "covenant-system";
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "secret-leaks",
             id: "C4",
             class: Class::Quick,
             pass_line: "canaries in a Secret's every value and in what reviews hold beside the spec, at level trace: 0 in logs, metrics, \
@@ -34,18 +35,21 @@ pub(super) fn rows() -> Vec<Row> {
             check: canaries,
         },
         Row {
+            name: "system-calls",
             id: "C5",
             class: Class::Quick,
             pass_line: "system calls of the webhook under load, the look at its certificate apart: 0 open, connect or execve",
             check: purity,
         },
         Row {
+            name: "pod-security",
             id: "C7",
             class: Class::Quick,
             pass_line: "both Pods as shipped are admitted by Pod Security \"restricted\" without a warning",
             check: restricted,
         },
         Row {
+            name: "client-certificates",
             id: "C9",
             class: Class::Quick,
             pass_line: "client authority on: no, a wrong and an expired certificate are refused and counted, the health port asks nobody",

@@ -1,4 +1,4 @@
-//! A7, A8, A11 and E3: the largest reviews, alone and together, and the largest answers.
+//! The largest reviews, alone and together, and the largest answers.
 
 use std::time::Duration;
 
@@ -15,24 +15,28 @@ use crate::webhook::Webhook;
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "largest-review",
             id: "A7",
             class: Class::Quick,
             pass_line: "UPDATE with two objects of the largest size (6.5 MiB): <= 150 ms, peak memory <= base + 4 x body",
             check: one_large,
         },
         Row {
+            name: "large-reviews-memory",
             id: "A8",
             class: Class::Quick,
             pass_line: "16 such reviews at once, then 32 of nothing but short values: all answered or shed, peak memory <= 128 MiB",
             check: many_large,
         },
         Row {
+            name: "largest-object",
             id: "A11",
             class: Class::Quick,
             pass_line: "the largest object that the schema takes: <= 50 ms, and at most 1.5 times linear from half its size",
             check: largest_legal,
         },
         Row {
+            name: "many-violations",
             id: "E3",
             class: Class::Quick,
             pass_line: "10,000 violations in one object: <= 101 causes, <= 16 KiB of message, <= 50 ms",

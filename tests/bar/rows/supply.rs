@@ -1,4 +1,4 @@
-//! C10: what we ship beside our own code, as far as it can be seen without the network and without another build.
+//! What we ship beside our own code, as far as it can be seen without the network and without another build.
 
 use std::path::Path;
 use std::process::Command;
@@ -38,6 +38,7 @@ const STAGE: &[&str] = &[
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
+        name: "supply-chain",
         id: "C10",
         class: Class::Quick,
         pass_line: "no unsafe code of ours; every dependency locked by its checksum and under a licence of the list; nothing but binaries and \

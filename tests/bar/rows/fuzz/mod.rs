@@ -1,4 +1,4 @@
-//! C2: reviews that were changed at random, judged by the webhook's application.
+//! Reviews that were changed at random, judged by the webhook's application.
 //!
 //! The application runs in a process of its own, which is this program again: a stack that overflows cannot be caught. Every
 //! review comes from a number; the numbers of those that were not answered as they must be are told, and
@@ -64,6 +64,7 @@ const AT_ONCE: usize = 17 * 1024;
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "fuzz",
             id: "C2",
             class: Class::Quick,
             pass_line: "reviews changed at random for 60 s (30 s in a debug build): no crash, no panic, a complete answer under the right uid, none above 100 ms \
@@ -71,6 +72,7 @@ pub(super) fn rows() -> Vec<Row> {
             check: |rig| check(rig, &format!("{}s", SHORT.as_secs())),
         },
         Row {
+            name: "fuzz",
             id: "C2",
             class: Class::Nightly,
             pass_line: "10 M reviews changed at random: no crash, no panic, a complete answer under the right uid, none above 100 ms",

@@ -1,4 +1,4 @@
-//! D4: a rehearsal leaves nothing behind: no object of any kind is another one, no Event, and no review counts as a real one.
+//! A rehearsal leaves nothing behind: no object of any kind is another one, no Event, and no review counts as a real one.
 
 use std::collections::BTreeMap;
 

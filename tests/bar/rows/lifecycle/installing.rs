@@ -1,4 +1,4 @@
-//! D5: everything in one apply, twenty times from nothing, objects of ours in the same file; and taken away again in every order
+//! Everything in one apply, twenty times from nothing, objects of ours in the same file; and taken away again in every order
 //! of its three parts, while an object with a finalizer is in the way.
 
 use std::process::Command;

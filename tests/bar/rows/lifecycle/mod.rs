@@ -1,4 +1,4 @@
-//! D1 to D6: what becomes of objects over time, on a real API server with its garbage collector and namespace controller.
+//! What becomes of objects over time, on a real API server with its garbage collector and namespace controller.
 
 mod dry_run;
 mod installing;
@@ -12,12 +12,14 @@ use crate::row::{Class, Row};
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
+            name: "never-blocks",
             id: "D1",
             class: Class::Medium,
             pass_line: ">= 60 never-block cells (valid and invalid stored x 11 operations x up, down, 10 s slow): all pass",
             check: never_blocked::check,
         },
         Row {
+            name: "ratcheting",
             id: "D2",
             class: Class::Quick,
             pass_line: "every rule about an object: a new fault is refused, the same and a moved one pass with a warning, a worse one is \
@@ -25,18 +27,21 @@ pub(super) fn rows() -> Vec<Row> {
             check: ratchet::check,
         },
         Row {
+            name: "same-verdict",
             id: "D3",
             class: Class::Quick,
             pass_line: "creation, PUT, three kinds of patches, each also as a dry run: the same causes",
             check: same_verdict::check,
         },
         Row {
+            name: "dry-run",
             id: "D4",
             class: Class::Quick,
             pass_line: "every operation as a dry run: no object in the store has another revision, no Event, no review counted as real",
             check: dry_run::check,
         },
         Row {
+            name: "install",
             id: "D5",
             class: Class::Medium,
             pass_line: "20 installations in one apply with objects of ours beside it: nobody reads that the webhook cannot be reached; taken \
@@ -44,6 +49,7 @@ pub(super) fn rows() -> Vec<Row> {
             check: installing::check,
         },
         Row {
+            name: "webhook-outage",
             id: "D6",
             class: Class::Quick,
             pass_line: "webhook gone, API server and etcd restarted: >= 9 foreign kinds written, own kinds deleted",

@@ -1,4 +1,4 @@
-//! D1: what admission must never stand in the way of, whatever is stored and whatever the webhook does.
+//! What admission must never stand in the way of, whatever is stored and whatever the webhook does.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! D3: an object is judged alike however it comes: created, replaced, patched in each of the three ways, rehearsed or not.
+//! An object is judged alike however it comes: created, replaced, patched in each of the three ways, rehearsed or not.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! E2, E4, E5, E6: the words of findings, warnings, audit annotations, and who tells of which fault.
+//! The words of findings, warnings, audit annotations, and who tells of which fault.
 
 use std::collections::BTreeMap;
 
