@@ -173,7 +173,8 @@ fn what_3bbf7ba_stored_opens_with_its_server_and_keeps_passwords_and_data() {
     }
     // The dump is of version 15. The server of the Instance `spare` never answered.
     let (main, spare) = (server(*majors().last().unwrap()), server(majors()[0]));
-    main.psql("postgres", include_str!("3bbf7ba.sql")).success();
+    let dump = include_str!("3bbf7ba.sql").replace("platform_admin", &main.administrator);
+    main.psql("postgres", &dump).success();
     spare.stop().unwrap();
     cluster.point_at(&main, &spare);
     let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
