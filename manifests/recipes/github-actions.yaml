@@ -12,8 +12,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       # Put covenant on the PATH here: out of its image (see the README beside this file), or with cargo install.
-      - name: Check contracts
+      - name: Scan references to Secrets
         # In a workflow the default output is annotations.
+        run: covenant scan deploy
+      - name: Check contracts
+        if: always()
         run: covenant check deploy
       - name: Results for code scanning
         if: always()

@@ -1,4 +1,11 @@
 # .gitlab-ci.yml: the verdicts as tests in the merge request.
+covenant-scan:
+  extends: covenant
+  script:
+    - covenant scan -o junit deploy > covenant.xml
+  after_script:
+    - covenant scan deploy || true
+
 covenant:
   stage: test
   # An image of yours with a shell and covenant in it: see the README beside this file.

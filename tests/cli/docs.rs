@@ -97,7 +97,7 @@ fn code(page: &Path) -> Vec<String> {
 
 #[test]
 fn every_command_and_flag_exists() {
-    let names = ["check", "status", "explain", "crds", "completions", "man", "demo"];
+    let names = ["scan", "check", "status", "explain", "crds", "completions", "man", "demo"];
     let commands = BTreeMap::from(names.map(|name| (name, flags(COVENANT, &[name]))));
     let mut known: BTreeSet<String> = commands.values().flatten().cloned().collect();
     for program in [env!("CARGO_BIN_EXE_covenant-webhook"), env!("CARGO_BIN_EXE_covenant-controller")] {
@@ -128,17 +128,21 @@ fn every_command_and_flag_exists() {
 }
 
 #[test]
-fn the_example_of_the_readme_is_true() {
+fn the_examples_of_the_readme_are_true() {
     let readme = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("README.md")).unwrap();
-    let block = |start: &str| readme.split_once(start).unwrap().1.split_once("```").unwrap().0;
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readme");
     std::fs::create_dir_all(&folder).unwrap();
-    std::fs::write(folder.join("web.yaml"), block("```yaml\n")).unwrap();
-    let output = Command::new(COVENANT)
-        .args(["check", "web.yaml"])
-        .current_dir(&folder)
-        .env_remove("GITHUB_ACTIONS")
-        .output()
-        .unwrap();
-    assert_eq!(String::from_utf8(output.stdout).unwrap(), block("$ covenant check web.yaml\n"));
+    for (command, file) in [("scan", "shop.yaml"), ("check", "web.yaml")] {
+        let (before, after) = readme.split_once(&format!("$ covenant {command} {file}\n")).unwrap();
+        let block = |text: &str| text.split_once("```").unwrap().0.to_owned();
+        std::fs::write(folder.join(file), block(before.rsplit_once("```yaml\n").unwrap().1)).unwrap();
+        let mut covenant = Command::new(COVENANT);
+        let output = covenant
+            .args([command, file])
+            .current_dir(&folder)
+            .env_remove("GITHUB_ACTIONS")
+            .output()
+            .unwrap();
+        assert_eq!(String::from_utf8(output.stdout).unwrap(), block(after));
+    }
 }

@@ -13,5 +13,6 @@ mod demo;
 mod docs;
 mod health;
 mod recipes;
+mod scan;
 mod startup;
 mod words;

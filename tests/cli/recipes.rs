@@ -157,3 +157,18 @@ fn every_name_that_kustomize_follows_is_a_field() {
     }
     assert!(fields >= 9, "{fields}");
 }
+
+#[test]
+fn every_recipe_for_ci_fails_on_a_key_that_nothing_makes() {
+    let lines = [
+        recipe("github-actions.yaml")["jobs"]["check"]["steps"][1]["run"].clone(),
+        recipe("gitlab-ci.yaml")["covenant-scan"]["script"][0].clone(),
+        recipe("pre-commit.yaml")["repos"][0]["hooks"][1]["entry"].clone(),
+    ];
+    let repository = Repository::new("scan", LONG);
+    let codes = || lines.each_ref().map(|line| repository.shell(line.as_str().unwrap(), &[]).status.code());
+    assert_eq!(codes(), [Some(0); 3]);
+    std::fs::write(repository.0.join("deploy/shop.yaml"), include_str!("../../src/cli/demo/shop.yaml"))
+        .unwrap();
+    assert_eq!(codes(), [Some(1); 3]);
+}

@@ -58,6 +58,8 @@ const RUNNING_POD: &str = "status:
 ";
 
 const SCENES: &[Scene] = &[
+    refuses("covenant scan shop.yaml", &["takes the key \"login\" of Secret \"mail\"", "1 error"])
+        .under("Without a contract or a cluster, the tool finds a key that a Deployment takes and nothing makes"),
     refuses(
         "kubectl apply -f samples/refused/contract-five-faults.yaml",
         &[
@@ -149,6 +151,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
     fs::write(&authority, &database.authority)?;
     fs::write(manifests.join("postgresql-server.yaml"), register(database))?;
     fs::write(manifests.join("running-pod.yaml"), RUNNING_POD)?;
+    fs::write(manifests.join("shop.yaml"), include_str!("shop.yaml"))?;
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;

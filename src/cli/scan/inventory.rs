@@ -144,7 +144,9 @@ impl Source {
         let has_parts = |child: &Value| child.is_object() || child.is_array();
         match value {
             Value::Array(items) => {
-                items.iter().enumerate().for_each(|(at, item)| enter(at.to_string(), item, field))
+                for (index, item) in items.iter().enumerate() {
+                    enter(index.to_string(), item, field);
+                }
             }
             Value::Object(fields) => {
                 let fields = fields.iter().filter(|(_, child)| has_parts(child));

@@ -126,7 +126,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     }
     match &server {
         Some(server) if is_cluster => {
-            cluster::scan(server, (!flags.all_namespaces).then_some(namespace), &mut inventory)?
+            cluster::scan(server, (!flags.all_namespaces).then_some(namespace), &mut inventory)?;
         }
         Some(server) => cluster::complete(server, &mut inventory)?,
         None => {}

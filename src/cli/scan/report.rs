@@ -1,6 +1,6 @@
 //! What `covenant scan` answers, in the form that programs read. The field names and their order are fixed.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -44,7 +44,7 @@ pub struct Secret {
     /// What the scan has found.
     pub result: Outcome,
     /// Its keys; null where they are not known.
-    pub keys: Option<BTreeSet<String>>,
+    pub keys: Option<Vec<String>>,
     /// The objects that make it.
     pub made_by: Vec<Object>,
     /// Whether --made-elsewhere covers it.
@@ -252,14 +252,14 @@ fn secret(row: &Row<'_>, worst: Option<Severity>, sources: &Sources) -> Secret {
         _ if !row.is_required() => Outcome::Ok,
         (_, Presence::NoMaker | Presence::Absent) => Outcome::NoMaker,
         (_, Presence::Unread) => Outcome::NotReadable,
-        _ if row.keys.is_none() && row.needs_keys() => Outcome::KeysUnknown,
+        _ if row.keys.is_none() && !row.required_keys().is_empty() => Outcome::KeysUnknown,
         _ => Outcome::Ok,
     };
     Secret {
         namespace: row.secret.namespace.clone(),
         name: row.secret.name.clone(),
         result,
-        keys: row.keys.clone(),
+        keys: row.keys.clone().map(Vec::from_iter),
         made_by: row.made_by().into_iter().map(object).collect(),
         made_elsewhere: row.is_made_elsewhere,
         used_by: row.users.iter().map(|(user, _)| object(&user.object)).collect(),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::makers::{Maker, Reach};
-use super::similar::Unused;
+use super::similar::Candidates;
 use super::users::{Use, User, Way};
 use super::{Content, Estate, Finding, ObjectRef, ScanReason, SecretName};
 use crate::go::quote::quote_bounded;
@@ -55,9 +55,9 @@ impl Row<'_> {
         self.uses().any(|used| !used.optional)
     }
 
-    /// Whether something does not work without a certain key.
-    pub fn needs_keys(&self) -> bool {
-        self.uses().any(|used| !used.optional && used.key.is_some())
+    /// The keys without which something does not work.
+    pub fn required_keys(&self) -> BTreeSet<&str> {
+        self.uses().filter(|used| !used.optional).filter_map(|used| used.key.as_deref()).collect()
     }
 
     /// The objects that make it; for a stored Secret without a known maker, its owner.
@@ -68,7 +68,7 @@ impl Row<'_> {
     }
 
     fn uses(&self) -> impl Iterator<Item = &Use> {
-        self.users.iter().flat_map(|(_, uses)| uses.iter().copied())
+        self.users.iter().flat_map(|(_, references)| references.iter().copied())
     }
 
     /// Its type, if all that make it agree.
@@ -90,7 +90,7 @@ impl Estate {
             for used in &user.uses {
                 let users = users.entry(&used.secret).or_default();
                 match users.last_mut() {
-                    Some((last, uses)) if std::ptr::eq(*last, user) => uses.push(used),
+                    Some((last, references)) if std::ptr::eq(*last, user) => references.push(used),
                     _ => users.push((user, vec![used])),
                 }
             }
@@ -115,44 +115,47 @@ impl Estate {
     /// All errors and warnings, in the order of the objects.
     pub fn findings(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let mut findings: Vec<_> = self.errors.values().flatten().chain(&self.duplicates).cloned().collect();
-        let used: BTreeSet<&SecretName> = rows.iter().map(|row| row.secret).collect();
+        let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
         let made = self.makers.iter().filter(|maker| maker.reach == Reach::Namespace && !maker.is_byproduct);
         let made: Vec<_> =
             made.map(|maker| SecretName::new(&maker.object.namespace, &maker.secret)).collect();
-        let mut unused = Unused::default();
-        made.iter().chain(&self.listed).filter(|it| !used.contains(it)).for_each(|it| unused.insert(it));
+        let mut candidates = Candidates::default();
+        for secret in made.iter().chain(&self.listed) {
+            candidates.insert(secret, used.get(secret).map(|row| row.required_keys()));
+        }
         for row in rows.iter().filter(|row| row.is_required()) {
             if matches!(row.presence, Presence::Absent | Presence::NoMaker) {
-                findings.extend(self.missing_secret(row, &unused));
+                findings.extend(self.missing_secret(row, &candidates));
             }
-            for (user, uses) in &row.users {
-                findings.extend(self.missing_keys(row, user, uses));
-                findings.extend(ignored_pull_secret(row, user, uses));
-                findings.extend(unfit_variables(row, user, uses));
+            for (user, references) in &row.users {
+                findings.extend(self.missing_keys(row, user, references));
+                findings.extend(ignored_pull_secret(row, user, references));
+                findings.extend(unfit_variables(row, user, references));
             }
         }
         findings.sort_by_key(|finding| finding.object.id);
         findings
     }
 
-    fn missing_secret<'a>(&self, row: &Row<'a>, unused: &Unused<'a>) -> Option<Finding> {
+    fn missing_secret<'a>(&self, row: &Row<'a>, candidates: &Candidates<'a>) -> Option<Finding> {
         let secret = row.secret;
         let is_needed = |used: &&Use| !used.optional;
         let mut users: Vec<_> = row
             .users
             .iter()
-            .filter_map(|(user, uses)| {
-                Some((*user, uses.iter().copied().filter(is_needed).map(|used| used.way).min()?))
+            .filter_map(|(user, references)| {
+                Some((*user, references.iter().copied().filter(is_needed).map(|used| used.way).min()?))
             })
             .collect();
         users.sort_by_key(|(user, way)| (*way > Way::SubPath, !user.is_running, user.object.id));
         let &(user, way) = users.first()?;
         // A Secret that would not have the keys is not the one that was meant.
+        let taken = row.required_keys();
         let fits = |other: &&SecretName| {
-            let mut taken = row.uses().filter(is_needed).filter_map(|used| used.key.as_ref());
-            self.promised_keys(other).is_none_or(|keys| taken.all(|key| keys.contains(key)))
+            self.promised_keys(other).is_none_or(|keys| taken.iter().all(|key| keys.contains(*key)))
         };
-        let meant = unused.similar(secret).into_iter().find(fits).filter(|_| row.makers.is_empty());
+        let meant =
+            candidates.similar(secret, &taken).into_iter().find(fits).filter(|_| row.makers.is_empty());
         let maker =
             meant.and_then(|meant| self.makers.of_secret(&meant.namespace, &meant.name).first().copied());
         let others = if users.len() > 1 {
@@ -178,7 +181,12 @@ impl Estate {
             maker.map_or_else(|| "the cluster has".to_owned(), |maker| format!("{} makes", maker.object));
         let remedy = match (meant, row.makers.first()) {
             (Some(meant), _) if meant.namespace == secret.namespace => {
-                format!("{made} {}, which nothing uses: is that meant?", quote_bounded(&meant.name))
+                let users = if candidates.is_used(meant) {
+                    "of which others take the same keys"
+                } else {
+                    "which nothing uses"
+                };
+                format!("{made} {}, {users}: is that meant?", quote_bounded(&meant.name))
             }
             (Some(meant), _) => {
                 format!(
@@ -200,9 +208,9 @@ impl Estate {
         Some(finding.about(secret, None).related_to(maker.map(|maker| &maker.object)))
     }
 
-    fn missing_keys(&self, row: &Row<'_>, user: &User, uses: &[&Use]) -> Option<Finding> {
+    fn missing_keys(&self, row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
         let keys = row.keys.as_ref()?;
-        let missing = uses
+        let missing = references
             .iter()
             .filter(|used| !used.optional)
             .filter_map(|used| Some((used.key.as_deref().filter(|key| !keys.contains(*key))?, used.way)));
@@ -247,8 +255,8 @@ impl Estate {
     }
 }
 
-fn ignored_pull_secret(row: &Row<'_>, user: &User, uses: &[&Use]) -> Option<Finding> {
-    uses.iter().find(|used| used.way == Way::ImagePull)?;
+fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
+    references.iter().find(|used| used.way == Way::ImagePull)?;
     let type_ = quote_bounded(row.type_().filter(|type_| !SecretFacts::PULL_TYPES.contains(type_))?);
     let summary =
         format!("{} pulls images with {}, but the kubelet ignores the type {type_}", user.object, row.secret);
@@ -257,9 +265,10 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, uses: &[&Use]) -> Option<Find
     Some(finding.about(row.secret, None).related_to(row.makers.first().map(|maker| &maker.object)))
 }
 
-fn unfit_variables(row: &Row<'_>, user: &User, uses: &[&Use]) -> Vec<Finding> {
+fn unfit_variables(row: &Row<'_>, user: &User, references: &[&Use]) -> Vec<Finding> {
     let is_variable = |key: &String| {
-        uses.iter()
+        references
+            .iter()
             .any(|used| used.way == Way::Variable && used.key.as_ref().is_none_or(|taken| taken == key))
     };
     let unfit =

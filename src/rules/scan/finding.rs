@@ -12,7 +12,7 @@ closed_words! {
         KeyNotMade,
         /// A Secret is used, and it does not exist in the cluster, or nothing makes it although --complete is given.
         SecretNotMade,
-        /// Nothing makes a Secret that is used, but an unused one has a similar name, or the same in another namespace.
+        /// Nothing makes a Secret that is used, but another has a similar name, or the same in another namespace.
         SimilarSecret,
         /// The template of an ExternalSecret reads a field that spec.data does not fetch, so the operator cannot render it.
         TemplateFieldMissing,

@@ -16,6 +16,7 @@ mod leaks;
 mod partitioned;
 mod paused;
 mod restarts;
+mod scan;
 mod stored;
 mod workloads;
 

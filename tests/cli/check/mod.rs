@@ -3,7 +3,7 @@
 mod bad_input;
 mod facts;
 mod formats;
-mod harness;
+pub(crate) mod harness;
 mod incidents;
 mod input;
 mod others;

@@ -67,7 +67,9 @@ pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
         values.any(|value| value != "false")
     };
     if has_any(&FILLED_IN) {
-        makers.iter_mut().for_each(|maker| maker.keys = None);
+        for maker in &mut makers {
+            maker.keys = None;
+        }
     }
     if has_any(&COPIED) {
         let copy = |maker: &Maker| Maker { reach: Reach::OtherNamespaces, ..named(&maker.secret) };

@@ -1,0 +1,202 @@
+//! `covenant scan` over files: its findings, its formats, and the contracts that it writes.
+
+use std::path::Path;
+
+use covenant::cli::input::yaml;
+use serde_json::{Value, json};
+
+use crate::check::harness::{check_input, run};
+use crate::json_schema;
+use crate::program::Run;
+
+fn text(objects: &[Value]) -> String {
+    objects.iter().map(|object| format!("---\n{object:#}\n")).collect::<Vec<_>>().concat()
+}
+
+fn scan(flags: &[&str], objects: &[Value]) -> Run {
+    let run = run(&[&["scan", "-"], flags].concat(), Path::new("."), &text(objects));
+    assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}", run.out);
+    run
+}
+
+/// Severity and reason of each finding.
+fn found(flags: &[&str], objects: &[Value]) -> String {
+    let run = scan(&[flags, &["-o", "json"]].concat(), objects);
+    let report = run.json();
+    let findings = report["findings"].as_array().unwrap().iter();
+    let findings: Vec<_> = findings.map(|it| format!("{} {}", it["severity"], it["reason"])).collect();
+    assert_eq!(run.code, i32::from(report["summary"]["errors"] != 0));
+    findings.join(", ").replace('"', "")
+}
+
+fn secret(name: &str, data: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": data})
+}
+
+fn external(name: &str, key: &str, target: Value) -> Value {
+    json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": name},
+        "spec": {"target": target, "data": [{"secretKey": key}]}})
+}
+
+/// A pod spec whose container takes these keys; one that ends in `?` is optional.
+fn taking(secret: &str, keys: &[&str]) -> Value {
+    let variable = |key: &&str| {
+        let reference =
+            json!({"name": secret, "key": key.trim_end_matches('?'), "optional": key.ends_with('?')});
+        json!({"name": key.trim_end_matches('?'), "valueFrom": {"secretKeyRef": reference}})
+    };
+    json!({"containers": [{"name": "app", "env": keys.iter().map(variable).collect::<Vec<_>>()}]})
+}
+
+fn workload(kind: &str, name: &str, pod: Value) -> Value {
+    let template = json!({"template": {"spec": pod}});
+    let (api_version, spec) = match kind {
+        "Pod" => ("v1", pod),
+        "CronJob" => ("batch/v1", json!({"jobTemplate": {"spec": template}})),
+        "Job" => ("batch/v1", template),
+        "Rollout" => ("argoproj.io/v1alpha1", template),
+        _ => ("apps/v1", template),
+    };
+    json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": spec})
+}
+
+fn web(pod: Value) -> Value {
+    workload("Deployment", "web", pod)
+}
+
+#[test]
+fn every_kind_of_user_is_checked() {
+    let mail = || external("shop", "token", json!({"name": "mail"}));
+    for kind in ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod", "Rollout"] {
+        assert_eq!(
+            found(&[], &[mail(), workload(kind, "a", taking("mail", &["login"]))]),
+            "error KeyNotMade",
+            "{kind}"
+        );
+    }
+    assert_eq!(found(&[], &[mail(), web(taking("mail", &["token", "login?"]))]), "");
+    let ingress = json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "a"},
+        "spec": {"tls": [{"secretName": "mail"}]}});
+    assert_eq!(found(&[], &[mail(), ingress]), "error KeyNotMade, note NoPodTemplate");
+    let pulling = web(json!({"containers": [], "imagePullSecrets": [{"name": "mail"}]}));
+    assert_eq!(found(&[], &[mail(), pulling]), "error PullSecretIgnored");
+}
+
+#[test]
+fn volumes_and_values_that_keep_a_container_from_starting_are_found() {
+    let items = || json!([{"key": "login", "path": "login"}]);
+    for (mounts, items, expected) in [
+        (json!([{"name": "v", "mountPath": "/a"}]), items(), "error KeyNotMade"),
+        (json!([]), items(), ""),
+        (json!([{"name": "v", "mountPath": "/a", "subPath": "login"}]), json!([]), "warning KeyNotMade"),
+        (
+            json!([{"name": "v", "mountPath": "/a", "subPathExpr": "$(NONE)"}]),
+            json!([]),
+            "error ContainerCannotStart",
+        ),
+    ] {
+        let pod = json!({"containers": [{"name": "app", "volumeMounts": mounts}],
+            "volumes": [{"name": "v", "secret": {"secretName": "mail", "items": items}}]});
+        assert_eq!(found(&[], &[secret("mail", json!({"token": "CANARY"})), web(pod)]), expected, "{mounts}");
+    }
+    let binary = [secret("mail", json!({"token": "CANARY\0"})), web(taking("mail", &["token"]))];
+    assert_eq!(found(&[], &binary), "error ContainerCannotStart");
+}
+
+#[test]
+fn a_template_replaces_keys_and_reads_only_what_is_fetched() {
+    let template = |text: &str| external("db", "password", json!({"template": {"data": {"url": text}}}));
+    let replaced = scan(&[], &[template("{{ .password }}"), web(taking("db", &["password"]))]);
+    assert!(replaced.code == 1 && replaced.out.contains("mergePolicy to Merge"), "{}", replaced.out);
+    assert_eq!(
+        found(&[], &[template("{{ .pasword }}"), web(taking("db", &["url"]))]),
+        "error TemplateFieldMissing"
+    );
+}
+
+#[test]
+fn a_secret_without_a_maker_is_unknown_until_more_is_known() {
+    let user = || web(taking("notes-api-token", &["a"]));
+    let alone = |flags: &[&str]| found(flags, &[user()]);
+    assert_eq!(alone(&[]), "note MakerUnknown");
+    assert_eq!(alone(&["--complete"]), "error SecretNotMade");
+    assert_eq!(alone(&["--complete", "--made-elsewhere", "default/notes-*"]), "");
+    assert_eq!(alone(&["--complete", "--made-elsewhere", "other/notes-*"]), "error SecretNotMade");
+    assert_eq!(alone(&["--made-elsewhere", "*-token:b,c"]), "error KeyNotMade");
+    assert_eq!(scan(&["--made-elsewhere", "a,b"], &[user()]).code, 2);
+    let mut elsewhere = external("notes-api-token", "a", json!({}));
+    elsewhere["metadata"]["namespace"] = json!("other");
+    for (maker, expected) in [
+        (external("notes-api-tokens", "a", json!({})), "warning SimilarSecret"),
+        (external("notes-token", "a", json!({})), "warning SimilarSecret"),
+        (elsewhere, "warning SimilarSecret"),
+        (external("notes-token", "b", json!({})), "note MakerUnknown"),
+        (external("notes-db", "a", json!({})), "note MakerUnknown"),
+    ] {
+        assert_eq!(found(&[], &[user(), maker.clone()]), expected, "{maker}");
+    }
+}
+
+#[test]
+fn a_maker_that_is_defined_twice_is_a_warning_if_the_two_differ() {
+    let (user, maker) = (web(taking("db", &["a"])), external("db", "a", json!({})));
+    assert_eq!(found(&[], &[maker.clone(), maker.clone(), user.clone()]), "");
+    assert_eq!(
+        found(&[], &[maker, external("db", "a", json!({"name": "billing"})), user]),
+        "warning MakerDefinedTwice"
+    );
+}
+
+#[test]
+fn names_stay_text_in_every_format() {
+    let name = "x|`<b>\n::error::[a](b)";
+    let objects =
+        [secret("mail", json!({"token": "CANARY"})), workload("Deployment", name, taking("mail", &[name]))];
+    for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
+        let run = scan(&["-o", format], &objects);
+        assert_eq!(run.code, 1, "{format}: {}", run.err);
+        assert!(!run.out.lines().any(|line| line.trim_start().starts_with("::error::")), "{}", run.out);
+    }
+    let markdown = scan(&["-o", "markdown"], &objects).out;
+    assert!(markdown.split('`').step_by(2).all(|markup| !markup.contains("<b>")), "{markdown}");
+    assert!(markdown.lines().filter(|line| line.starts_with('|')).all(|row| row.matches('|').count() == 6));
+    assert!(!scan(&["-o", "junit"], &objects).out.contains("<b>"));
+    let schema = scan(&["--print-schema"], &[]).json();
+    assert_eq!(json_schema::faults(&schema, &scan(&["-o", "json"], &objects).json()), [""; 0]);
+}
+
+#[test]
+fn what_cannot_be_read_is_named_with_its_line() {
+    let broken = run(&["scan", "-"], Path::new("."), "kind: Pod\n\tspec: 1\n");
+    assert!(broken.code == 2 && broken.out.contains("-:2: error: "), "{}", broken.out);
+    assert_eq!(scan(&[], &[]).code, 2);
+}
+
+#[test]
+fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
+    let mut objects = vec![
+        secret("jwt", json!({"private": "CANARY", "public": ""})),
+        secret("draft", json!({"a": "CHANGE_ME"})),
+        workload("CronJob", "login", taking("jwt", &["private", "public", "next?"])),
+        workload("Rollout", "canary", taking("draft", &["a"])),
+        workload("Deployment", "mesh", taking("own-ca", &["a?"])),
+    ];
+    objects.extend((10..27).map(|at| workload("Deployment", &format!("w{at}"), taking("jwt", &["public"]))));
+    let written = scan(&["--contracts"], &objects).out;
+    let contracts: Vec<_> = yaml::documents(&written).map(|it| it.root.ok().unwrap().value).collect();
+    let names: Vec<_> = contracts.iter().map(|it| it["metadata"]["name"].as_str().unwrap()).collect();
+    assert_eq!(names, ["draft", "jwt-login", "jwt-w10", "jwt-w26"]);
+    assert_eq!(
+        contracts[0]["spec"],
+        json!({"secretRef": {"name": "draft"}, "requiredKeys": [{"name": "a"}]})
+    );
+    let login = &contracts[1]["spec"];
+    assert_eq!(
+        login["requiredKeys"],
+        json!([{"name": "next", "required": false}, {"name": "private"}, {"name": "public", "nonEmpty": false}])
+    );
+    assert_eq!(login["workloadRefs"][0]["kind"], "CronJob");
+    assert_eq!(login["policy"], json!({"requireWorkloadReference": true, "requirePlausibleValues": true}));
+    let checked = check_input(&["-q", "-"], &(text(&objects) + &written));
+    assert!(checked.code == 0 && checked.out.contains("4 Ready"), "{}", checked.out);
+}
