@@ -1,5 +1,5 @@
-//! The Secret that a contract's last pass read. Nodes keep an immutable Secret and do not look at it again, so whoever
-//! replaces one should be told.
+//! The Secret that a contract's last reconcile read. Nodes cache an immutable Secret and never read it again, so
+//! replacing one deserves a warning.
 
 use crate::api::secret_contract::ObservedSecret;
 use crate::rules::secret_contract::state;
@@ -16,7 +16,7 @@ struct Seen {
 }
 
 impl LastSecret {
-    /// A pass has read this Secret; whether it has taken the place of an immutable one. After a start only the `stored`
+    /// Records this Secret, and returns whether it replaced an immutable one. After a start only the `stored`
     /// status tells what was there before, and not whether it was immutable: that it was is taken from its successor.
     pub(super) fn replaced_by(
         &mut self,

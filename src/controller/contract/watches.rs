@@ -1,5 +1,5 @@
-//! The contracts that are due because they, or something that they refer to, were made, changed or removed. Only metadata is
-//! watched, and none of it is kept but the versions of contracts and of workloads that they name.
+//! Enqueues contracts when they, or an object that they refer to, are created, changed or deleted. Only metadata is
+//! watched, and nothing is cached but the versions of contracts and of workloads that they name.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -65,7 +65,7 @@ impl Watched {
     }
 }
 
-/// The contracts that are due because they are new or have another spec.
+/// The contracts to reconcile because they are new or have another spec.
 pub(crate) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,
@@ -78,20 +78,20 @@ pub(crate) fn contracts(
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
     let mut listed = HashSet::new();
     let mut is_first_list = true;
-    let due = events.filter_map(move |event| {
-        let due = contracts.follow(&event, &mut listed);
-        match (&event, &due) {
+    let triggers = events.filter_map(move |event| {
+        let queued = contracts.follow(&event, &mut listed);
+        match (&event, &queued) {
             (_, Some(contract)) if is_first_list => contracts.pods.slots.expect(contract),
             (Event::InitDone, _) if std::mem::take(&mut is_first_list) => contracts.pods.slots.listed(),
             _ => {}
         }
         let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
-        std::future::ready(due.map(|contract| (contract, priority)))
+        std::future::ready(queued.map(|contract| (contract, priority)))
     });
-    due.boxed()
+    triggers.boxed()
 }
 
-/// The contracts that are due because of a change of a kind that every API server serves.
+/// The contracts to reconcile after a change of a kind that every API server serves.
 pub(crate) fn built_in(
     watched: Watched,
     client: &Client,
@@ -101,7 +101,7 @@ pub(crate) fn built_in(
 ) -> BoxStream<'static, Trigger> {
     let api = watched.api(client, "v1", namespace);
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
-    due(watched, events, references).boxed()
+    triggers(watched, events, references).boxed()
 }
 
 /// The contracts to reconcile after a change of a CronJob or Job.
@@ -116,18 +116,18 @@ pub(crate) fn batch(
     let watches = Watched::BATCH.map(|watched| {
         let check = Checks::new().register(watched.plural, "not listed yet");
         // A stream sends no request until it is polled.
-        let triggers = built_in(watched, client, namespace, check, references.clone());
+        let changes = built_in(watched, client, namespace, check, references.clone());
         let references = references.clone();
         let start = async move {
             references.until_referenced(watched.kind).await;
-            triggers
+            changes
         };
         stream::once(start).flatten().boxed()
     });
     stream::select_all(watches).boxed()
 }
 
-/// The contracts that are due because of a change of an ExternalSecret, or because the API server has begun or ceased to
+/// The contracts to reconcile after a change of an ExternalSecret, or because the API server has begun or ceased to
 /// serve that kind in one of `versions` (`external-secrets.io/v1`).
 pub(crate) fn external_secrets(
     versions: &[String],
@@ -142,23 +142,23 @@ pub(crate) fn external_secrets(
         let (_, short) = version.split_once('/')?;
         Some((format!("{} of {version}", watched.plural), watched.api(client, short, namespace)))
     });
-    due(watched, watch::optional(apis.collect(), check), references).boxed()
+    triggers(watched, watch::optional(apis.collect(), check), references).boxed()
 }
 
-/// From what a watch tells of a kind to the contracts that are due.
-fn due(
+/// Maps the events of a kind to the contracts that refer to the object.
+fn triggers(
     watched: Watched,
     events: impl Stream<Item = Event<Metadata>> + Send,
     references: Arc<References>,
 ) -> impl Stream<Item = Trigger> + Send {
-    let mut follower = Follower { watched, references, versions: HashMap::new() };
+    let mut handler = EventHandler { watched, references, versions: HashMap::new() };
     events.flat_map(move |event| {
         let priority = if matches!(event, Event::InitDone) { Priority::Routine } else { Priority::Urgent };
-        stream::iter(follower.follow(&event)).map(move |contract| (contract, priority))
+        stream::iter(handler.follow(&event)).map(move |contract| (contract, priority))
     })
 }
 
-/// What makes a version of a contract or a workload worth a pass: its UID, its generation, and whether it is being deleted.
+/// What makes a version of a contract or a workload worth a reconcile: its UID, its generation, and whether it is being deleted.
 pub(crate) type Version = (Option<String>, Option<i64>, bool);
 
 pub(crate) fn version(object: &Metadata) -> Version {
@@ -170,20 +170,20 @@ pub(crate) fn key(object: &Metadata) -> Key {
     (object.namespace().unwrap_or_default(), object.name_any())
 }
 
-struct Follower {
+struct EventHandler {
     watched: Watched,
     references: Arc<References>,
     /// Of the workloads that contracts refer to, by namespace and name.
     versions: HashMap<Key, Version>,
 }
 
-impl Follower {
+impl EventHandler {
     fn follow(&mut self, event: &Event<Metadata>) -> Vec<Key> {
         match event {
             Event::Apply(object) | Event::Delete(object) => {
                 self.changed(object, matches!(event, Event::Delete(_)))
             }
-            // What happened before the list was made is not told one by one.
+            // What happened before the list was made has no events.
             Event::InitDone => {
                 self.versions.clear();
                 self.references.contracts_of_kind(self.watched.kind)
@@ -225,41 +225,41 @@ mod tests {
         .unwrap()
     }
 
-    fn follower(watched: Watched) -> Follower {
+    fn handler(watched: Watched) -> EventHandler {
         let references = Arc::new(References::default());
         let both = BTreeSet::from([Referent::new(SECRET, "web"), Referent::new("Deployment", "web")]);
         references.set(&("n".to_owned(), "a".to_owned()), both);
         references.set(&("n".to_owned(), "b".to_owned()), BTreeSet::from([Referent::new(SECRET, "web")]));
-        Follower { watched, references, versions: HashMap::new() }
+        EventHandler { watched, references, versions: HashMap::new() }
     }
 
-    fn names(due: &[Key]) -> Vec<&str> {
-        due.iter().map(|(_, name)| name.as_str()).collect()
+    fn names(queued: &[Key]) -> Vec<&str> {
+        queued.iter().map(|(_, name)| name.as_str()).collect()
     }
 
     #[test]
     fn every_change_of_a_secret_counts_for_those_who_name_it() {
         let [secret, ..] = Watched::BUILT_IN;
-        let mut follower = follower(secret);
+        let mut handler = handler(secret);
         for _ in 0..2 {
-            assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 0)))), ["a", "b"]);
+            assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 0)))), ["a", "b"]);
         }
-        assert!(follower.follow(&Event::Apply(object("m", "web", 0))).is_empty());
-        assert_eq!(names(&follower.follow(&Event::Delete(object("n", "web", 0)))), ["a", "b"]);
-        assert!(follower.versions.is_empty());
-        assert_eq!(follower.follow(&Event::InitDone).len(), 2);
+        assert!(handler.follow(&Event::Apply(object("m", "web", 0))).is_empty());
+        assert_eq!(names(&handler.follow(&Event::Delete(object("n", "web", 0)))), ["a", "b"]);
+        assert!(handler.versions.is_empty());
+        assert_eq!(handler.follow(&Event::InitDone).len(), 2);
     }
 
     #[test]
     fn of_a_workload_only_another_generation_counts() {
         let [_, deployment, ..] = Watched::BUILT_IN;
-        let mut follower = follower(deployment);
-        assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 1)))), ["a"]);
-        assert!(follower.follow(&Event::Apply(object("n", "web", 1))).is_empty());
-        assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 2)))), ["a"]);
-        assert_eq!(names(&follower.follow(&Event::Delete(object("n", "web", 2)))), ["a"]);
-        assert_eq!(names(&follower.follow(&Event::Apply(object("n", "web", 2)))), ["a"], "made anew");
-        assert!(follower.follow(&Event::Apply(object("n", "other", 1))).is_empty());
-        assert_eq!(follower.versions.len(), 1, "what nobody refers to is not kept");
+        let mut handler = handler(deployment);
+        assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 1)))), ["a"]);
+        assert!(handler.follow(&Event::Apply(object("n", "web", 1))).is_empty());
+        assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 2)))), ["a"]);
+        assert_eq!(names(&handler.follow(&Event::Delete(object("n", "web", 2)))), ["a"]);
+        assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 2)))), ["a"], "made anew");
+        assert!(handler.follow(&Event::Apply(object("n", "other", 1))).is_empty());
+        assert_eq!(handler.versions.len(), 1, "what nobody refers to is not kept");
     }
 }

@@ -73,7 +73,7 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
     let busy = workloads.iter().position(|workload| workload.restart.is_some_and(is_under_way));
     let mut planner = Planner { content, settings, now, busy, plan: Plan::default() };
     for workload in &workloads {
-        let (reason, message) = planner.judge(workload);
+        let (reason, message) = planner.evaluate(workload);
         planner.plan.workloads.push(WorkloadStatus {
             kind: workload.kind.to_owned(),
             name: workload.name.to_owned(),
@@ -83,7 +83,7 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
             restart: workload.restart,
         });
     }
-    planner.wake_at(progress::slot_until(&planner.plan.workloads, now));
+    planner.requeue_at(progress::slot_until(&planner.plan.workloads, now));
     planner.plan
 }
 
@@ -97,22 +97,22 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    fn wake_at(&mut self, time: Option<Timestamp>) {
+    fn requeue_at(&mut self, time: Option<Timestamp>) {
         self.plan.next_change = self.plan.next_change.into_iter().chain(time).min();
     }
 
-    fn judge(&mut self, workload: &Workload<'_>) -> Verdict {
+    fn evaluate(&mut self, workload: &Workload<'_>) -> Verdict {
         let (count, rollout) = match (&workload.count, workload.rollout) {
             (Ok(count), Some(rollout)) => (count, rollout),
             (Err(verdict), _) => return verdict.clone(),
             (_, None) => return (PodsReason::NotEvaluated, "it is missing or cannot be read".to_owned()),
         };
-        self.wake_at(count.expires);
+        self.requeue_at(count.expires);
         let running = workload.restart.filter(|restart| restart.state == RestartState::Running);
-        self.wake_at(running.map(|restart| progress::deadline(rollout, restart.progress_time)));
+        self.requeue_at(running.map(|restart| progress::deadline(rollout, restart.progress_time)));
         let Count { pods, outdated, unknown, .. } = *count;
         if let Some(changed) = self.content.changed_time.filter(|_| outdated > 0) {
-            let (reason, more) = self.judge_outdated(workload, rollout, count, changed);
+            let (reason, more) = self.evaluate_outdated(workload, rollout, count, changed);
             let found = format!("{outdated} of {pods} Pods started before the Secret changed at {changed}");
             return (reason, Message { summary: found.into(), remedy: more.into() }.to_string());
         }
@@ -132,7 +132,7 @@ impl Planner<'_> {
         }
     }
 
-    fn judge_outdated(
+    fn evaluate_outdated(
         &mut self,
         workload: &Workload<'_>,
         rollout: &Rollout,
@@ -151,7 +151,7 @@ impl Planner<'_> {
             _ if !workload.is_secret_usable => {
                 (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first")
             }
-            (_, Some(obstacle)) => (R::RestartBlocked, advice(obstacle)),
+            (_, Some(blocker)) => (R::RestartBlocked, advice(blocker)),
             _ if restarts => return self.schedule(workload, rollout, changed),
             _ if rollout.is_running && workload.kind == "StatefulSet" => {
                 (R::RestartRunning, REPLACING_IN_ORDER)
@@ -180,7 +180,7 @@ impl Planner<'_> {
         ];
         let message = match waits.into_iter().flatten().max().filter(|(until, _)| self.now < *until) {
             Some((until, why)) => {
-                self.wake_at(Some(until));
+                self.requeue_at(Some(until));
                 format!("the restart waits until {until} {why}")
             }
             None if self.busy.is_some_and(|busy| busy != index) || self.plan.due.is_some() => {
@@ -210,8 +210,8 @@ fn stuck(restart: Restart) -> Verdict {
     (PodsReason::RolloutStuck, format!("the rollout has made no progress since {}", restart.progress_time))
 }
 
-const fn advice(obstacle: Obstacle) -> &'static str {
-    match obstacle {
+const fn advice(blocker: Obstacle) -> &'static str {
+    match blocker {
         Obstacle::Owned => "another controller owns the workload: restart it through its owner",
         Obstacle::Paused => "the workload is paused: resume it",
         Obstacle::OnDelete => "the update strategy is OnDelete: delete the Pods one by one",
@@ -222,7 +222,7 @@ const fn advice(obstacle: Obstacle) -> &'static str {
 }
 
 impl Plan {
-    /// Records that the restart that is due starts.
+    /// Records that the next restart starts.
     pub fn start(&mut self) {
         let Some((index, restart)) = self.due else { return };
         let Some(workload) = self.workloads.get_mut(index) else { return };
@@ -231,7 +231,7 @@ impl Plan {
         REPLACING.clone_into(&mut workload.message);
     }
 
-    /// Records that the API server would not accept the restart that is due. It then needs no slot.
+    /// Records that the API server would not accept the next restart. It then needs no slot.
     pub fn refuse(&mut self, answer: &str, is_forbidden: bool) {
         let Some(workload) = self.due.take().and_then(|(index, _)| self.workloads.get_mut(index)) else {
             return;

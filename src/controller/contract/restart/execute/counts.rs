@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use kube::Client;
 use serde_json::Value;
 
-use super::{Pass, kind_and_name};
+use super::{Observation, kind_and_name};
 use crate::api::conditions::PodsReason;
 use crate::api::secret_contract::Content;
 use crate::api::secret_contract::effective::EffectiveWorkload;
@@ -29,29 +29,29 @@ impl Counts {
     pub(crate) async fn get(
         &mut self,
         client: &Client,
-        pass: &Pass<'_>,
+        observed: &Observation<'_>,
         content: &Content,
         reference: &EffectiveWorkload<'_>,
         workload: &WorkloadFacts,
     ) -> Result<Count, ReadFailure> {
-        if let Some(count) = self.last(pass, content, reference, workload) {
+        if let Some(count) = self.last(observed, content, reference, workload) {
             return Ok(count);
         }
         self.0.retain(|counted| counted.index != reference.index);
         let mut count = Count::default();
-        let holders = count::holders(pass.contract, reference, &workload.pod);
+        let holders = count::holders(observed.contract, reference, &workload.pod);
         if !holders.is_empty() {
             let each = |pod: Pod| {
                 if pod.belongs_to(reference) {
-                    count.add(&pod, &holders, content, pass.now);
+                    count.add(&pod, &holders, content, observed.now);
                 }
             };
-            workloads::for_each_pod(client, &pass.key.0, &workload.rollout.selector, each).await?;
+            workloads::for_each_pod(client, &observed.key.0, &workload.rollout.selector, each).await?;
         }
         if count.expires.is_some() {
             let resource_version = workload.rollout.resource_version.clone();
             self.0.reserve_exact(1);
-            self.0.push(Counted { index: reference.index, resource_version, time: pass.now, count });
+            self.0.push(Counted { index: reference.index, resource_version, time: observed.now, count });
         }
         Ok(count)
     }
@@ -59,15 +59,17 @@ impl Counts {
     /// The last count, if it is still good.
     fn last(
         &self,
-        pass: &Pass<'_>,
+        observed: &Observation<'_>,
         content: &Content,
         reference: &EffectiveWorkload<'_>,
         workload: &WorkloadFacts,
     ) -> Option<Count> {
         let (kind, name) = kind_and_name(reference);
-        let stored = pass.stored_workload(kind, name).filter(|stored| stored.outdated_pods.is_some())?;
-        let generation = pass.object.pointer("/metadata/generation").and_then(Value::as_i64);
-        if pass.stored.content.as_ref() != Some(content) || pass.stored.observed_generation != generation {
+        let stored = observed.stored_workload(kind, name).filter(|stored| stored.outdated_pods.is_some())?;
+        let generation = observed.object.pointer("/metadata/generation").and_then(Value::as_i64);
+        if observed.stored.content.as_ref() != Some(content)
+            || observed.stored.observed_generation != generation
+        {
             return None;
         }
         if stored.reason == PodsReason::AllPodsCurrent.as_str() {
@@ -82,6 +84,6 @@ impl Counts {
             }
             count.expires = last.time.checked_add(count::SHORTEST).ok();
         }
-        (Some(pass.now) < count.expires).then_some(count)
+        (Some(observed.now) < count.expires).then_some(count)
     }
 }

@@ -1,4 +1,4 @@
-//! The part of a pass over a contract that is about Pods: gathers what [`crate::controller::contract::restart`] decides on, and restarts a workload.
+//! The part of a contract's reconcile that is about Pods: gathers what [`crate::controller::contract::restart`] decides on, and restarts a workload.
 //!
 //! [`Pods::prepare`] comes before the status is written and [`Pods::finish`] after it, so every restart is recorded before
 //! it happens.
@@ -37,7 +37,7 @@ use crate::rules::secret_contract::state::Report;
 const REFUSED: SignedDuration = SignedDuration::from_mins(2);
 const FAILED: SignedDuration = SignedDuration::from_secs(10);
 
-/// What the passes over all contracts share.
+/// What the reconciles of all contracts share.
 pub(crate) struct Pods {
     client: Client,
     /// The controller's own namespace.
@@ -49,8 +49,8 @@ pub(crate) struct Pods {
     pub(crate) slots: Slots,
 }
 
-/// What a pass has read and judged.
-pub(crate) struct Pass<'a> {
+/// What a reconcile has read and evaluated.
+pub(crate) struct Observation<'a> {
     pub(crate) key: &'a Key,
     pub(crate) object: &'a Value,
     pub(crate) contract: &'a EffectiveContract<'a>,
@@ -88,40 +88,45 @@ impl Pods {
     }
 
     /// Decides. What fails here is reported in `PodsCurrent`, and does not hold up the other conditions.
-    pub(crate) async fn prepare(&self, pass: &Pass<'_>, counts: &mut Counts, waker: &Waker) -> Prepared {
+    pub(crate) async fn prepare(
+        &self,
+        observed: &Observation<'_>,
+        counts: &mut Counts,
+        waker: &Waker,
+    ) -> Prepared {
         let mut prepared = Prepared::default();
-        if pass.restartable().next().is_none() {
+        if observed.restartable().next().is_none() {
             return prepared;
         }
-        let recorded = self.record(pass, &mut prepared).await;
+        let recorded = self.record(observed, &mut prepared).await;
         let mut workloads = Vec::new();
-        for reference in pass.restartable() {
-            let count = match (&recorded, pass.workload(reference.index)) {
+        for reference in observed.restartable() {
+            let count = match (&recorded, observed.workload(reference.index)) {
                 (Err(verdict), _) => Err(verdict.clone()),
                 (Ok(content), _) if content.replaced_immutable => Err((
                     PodsReason::ImmutableSecretReplaced,
                     "its nodes may still have the old Secret".to_owned(),
                 )),
                 (Ok(content), Some(workload)) => {
-                    let count = counts.get(&self.client, pass, content, reference, workload).await;
+                    let count = counts.get(&self.client, observed, content, reference, workload).await;
                     count.map_err(|failure| {
                         prepared.failed(PodsReason::PodsUnreadable, "its Pods cannot be listed", failure)
                     })
                 }
                 (Ok(_), None) => Ok(Count::default()),
             };
-            workloads.push(pass.known(reference, count));
+            workloads.push(observed.plan_input(reference, count));
         }
         // The record outlasts a missing Secret: the next one is compared with it.
-        prepared.content = recorded.ok().or_else(|| pass.stored.content.clone());
+        prepared.content = recorded.ok().or_else(|| observed.stored.content.clone());
         prepared.plan =
-            plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, pass.now);
-        self.start(pass, &mut prepared, waker).await;
+            plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, observed.now);
+        self.start(observed, &mut prepared, waker).await;
         prepared
     }
 
-    async fn record(&self, pass: &Pass<'_>, prepared: &mut Prepared) -> Result<Content, Verdict> {
-        let (Some(facts), Some(secret)) = (pass.facts, pass.secret) else {
+    async fn record(&self, observed: &Observation<'_>, prepared: &mut Prepared) -> Result<Content, Verdict> {
+        let (Some(facts), Some(secret)) = (observed.facts, observed.secret) else {
             return Err((PodsReason::NotEvaluated, "the Secret was not evaluated".to_owned()));
         };
         let key = self
@@ -135,21 +140,28 @@ impl Pods {
                 failure,
             )
         })?;
-        let uid = pass.object.pointer("/metadata/uid").and_then(Value::as_str).unwrap_or_default();
-        let reading =
-            Reading { contract: pass.contract, uid, secret, written: facts.secret_written, now: pass.now };
-        Ok(reading.record(pass.stored, key))
+        let uid = observed.object.pointer("/metadata/uid").and_then(Value::as_str).unwrap_or_default();
+        let reading = Reading {
+            contract: observed.contract,
+            uid,
+            secret,
+            written: facts.secret_written,
+            now: observed.now,
+        };
+        Ok(reading.record(observed.stored, key))
     }
 
-    /// Puts the restart that is due into the plan, if there is a slot and the API server would accept it.
-    async fn start(&self, pass: &Pass<'_>, prepared: &mut Prepared, waker: &Waker) {
+    /// Puts the next restart into the plan, if there is a slot and the API server would accept it.
+    async fn start(&self, observed: &Observation<'_>, prepared: &mut Prepared, waker: &Waker) {
         let Some((index, restart)) = prepared.plan.due else { return };
-        let workload = pass.restartable().nth(index).and_then(|reference| pass.workload(reference.index));
+        let workload =
+            observed.restartable().nth(index).and_then(|reference| observed.workload(reference.index));
         let (Some(status), Some(workload)) = (prepared.plan.workloads.get(index), workload) else { return };
         let version = &workload.rollout.resource_version;
-        let patch = RestartPatch::new(&pass.key.0, &status.kind, &status.name, version, restart.for_change);
+        let patch =
+            RestartPatch::new(&observed.key.0, &status.kind, &status.name, version, restart.for_change);
         match patch.send(&self.client, true).await {
-            Ok(()) if self.slots.acquire(pass.key, waker) => {
+            Ok(()) if self.slots.acquire(observed.key, waker) => {
                 prepared.plan.start();
                 prepared.patch = Some(patch);
             }
@@ -163,30 +175,34 @@ impl Pods {
     }
 
     /// Acts on a status that is stored.
-    pub(crate) async fn finish(&self, pass: &Pass<'_>, prepared: &Prepared) -> Result<(), RequestError> {
+    pub(crate) async fn finish(
+        &self,
+        observed: &Observation<'_>,
+        prepared: &Prepared,
+    ) -> Result<(), RequestError> {
         let Plan { workloads, due, .. } = &prepared.plan;
-        if due.is_none() && progress::slot_until(workloads, pass.now).is_none() {
-            self.slots.release(pass.key);
+        if due.is_none() && progress::slot_until(workloads, observed.now).is_none() {
+            self.slots.release(observed.key);
         }
         for workload in workloads {
             let before =
-                pass.stored_workload(&workload.kind, &workload.name).and_then(|stored| stored.restart);
+                observed.stored_workload(&workload.kind, &workload.name).and_then(|stored| stored.restart);
             let state =
                 workload.restart.map(|restart| restart.state).filter(|state| *state != RestartState::Running);
             if let Some(state) = state.filter(|state| before.is_some_and(|before| before.state != *state)) {
-                self.announce(pass, workload, state);
+                self.report_restart(observed, workload, state);
             }
         }
         if let (Some(patch), Some(workload)) =
             (&prepared.patch, due.and_then(|(index, _)| workloads.get(index)))
         {
             patch.send(&self.client, false).await?;
-            self.announce(pass, workload, RestartState::Running);
+            self.report_restart(observed, workload, RestartState::Running);
         }
         Ok(())
     }
 
-    fn announce(&self, pass: &Pass<'_>, workload: &WorkloadStatus, state: RestartState) {
+    fn report_restart(&self, observed: &Observation<'_>, workload: &WorkloadStatus, state: RestartState) {
         let (importance, reason, what) = match state {
             RestartState::Running => {
                 (Importance::Normal, "RestartStarted", "has started, because the Secret changed")
@@ -200,8 +216,8 @@ impl Pods {
             }
         };
         let note = format!("The restart of {} \"{}\" {what}.", workload.kind, workload.name);
-        tracing::info!(namespace = pass.key.0, name = pass.key.1, "{note}");
-        self.events.record(pass.object, importance, "Restart", reason, &note);
+        tracing::info!(namespace = observed.key.0, name = observed.key.1, "{note}");
+        self.events.record(observed.object, importance, "Restart", reason, &note);
         self.metrics.restart(state);
     }
 }
@@ -217,7 +233,7 @@ impl Prepared {
         (reason, format!("{what}: {failure}"))
     }
 
-    /// When the next pass is due if nothing changes.
+    /// When to requeue if nothing changes.
     pub(crate) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
         self.retry
             .and_then(|retry| now.checked_add(retry).ok())
@@ -238,7 +254,7 @@ fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
     (reference.kind.map(WorkloadKind::as_str).unwrap_or_default(), reference.name.unwrap_or_default())
 }
 
-impl<'a> Pass<'a> {
+impl<'a> Observation<'a> {
     /// The workloads that `status.workloads` lists, in its order.
     fn restartable(&self) -> impl Iterator<Item = &'a EffectiveWorkload<'a>> {
         self.contract.workloads.iter().filter(|workload| workload.is_restartable())
@@ -255,7 +271,7 @@ impl<'a> Pass<'a> {
         self.stored.workloads.iter().find(|stored| stored.kind == kind && stored.name == name)
     }
 
-    fn known(&self, reference: &EffectiveWorkload<'a>, count: Result<Count, Verdict>) -> Workload<'a> {
+    fn plan_input(&self, reference: &EffectiveWorkload<'a>, count: Result<Count, Verdict>) -> Workload<'a> {
         let (kind, name) = kind_and_name(reference);
         let is_gone =
             matches!(self.facts.and_then(|facts| facts.workloads.get(reference.index)), Some(Lookup::Absent));

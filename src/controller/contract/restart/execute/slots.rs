@@ -1,4 +1,4 @@
-//! Limits how many contracts restart a workload at a time. Those that wait are served in order, and woken when it is their turn.
+//! Limits how many contracts restart a workload at a time. Those that wait are served in order, and enqueued once they have a slot.
 //!
 //! The status of a contract says whether it has a slot. So after a start none is given out until every contract was read.
 
@@ -9,7 +9,7 @@ use futures::channel::mpsc::UnboundedSender;
 
 use crate::controller::runtime::engine::Key;
 
-/// Makes a pass over a contract due.
+/// Enqueues a contract.
 pub(crate) type Waker = UnboundedSender<Key>;
 
 pub(crate) struct Slots {
@@ -54,7 +54,7 @@ impl Slots {
         });
     }
 
-    /// Whether the contract has a slot now. If not, it is woken when it has one.
+    /// Whether the contract has a slot now. If not, it is enqueued when it has one.
     pub(crate) fn acquire(&self, contract: &Key, waker: &Waker) -> bool {
         self.change(|state| {
             if !state.holders.contains(contract)
@@ -84,7 +84,7 @@ impl Slots {
             && let Some((contract, waker)) = state.waiting.pop_front()
         {
             state.holders.insert(contract.clone());
-            // Nobody receives it when the process is ending.
+            // The receiver is gone during shutdown.
             let _ = waker.unbounded_send(contract);
         }
     }
