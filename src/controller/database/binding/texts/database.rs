@@ -7,6 +7,7 @@ use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::objects::{Database, Tenant};
+use crate::format::shell;
 use crate::rules::text;
 
 pub(crate) fn instance_missing(name: &str) -> String {
@@ -71,9 +72,10 @@ pub(crate) fn from_server(message: &str) -> String {
 pub(crate) fn drop_waits(message: &str, name: &str, database: &str) -> String {
     format!(
         "The database \"{database}\" is still to be dropped: {}. If its PostgreSQL server will not come back, leave it there: \
-         kubectl annotate postgresqldatabases.database.ayatori.ddupan.top {name} {}={database} (needs the verb reopen).",
+         kubectl annotate postgresqldatabases.database.ayatori.ddupan.top {name} {}={} (needs the verb reopen).",
         foreign(message).trim_end_matches('.'),
-        names::ABANDON_ANNOTATION
+        names::ABANDON_ANNOTATION,
+        shell::quote(database)
     )
 }
 
@@ -198,13 +200,16 @@ pub(crate) fn released(database: &Database, bound: &TenantRef, rotation: Option<
     } else {
         "no database was made on the server".to_owned()
     };
+    let uid = serde_json::Value::from(bound.uid.as_str());
+    let patch = format!(
+        r#"[{{"op":"test","path":"/spec/tenantRef/uid","value":{uid}}},{{"op":"remove","path":"/spec/tenantRef"}}]"#
+    );
     format!(
         "{} is gone, and {kept}. To re-open it: kubectl patch postgresqldatabases.database.ayatori.ddupan.top {} --type=json -p \
-         '[{{\"op\":\"test\",\"path\":\"/spec/tenantRef/uid\",\"value\":\"{}\"}},{{\"op\":\"remove\",\"path\":\"/spec/tenantRef\"}}]' \
-         (needs the verb reopen; \"the server rejected our request\" means that the UID has changed).",
+         {} (needs the verb reopen; \"the server rejected our request\" means that the UID has changed).",
         tenant(bound),
         database.metadata.name,
-        bound.uid
+        shell::quote(&patch)
     )
 }
 
