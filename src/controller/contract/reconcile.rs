@@ -148,7 +148,7 @@ impl Contracts {
         status::set_pods_current(&mut after, plan::condition(&pods.plan.workloads), now);
         let ready = Some(status::ready(&after));
         self.with_cached(key, |cached| {
-            self.metrics.contract(std::mem::replace(&mut cached.ready, ready), ready)
+            self.metrics.contract(std::mem::replace(&mut cached.ready, ready), ready);
         });
         let differs = !status::same(&before, &after);
         let is_scheduled =

@@ -316,7 +316,8 @@ fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
     let controller = Controller::alone(namespace);
     controller.ready();
     let mut parameters = rcgen::CertificateParams::default();
-    let expiry = std::time::SystemTime::now() + std::time::Duration::from_secs(3600 + 15);
+    let expiry = std::time::SystemTime::from(covenant::process::clock::now())
+        + std::time::Duration::from_secs(3600 + 15);
     parameters.not_after = expiry.into();
     let certificate = parameters.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
     apply(&secret(namespace, "web", &json!({"ca.crt": certificate.pem()})));

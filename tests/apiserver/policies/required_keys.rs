@@ -74,6 +74,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
 /// Prints the figures of docs/secret-contract.md, and asserts nothing about time.
 #[test]
 #[ignore = "slow"]
+#[expect(clippy::print_stderr, reason = "the figures are for a person to read")]
 fn the_warning_arrives_among_500_contracts() {
     let own = start();
     let plane = own.as_static();

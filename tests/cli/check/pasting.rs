@@ -13,7 +13,7 @@ fn a_pasted_command_gets_the_folder_as_one_argument() {
         folder.file(&format!("{name}/kustomization.yaml"), "patches: [{path: patch.yaml}]");
         folder.file(&format!("{name}/patch.yaml"), GOOD);
         let out = folder.check(&["."]).out;
-        let command = out.lines().find_map(|line| line.find("kubectl kustomize").map(|start| &line[start..]));
+        let command = out.lines().find_map(|line| line.get(line.find("kubectl kustomize")?..));
         let script =
             format!("kubectl() {{ printf '<%s>' \"$@\"; }}; covenant() {{ cat; }}; {}", command.unwrap());
         let pasted = Command::new("bash").args(["-c", &script]).current_dir(&folder.0).output().unwrap();
