@@ -24,7 +24,7 @@ impl Password {
         Self(Zeroizing::new(text))
     }
 
-    /// A new one that nobody can guess.
+    /// A new random password.
     pub fn random() -> Result<Self, StoreError> {
         let mut password = Zeroizing::new(String::with_capacity(LENGTH));
         let mut bytes = Zeroizing::new([0; 64]);

@@ -60,7 +60,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
     let metadata: Metadata<'_> = secret.metadata().ok_or("has metadata that cannot be understood")?;
     let rotated_at = metadata.annotation(names::ROTATED_AT_ANNOTATION);
     let changed_at = rfc3339::parse(rotated_at.as_deref().unwrap_or(&metadata.creation_timestamp));
-    // Evidence that cannot be read is not the same as none.
+    // A recorded identity that cannot be read is not the same as none.
     let parts =
         [names::SYSTEM_IDENTIFIER_ANNOTATION, names::DATABASE_OID_ANNOTATION, names::ROLE_OID_ANNOTATION];
     let evidence = match parts.map(|name| metadata.annotation(name)) {
@@ -136,17 +136,18 @@ mod tests {
 
     #[test]
     fn what_somebody_has_damaged_is_not_taken_for_nothing() {
-        let fault = |change: fn(&mut Value)| read(&stored(&credential(), change)).unwrap_err();
-        let oid = fault(|secret| secret["metadata"]["annotations"][names::ROLE_OID_ANNOTATION] = json!("x"));
+        let to_error = |change: fn(&mut Value)| read(&stored(&credential(), change)).unwrap_err();
+        let oid =
+            to_error(|secret| secret["metadata"]["annotations"][names::ROLE_OID_ANNOTATION] = json!("x"));
         assert!(oid.starts_with("must have all or none of the annotations"), "{oid}");
         assert_eq!(
-            fault(|secret| secret["data"][PASSWORD] = json!("")),
+            to_error(|secret| secret["data"][PASSWORD] = json!("")),
             "has a key password that is empty or no text"
         );
-        let missing = fault(|secret| drop(secret["data"].as_object_mut().unwrap().remove(USERNAME)));
+        let missing = to_error(|secret| drop(secret["data"].as_object_mut().unwrap().remove(USERNAME)));
         assert_eq!(missing, "has no key username");
         let time =
-            fault(|secret| secret["metadata"]["annotations"][names::ROTATED_AT_ANNOTATION] = json!("now"));
+            to_error(|secret| secret["metadata"]["annotations"][names::ROTATED_AT_ANNOTATION] = json!("now"));
         assert!(time.ends_with("that is no time"), "{time}");
     }
 

@@ -1,6 +1,6 @@
 //! Credentials in the cluster: one Secret for each PostgreSQLDatabase, named by its UID, in a namespace of their own.
 //!
-//! Nothing there has an owner, for the password of a database that is kept must outlive everything else.
+//! Nothing there has an owner, because the password of a retained database must outlive everything else.
 
 use kube::Client;
 use serde_json::json;
@@ -34,7 +34,7 @@ pub(super) async fn create(
         }
         answer => answer,
     };
-    stored(secret.map_err(|refusal| fault(database.uid, "created", &refusal))?)
+    stored(secret.map_err(|refusal| to_error(database.uid, "created", &refusal))?)
 }
 
 /// Puts `credential` in place of exactly the one that was read.
@@ -45,7 +45,7 @@ pub(super) async fn replace(
 ) -> Result<Stored, StoreError> {
     let metadata = json!({"annotations": record::annotations(credential)});
     let changed = stored_secret::merge(client, secret, metadata, &record::data(credential)).await;
-    let changed = changed.map_err(|refusal| fault(secret.name(), "changed", &refusal))?;
+    let changed = changed.map_err(|refusal| to_error(secret.name(), "changed", &refusal))?;
     stored(changed)
 }
 
@@ -54,7 +54,7 @@ pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(),
     let path = format!("/api/v1/namespaces/{}/secrets", names::CREDENTIALS_NAMESPACE);
     match objects::delete(client, &path, secret.name(), &secret.uid, &secret.resource_version).await {
         Ok(()) | Err(RequestError { failure: ReadFailure::Status(404), .. }) => Ok(()),
-        Err(refusal) => Err(fault(secret.name(), "deleted", &refusal)),
+        Err(refusal) => Err(to_error(secret.name(), "deleted", &refusal)),
     }
 }
 
@@ -68,7 +68,7 @@ pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecr
             Err(StoreError::Unavailable(format!("Secret {namespace}/{name} cannot be read: {failure}")))
         }
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
-            // The right can be granted only in a namespace that exists.
+            // The permission can be granted only in a namespace that exists.
             make_namespace(client).await?;
             let remedy = binding_is_missing(namespace);
             Err(StoreError::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
@@ -108,7 +108,7 @@ pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreError> {
     Ok(Stored { credential, origin: Origin::Secret(secret) })
 }
 
-fn fault(uid: &str, done: &str, refusal: &RequestError) -> StoreError {
+fn to_error(uid: &str, done: &str, refusal: &RequestError) -> StoreError {
     match refusal.code() {
         Some(404 | 409) => StoreError::Conflict,
         _ => of_refusal(&format!("Secret {}/{uid} cannot be {done}", names::CREDENTIALS_NAMESPACE), refusal),

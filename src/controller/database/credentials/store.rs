@@ -1,4 +1,4 @@
-//! Where credentials are kept: in Secrets of the cluster, or in OpenBao.
+//! Where credentials are stored: in Secrets of the cluster, or in OpenBao.
 //!
 //! A credential that is being moved is in both places for a moment, and then the Secret counts. So one write to the API server
 //! decides each move, and a credential in the cluster can be read while OpenBao is down.
@@ -9,7 +9,7 @@ use super::{Credential, Entry, OpenBao, import, secrets};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
 
-/// Where new passwords are kept.
+/// Where new passwords are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum StoreKind {
     /// In Secrets in the namespace covenant-credentials; the controller delivers them.
@@ -28,7 +28,7 @@ pub struct Owner<'a> {
     pub uid: &'a str,
 }
 
-/// A credential as one read gave it. A change names it, so that nobody else's change is overwritten.
+/// A credential as one read gave it. A change names it, so that a concurrent change is not overwritten.
 #[derive(Debug)]
 pub struct Stored {
     /// The credential.
@@ -60,7 +60,7 @@ impl Stored {
 /// Why something was not read or not written. The texts name the object and say what to do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
-    /// Somebody else has written it meanwhile: read it again.
+    /// It was changed concurrently: read it again.
     #[error("the credential was changed meanwhile")]
     Conflict,
     /// It stays so until a person does something.
@@ -114,7 +114,7 @@ impl CredentialStore {
         if let Some(secret) = secrets::get(&self.client, uid).await? {
             return secrets::stored(secret).map(Some);
         }
-        // A former UID is whatever somebody has written into an annotation.
+        // A former UID is unvalidated text from an annotation.
         let Some(openbao) = self.openbao.as_ref().filter(|_| objects::is_segment(uid)) else {
             return Ok(None);
         };
@@ -186,7 +186,7 @@ impl CredentialStore {
         }
     }
 
-    /// Forgets the credential that was kept under a former UID, once its `successor` was proved: where both are for the same database
+    /// Forgets the credential that was stored under a former UID, once its `successor` was verified: where both are for the same database
     /// on the server, and no PostgreSQLDatabase has that UID any more.
     pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };

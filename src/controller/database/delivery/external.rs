@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::guard::check_policy;
 use super::secret::{Step, TYPE, is_owned};
-use super::write::{fault, read_secret};
+use super::write::{read_secret, to_error};
 use super::{Delivery, DeliveryError};
 use crate::api::{names, raw};
 use crate::cluster::objects;
@@ -50,11 +50,11 @@ impl ExternalSecret<'_> {
         let found = self.read(client).await?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
             return Err(DeliveryError::NameTaken(format!(
-                "{self} was not made for this PostgreSQLTenant, so it stays as it is; if nobody needs it: {}",
+                "{self} was not made for this PostgreSQLTenant, so it stays as it is; if it is not needed: {}",
                 self.kubectl("delete")
             )));
         }
-        // The operator would take over somebody else's Secret.
+        // The operator would take over a Secret that is not ours.
         if let Step::Leave(why) = self.delivery.step(secret.as_ref())
             && !secret
                 .as_ref()
@@ -90,11 +90,11 @@ impl ExternalSecret<'_> {
         let found = match self.read(client).await {
             Ok(Some(found)) if self.is_ours(&found) => found,
             Ok(_) | Err(DeliveryError::Refused(_)) => return Ok(()),
-            Err(fault) => return Err(fault),
+            Err(error) => return Err(error),
         };
         let (uid, version) = (metadata(&found, "uid"), metadata(&found, "resourceVersion"));
         let deleted = objects::delete(client, &self.collection(), self.name, uid, version).await;
-        deleted.map_err(|refusal| fault(&self.to_string(), &refusal))
+        deleted.map_err(|refusal| to_error(&self.to_string(), &refusal))
     }
 
     async fn read(&self, client: &Client) -> Result<Option<Value>, DeliveryError> {
@@ -127,7 +127,7 @@ impl ExternalSecret<'_> {
         } else {
             objects::create(client, &self.collection(), wanted, false).await
         };
-        written.map(drop).map_err(|refusal| fault(&self.to_string(), &refusal))
+        written.map(drop).map_err(|refusal| to_error(&self.to_string(), &refusal))
     }
 
     /// Tries what the admission policy forbids to the controller, as a dry run.

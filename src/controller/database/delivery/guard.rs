@@ -11,7 +11,7 @@ use crate::cluster::objects;
 use crate::controller::database::credentials::secrets::is_passing;
 
 /// Fails unless that policy is in force. It forbids a namespace of another name than that of the credentials, which can be tried in
-/// every cluster: it needs no namespace that exists and no right beyond those that the controller has.
+/// every cluster: it needs no namespace that exists and no permission beyond those that the controller has.
 pub async fn check_guard(client: &Client) -> Result<(), DeliveryError> {
     let namespace =
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"generateName": "covenant-forbidden-"}});

@@ -47,7 +47,7 @@ pub(super) enum Step {
     Create,
     /// Something in it differs.
     Change,
-    /// It differs and cannot be changed: it is deleted, and created anew.
+    /// It differs and cannot be changed: it is deleted, and recreated.
     Renew,
     /// It is on its way out.
     Wait,
@@ -218,7 +218,7 @@ mod tests {
         }
     }
 
-    /// The Secret as the API server gives it back, with a change that somebody has made to it.
+    /// The Secret as the API server gives it back, with a manual change.
     fn stored(delivery: &Delivery<'_>, change: impl FnOnce(&mut Value)) -> StoredSecret {
         let data: BTreeMap<_, _> =
             delivery.data().into_iter().map(|(key, value)| (key, STANDARD.encode(&value))).collect();
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_has_changed_is_put_back() {
+    fn manual_changes_are_reverted() {
         let credential = credential("one");
         let delivery = delivery(&credential);
         let step = |change: fn(&mut Value)| delivery.step(Some(&stored(&delivery, change)));
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn the_secret_of_somebody_else_is_left_alone() {
+    fn a_foreign_secret_is_not_changed() {
         let credential = credential("one");
         let delivery = delivery(&credential);
         let why = |change: fn(&mut Value)| match delivery.step(Some(&stored(&delivery, change))) {

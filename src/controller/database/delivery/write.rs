@@ -1,4 +1,4 @@
-//! Brings the Secret in the Tenant's namespace into the state that `delivery` asks for. It looks first and writes only what
+//! Brings the Secret in the Tenant's namespace into the state that `delivery` asks for. It reads first and writes only what
 //! differs.
 
 use kube::Client;
@@ -27,7 +27,7 @@ pub enum DeliveryError {
     Unavailable(String),
 }
 
-/// Delivers the Secret, or puts back what somebody has deleted, edited or made immutable.
+/// Delivers the Secret, or restores it if it was deleted, edited or made immutable.
 pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let found = read_secret(client, delivery).await?;
@@ -45,7 +45,7 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
         },
         (Step::Create | Step::Change | Step::Renew, _) => create(client, delivery).await,
     };
-    let stored = written.map_err(|refusal| fault(&place, &refusal))?;
+    let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
     if delivery.step(Some(&stored)) == Step::Keep {
         return Ok(());
     }
@@ -95,7 +95,7 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
     objects::delete(client, &path, delivery.secret, &found.uid, &found.resource_version).await
 }
 
-pub(super) fn fault(place: &str, refusal: &RequestError) -> DeliveryError {
+pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
     match refusal.code() {
         Some(404 | 409) => DeliveryError::Unavailable(format!("{place} was changed meanwhile")),
         _ if is_passing(refusal) => {

@@ -19,7 +19,7 @@ pub enum PgErrorKind {
     NoTls,
     /// The server's certificate is not trusted, or the trusted authorities cannot be read.
     Certificate,
-    /// The server asks for the password in clear text, or for none at all. A login there would prove nothing.
+    /// The server asks for the password in clear text, or for none at all. A login there would not verify the password.
     ClearPassword,
     /// Wrong password, no such role, or a role that has expired: servers do not tell them apart.
     PasswordRefused,
@@ -31,11 +31,11 @@ pub enum PgErrorKind {
     Full,
     /// The server takes no writes: it is a standby, or was set to read-only.
     ReadOnly,
-    /// The server refuses the right. After a login: the password is right, but the role may not connect to the database.
+    /// The server denies permission. After a login: the password is correct, but the role may not connect to the database.
     NotPermitted,
     /// A role or database of that name exists, or it is not the one that was recorded.
     Exists,
-    /// No such role, database or extension. After a login: the password is right, but the database is missing.
+    /// No such role, database or extension. After a login: the password is correct, but the database is missing.
     Missing,
     /// Others are connected to the database, and may not be disconnected by us.
     InUse,
@@ -43,7 +43,7 @@ pub enum PgErrorKind {
     DependedOn,
     /// The server does not have the extension.
     NotAvailable,
-    /// After a login: the password is right, but the database takes no connections.
+    /// After a login: the password is correct, but the database takes no connections.
     DatabaseClosed,
     /// The connection has ended.
     Closed,
@@ -129,7 +129,7 @@ fn kind_of(code: &SqlState) -> PgErrorKind {
         "53300" => PgErrorKind::Full,
         "25006" => PgErrorKind::ReadOnly,
         "42501" => PgErrorKind::NotPermitted,
-        // Whoever loses a race for a name hits the unique index.
+        // The loser of a race for a name hits the unique index.
         "42710" | "42P04" | "23505" => PgErrorKind::Exists,
         "42704" | "3D000" => PgErrorKind::Missing,
         "55006" => PgErrorKind::InUse,
@@ -148,9 +148,9 @@ mod tests {
 
     #[test]
     fn a_message_is_short_and_holds_no_verifier_and_no_control_character() {
-        let fault =
+        let error =
             PgError::new(PgErrorKind::Other, "near\n\t\u{1b}[31m 'SCRAM-SHA-256$4096:salt$stored:server'");
-        assert_eq!(fault.message, "near [31m '");
+        assert_eq!(error.message, "near [31m '");
         let long = PgError::new(PgErrorKind::Other, &"ü".repeat(1000));
         assert_eq!(long.message.len(), LONGEST_MESSAGE);
         assert_eq!(

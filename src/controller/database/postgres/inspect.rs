@@ -13,7 +13,7 @@ use crate::controller::database::provision::{
 };
 
 impl Session {
-    /// Looks at the whole server, as the administrator.
+    /// Inspects the whole server, as the administrator.
     pub async fn server_info(&self) -> Result<ServerInfo, PgError> {
         let client = self.client.lock().await;
         let work = async {
@@ -38,13 +38,13 @@ impl Session {
                 roles: roles.iter().map(marked_role).collect::<Result<_, _>>()?,
             })
         };
-        self.within(SHORT, "cannot look at the server", work).await
+        self.within(SHORT, "cannot inspect the server", work).await
     }
 
-    /// Looks for the database and role of the PostgreSQLDatabase with this UID, under their names and under the parked one.
+    /// Finds the database and role of the PostgreSQLDatabase with this UID, under their names and under the drop name.
     pub async fn inspect(&self, database: &str, role: &str, uid: &str) -> Result<Found, PgError> {
         let client = self.client.lock().await;
-        let action = format!("cannot look for database \"{database}\" and role \"{role}\"");
+        let action = format!("cannot inspect database \"{database}\" and role \"{role}\"");
         let work = async {
             let server = self.system_identifier(&client).await?;
             Ok(Found { server, ..find(&*client, database, role, uid).await? })
@@ -59,14 +59,14 @@ impl Session {
             .await
     }
 
-    /// What tells this server from every other one, read once a session; empty where nobody may read it.
+    /// The server's system identifier, read once per session; empty if the server does not allow reading it.
     pub(super) async fn system_identifier(&self, client: &Client) -> Result<String, PgError> {
         let read = || async {
             match client.query_typed_one(statements::SYSTEM_IDENTIFIER, &[]).await {
                 Ok(row) => Ok(row.try_get(0)?),
                 Err(error) => match PgError::from(error) {
                     PgError { kind: PgErrorKind::NotPermitted, .. } => Ok(String::new()),
-                    fault => Err(fault),
+                    error => Err(error),
                 },
             }
         };
@@ -81,19 +81,19 @@ pub(super) async fn find(
     role: &str,
     uid: &str,
 ) -> Result<Found, PgError> {
-    let parked = drop_name(uid);
+    let renamed = drop_name(uid);
     let names: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 3] =
-        [(&database, Type::TEXT), (&role, Type::TEXT), (&parked, Type::TEXT)];
-    let rows = client.query_typed(statements::LOOK, &names).await?;
-    let [own, parked] = rows.as_slice() else {
+        [(&database, Type::TEXT), (&role, Type::TEXT), (&renamed, Type::TEXT)];
+    let rows = client.query_typed(statements::FIND, &names).await?;
+    let [own, renamed] = rows.as_slice() else {
         return Err(PgError::new(PgErrorKind::Other, "the server's answer has not two rows"));
     };
     Ok(Found {
         server: String::new(),
         role: found_role(own)?,
         database: found_database(own)?,
-        renamed_role: found_role(parked)?,
-        renamed_database: found_database(parked)?,
+        renamed_role: found_role(renamed)?,
+        renamed_database: found_database(renamed)?,
     })
 }
 

@@ -1,5 +1,5 @@
-//! Makes, changes and drops roles and databases. What may be touched is decided elsewhere, from evidence; whatever cannot be
-//! taken back is done only after a second look at that evidence.
+//! Creates, changes and drops roles and databases. The caller decides what may be changed. Before an irreversible step, the
+//! recorded identity is compared again.
 
 use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::Client;
@@ -24,7 +24,7 @@ impl Session {
         self.run(LONG, &format!("cannot create database \"{database}\""), &sql).await
     }
 
-    /// Opens a database to its owner, and to nobody else.
+    /// Opens a database to its owner only.
     pub async fn open_database(&self, database: &str, role: &str) -> Result<(), PgError> {
         let sql = statements::open_database(database, role);
         self.run(SHORT, &format!("cannot open database \"{database}\" to role \"{role}\""), &sql).await
@@ -52,25 +52,25 @@ impl Session {
         self.run(LONG, &format!("cannot create extension \"{extension}\""), &sql).await
     }
 
-    /// Closes the database, ends the sessions in it, and gives it and its role their parked name. Without a database only the
-    /// role is renamed. Nothing changes unless both are what the evidence says: the server is asked again in the transaction
+    /// Closes the database, ends the sessions in it, and renames it and its role for the drop. Without a database only the
+    /// role is renamed. Nothing changes unless both have the recorded identity: the server is asked again in the transaction
     /// that renames them.
     pub async fn rename_for_drop(
         &self,
         database: Option<&str>,
         role: &str,
         uid: &str,
-        evidence: &ServerIdentity,
+        identity: &ServerIdentity,
     ) -> Result<(), PgError> {
         let mut client = self.client.lock().await;
         let action = format!("cannot take role \"{role}\" and its database out of use");
         let expected = Expected {
             marker: marker(uid),
-            role: evidence.role_oid,
-            database: database.map(|_| evidence.database_oid),
+            role: identity.role_oid,
+            database: database.map(|_| identity.database_oid),
         };
         let work = async {
-            self.check_server(&client, evidence).await?;
+            self.check_server(&client, identity).await?;
             if let Some(database) = database {
                 let found = find(&*client, database, role, uid).await?.database;
                 // What is half dropped takes neither connections nor this statement.
@@ -82,7 +82,7 @@ impl Session {
                     expected.check(found.role, found.database)?;
                     transaction.commit().await?;
                 }
-                client.query_typed(statements::END_SESSIONS, &[(&evidence.database_oid, Type::INT8)]).await?;
+                client.query_typed(statements::END_SESSIONS, &[(&identity.database_oid, Type::INT8)]).await?;
             }
             let transaction = client.transaction().await?;
             if let Some(database) = database {
@@ -109,25 +109,25 @@ impl Session {
         self.run(SHORT, &format!("cannot drop role \"{role}\""), &statements::drop_role(&role)).await
     }
 
-    /// Drops a database under its own name, by the login of the role that owns it, if it still is what the evidence says.
+    /// Drops a database under its own name, by the login of the role that owns it, if it still has the recorded identity.
     /// The session must be in another database.
-    pub async fn drop_own_database(&self, database: &str, evidence: &ServerIdentity) -> Result<(), PgError> {
+    pub async fn drop_own_database(&self, database: &str, identity: &ServerIdentity) -> Result<(), PgError> {
         let client = self.client.lock().await;
-        let look = async {
-            self.check_server(&client, evidence).await?;
+        let query = async {
+            self.check_server(&client, identity).await?;
             match find(&*client, database, "", "").await?.database {
-                Some(found) if found.oid != evidence.database_oid => Err(taken()),
+                Some(found) if found.oid != identity.database_oid => Err(taken()),
                 _ => Ok(()),
             }
         };
-        self.within(SHORT, &format!("cannot drop database \"{database}\""), look).await?;
+        self.within(SHORT, &format!("cannot drop database \"{database}\""), query).await?;
         self.drop_database(&client, database).await
     }
 
     /// Fails on another server than the recorded one.
-    async fn check_server(&self, client: &Client, evidence: &ServerIdentity) -> Result<(), PgError> {
-        let is_recorded = evidence.system_identifier.is_empty()
-            || self.system_identifier(client).await? == evidence.system_identifier;
+    async fn check_server(&self, client: &Client, identity: &ServerIdentity) -> Result<(), PgError> {
+        let is_recorded = identity.system_identifier.is_empty()
+            || self.system_identifier(client).await? == identity.system_identifier;
         if is_recorded { Ok(()) } else { Err(taken()) }
     }
 
@@ -145,17 +145,17 @@ impl Session {
         database: Option<&str>,
         result: Result<(), PgError>,
     ) -> Result<(), PgError> {
-        let (Err(fault), Some(database)) = (&result, database) else { return result };
-        if !matches!(fault.kind, PgErrorKind::InUse | PgErrorKind::NotPermitted) {
+        let (Err(error), Some(database)) = (&result, database) else { return result };
+        if !matches!(error.kind, PgErrorKind::InUse | PgErrorKind::NotPermitted) {
             return result;
         }
-        let look = async {
+        let query = async {
             let rows = client.query_typed(statements::CONNECTED_ROLES, &[(&database, Type::TEXT)]).await?;
             Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<Vec<String>, _>>()?)
         };
-        match self.within(SHORT, "", look).await {
+        match self.within(SHORT, "", query).await {
             Ok(roles) if !roles.is_empty() => {
-                let message = format!("{}; connected as: {}", fault.message, roles.join(", "));
+                let message = format!("{}; connected as: {}", error.message, roles.join(", "));
                 Err(PgError::new(PgErrorKind::InUse, &message))
             }
             _ => result,

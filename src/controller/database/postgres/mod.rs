@@ -1,4 +1,4 @@
-//! Speaks to PostgreSQL servers: connects, looks, and runs the few statements that a database needs. What to do is decided in
+//! The PostgreSQL client: connects, inspects, and runs the few statements that a database needs. What to do is decided in
 //! [`provision`](crate::controller::database::provision).
 //!
 //! A password never leaves this process in clear text: a role gets a SCRAM verifier that is made here, and a login ends when

@@ -14,7 +14,7 @@ use super::stream::{Connected, Stream};
 use super::{Login, PgError, PgErrorKind, statements};
 use crate::controller::database::provision::Endpoint;
 
-/// How long a login may take from the first packet on: whoever gave a wrong address is told within ten seconds.
+/// How long a login may take from the first packet on: a wrong address is reported within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);
 /// How long every statement may take but those that copy or delete files.
 pub(super) const SHORT: Duration = Duration::from_secs(10);
@@ -41,7 +41,7 @@ impl Session {
     pub async fn open(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
         let opened =
             timeout(LOGIN, Self::connect(endpoint, login)).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
-        opened.map_err(|fault| fault.while_trying(&format!("cannot log in to {endpoint}")))
+        opened.map_err(|error| error.while_trying(&format!("cannot log in to {endpoint}")))
     }
 
     async fn connect(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
@@ -57,11 +57,11 @@ impl Session {
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;
         let (client, connection) = config.connect_raw(stream, Connected).await.map_err(|error| {
-            let fault = PgError::from(error);
-            if fault.kind == PgErrorKind::Closed {
-                PgError { kind: PgErrorKind::Unreachable, ..fault }
+            let error = PgError::from(error);
+            if error.kind == PgErrorKind::Closed {
+                PgError { kind: PgErrorKind::Unreachable, ..error }
             } else {
-                fault
+                error
             }
         })?;
         let cancel = client.cancel_token();
@@ -90,7 +90,7 @@ impl Session {
     }
 
     /// Does `work` within the time limit. When it takes longer, or when the caller stops waiting, the statement is cancelled
-    /// and the session closed, for nobody knows what state it is in.
+    /// and the session closed, because its state is unknown.
     pub(super) async fn within<T>(
         &self,
         limit: Duration,
@@ -105,7 +105,7 @@ impl Session {
             }
             Err(_) => Err(no_answer(limit)),
         };
-        result.map_err(|fault| fault.while_trying(action))
+        result.map_err(|error| error.while_trying(action))
     }
 
     /// Runs statements without a result, in one transaction.

@@ -7,10 +7,10 @@ use postgres_protocol::escape::{escape_identifier as name, escape_literal as tex
 use crate::controller::database::provision::drop_name;
 
 /// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
-/// time limit is for a statement that nobody can cancel any more.
+/// time limit is for a statement that can no longer be cancelled.
 pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s";
 
-/// The server's system identifier. Some managed services let nobody read it.
+/// The server's system identifier. Some managed services do not allow reading it.
 pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_control_system()";
 
 /// The server and the connected role.
@@ -42,9 +42,9 @@ SELECT rolname::text, comment,
   FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
-/// The database `$1` and the role `$2`, then both under the parked name `$3`. A database whose drop broke off has the
+/// The database `$1` and the role `$2`, then both under the drop name `$3`. A database whose drop was interrupted has the
 /// connection limit -2.
-pub const LOOK: &str = "
+pub const FIND: &str = "
 SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
        d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
@@ -109,12 +109,12 @@ pub fn set_marker(role: &str, marker: &str) -> String {
     format!("COMMENT ON ROLE {} IS {}", name(role), text(marker))
 }
 
-/// Gives a database its parked name.
+/// Gives a database its drop name.
 pub fn rename_database(database: &str, uid: &str) -> String {
     format!("ALTER DATABASE {} RENAME TO {}", name(database), name(&drop_name(uid)))
 }
 
-/// Gives a role its parked name.
+/// Gives a role its drop name.
 pub fn rename_role(role: &str, uid: &str) -> String {
     format!("ALTER ROLE {} RENAME TO {}", name(role), name(&drop_name(uid)))
 }

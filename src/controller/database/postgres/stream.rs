@@ -1,4 +1,4 @@
-//! The connection to a server: TCP, then TLS where it is wanted, then a look at how the server wants to authenticate.
+//! The connection to a server: TCP, then TLS where it is wanted, then a check of how the server wants to authenticate.
 
 use std::future::{Ready, ready};
 use std::io;
@@ -66,7 +66,7 @@ impl Stream {
         Ok(Self { transport: Box::new(tls), binding, answer: Vec::new() })
     }
 
-    /// Looks at the first bytes that the server sends in the protocol.
+    /// Checks the first bytes that the server sends in the protocol.
     fn check_answer(&mut self, bytes: &[u8]) -> io::Result<()> {
         let missing = AUTHENTICATION_REQUEST.saturating_sub(self.answer.len());
         if missing == 0 {
@@ -137,7 +137,7 @@ impl AsyncWrite for Stream {
     /// Also waits until the server has closed its side: only then is the place of this connection free for another one.
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let transport = &mut self.get_mut().transport;
-        // A server that has gone already is no fault.
+        // It is not an error if the server has already closed the connection.
         let _ = ready!(Pin::new(&mut *transport).poll_shutdown(context));
         let mut rest = [0; 256];
         loop {

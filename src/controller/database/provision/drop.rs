@@ -6,7 +6,7 @@ use crate::api::postgresql_database::ServerIdentity;
 /// The next thing to do. Each is safe to be done again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DropAction {
-    /// Give the role, and the database that it owns, names that nobody else asks for. The numbers are those that were found, and
+    /// Give the role, and the database that it owns, names that are unique to the Database. The OIDs are those that were found, and
     /// are compared again in the same transaction.
     Rename {
         /// Whether there is a database.
@@ -14,9 +14,9 @@ pub enum DropAction {
         /// What identifies both.
         evidence: ServerIdentity,
     },
-    /// Drop the database under its parked name.
+    /// Drop the database under its drop name.
     DropDatabase,
-    /// Drop the role under its parked name.
+    /// Drop the role under its drop name.
     DropRole,
     /// Nothing of it is left on the server; its credential can go.
     Done,

@@ -16,7 +16,7 @@ pub struct Endpoint {
     pub port: u16,
     /// How the connection is protected.
     pub ssl_mode: SslMode<'static>,
-    /// The certificates of the trusted authorities in PEM. Without them, the public authorities are trusted.
+    /// The certificates of the trusted CAs in PEM. Without them, the public CAs are trusted.
     pub authorities: Option<String>,
 }
 

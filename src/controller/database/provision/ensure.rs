@@ -19,12 +19,12 @@ pub struct Wanted<'a> {
     pub rotation: Option<&'a str>,
 }
 
-/// What is kept of it outside the server.
+/// What is stored about it outside the server.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StoredState<'a> {
     /// Whether there is a credential.
     pub has_credential: bool,
-    /// Whether a next password is kept beside it.
+    /// Whether a next password is stored beside it.
     pub has_next: bool,
     /// The request for a new password that was answered last, or is being answered.
     pub rotation: Option<&'a str>,
@@ -43,7 +43,7 @@ impl StoredState<'_> {
 /// The next thing to do. Each is safe to be done again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Keep a new password: before its role exists, so that none is ever lost.
+    /// Store a new password: before its role exists, so that none is ever lost.
     StoreCredential,
     /// Make the role with its marker.
     CreateRole,
@@ -53,20 +53,20 @@ pub enum Action {
     CreateDatabase,
     /// Open the database to its owner alone.
     Open,
-    /// Keep a next password beside the present one.
+    /// Store a next password beside the current one.
     StoreNext,
-    /// Give the role the next password, prove it, and keep it as the present one.
+    /// Give the role the next password, verify it, and store it as the current one.
     Rotate,
-    /// Prove the credential.
+    /// Verify the credential.
     LogIn,
 }
 
 /// What stands in the way. Nothing is changed then.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Blocker {
-    /// A role or database of that name belongs to somebody else.
+    /// A role or database of that name was not created for this Database.
     Foreign(String),
-    /// What was there is gone, and is never made anew.
+    /// What was there is gone, and is never recreated.
     Lost(String),
     /// The password is gone. A new one is set only where that is asked for.
     CredentialLost,
@@ -78,20 +78,20 @@ impl Wanted<'_> {
         database.owner == self.role && database.owner_comment == role.comment
     }
 
-    /// Decides the next thing to do. The order of the steps is that of the statements: whoever repeats them after a crash
-    /// finds out from the server and the kept credential how far they had come.
-    pub fn next(&self, kept: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
+    /// Decides the next thing to do. The order of the steps is that of the statements: after a crash, the server
+    /// and the stored credential show which steps are done.
+    pub fn next(&self, stored: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
         let (role, database) = match (&found.role, &found.database) {
-            (None, _) if kept.evidence.is_some() => return Err(lost("role", self.role)),
-            (_, None) if kept.evidence.is_some() => return Err(lost("database", self.database)),
-            (None, None) if kept.has_credential => return Ok(Action::CreateRole),
+            (None, _) if stored.evidence.is_some() => return Err(lost("role", self.role)),
+            (_, None) if stored.evidence.is_some() => return Err(lost("database", self.database)),
+            (None, None) if stored.has_credential => return Ok(Action::CreateRole),
             (None, None) => return Ok(Action::StoreCredential),
             (None, Some(database)) => return Err(self.foreign_database(database)),
             (Some(role), database) => (role, database.as_ref()),
         };
         let is_marked = |uid| role.comment == Some(marker(uid));
         if !is_marked(self.uid) && !self.former_uid.is_some_and(is_marked) {
-            return Err(self.foreign_role(role, kept.evidence));
+            return Err(self.foreign_role(role, stored.evidence));
         }
         if let Some(database) = database.filter(|database| !self.owns(role, database)) {
             return Err(self.foreign_database(database));
@@ -99,14 +99,14 @@ impl Wanted<'_> {
         if database.is_some_and(|database| database.is_half_dropped) {
             return Err(lost("database", self.database));
         }
-        let wants_rotation = is_rotation_pending(self.rotation, kept.rotation);
+        let wants_rotation = is_rotation_pending(self.rotation, stored.rotation);
         match database {
             _ if !is_marked(self.uid) => Ok(Action::TakeOver),
-            _ if kept.has_next => Ok(Action::Rotate),
-            _ if !kept.has_credential && wants_rotation => Ok(Action::StoreNext),
-            _ if !kept.has_credential => Err(Blocker::CredentialLost),
+            _ if stored.has_next => Ok(Action::Rotate),
+            _ if !stored.has_credential && wants_rotation => Ok(Action::StoreNext),
+            _ if !stored.has_credential => Err(Blocker::CredentialLost),
             None => Ok(Action::CreateDatabase),
-            Some(database) if kept.is_new(database) && !database.is_open_to_its_owner() => Ok(Action::Open),
+            Some(database) if stored.is_new(database) && !database.is_open_to_its_owner() => Ok(Action::Open),
             Some(_) if wants_rotation => Ok(Action::StoreNext),
             Some(_) => Ok(Action::LogIn),
         }
@@ -143,7 +143,7 @@ impl Wanted<'_> {
 }
 
 /// Those of a Tenant are fixed once binding has begun.
-const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant has to be made anew for that)";
+const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
 impl FoundDatabase {
     const fn is_open_to_its_owner(&self) -> bool {
@@ -156,6 +156,6 @@ fn lost(what: &str, name: &str) -> Blocker {
         "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the server was \
          restored from an older backup. Covenant never puts an empty database in its place. Restore it under the same name and \
          owner; if the data is not needed, set spec.reclaimPolicy of the PostgreSQLDatabase to Delete, delete the PostgreSQLTenant, \
-         and make it anew"
+         and create it again"
     ))
 }

@@ -20,7 +20,7 @@ pub fn marked_uid(comment: &str) -> Option<&str> {
     comment.strip_prefix(MARK)
 }
 
-/// The name that a database and its role get before they are dropped. Nobody else asks for it, so a drop under this name
+/// The name that a database and its role get before they are dropped. It is unique to the Database, so a drop under this name
 /// never hits a successor.
 pub fn drop_name(uid: &str) -> String {
     format!("covenant-drop-{uid}")
@@ -60,7 +60,7 @@ pub struct FoundDatabase {
     pub is_half_dropped: bool,
 }
 
-/// What one look at a server has found under the names of one PostgreSQLDatabase.
+/// What one inspection of a server has found under the names of one PostgreSQLDatabase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
     /// The system identifier of the server; empty where the server does not tell it.
@@ -107,7 +107,7 @@ pub struct ServerInfo {
     pub may_create_databases: bool,
     /// Whether the administrator has CREATEROLE.
     pub may_create_roles: bool,
-    /// Whether the administrator has INHERIT: without it, it cannot use the rights of the roles that it makes.
+    /// Whether the administrator has INHERIT: without it, it cannot use the permissions of the roles that it creates.
     pub inherits: bool,
     /// The extensions on offer, by name.
     pub extensions: Vec<AvailableExtension>,

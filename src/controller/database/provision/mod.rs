@@ -1,8 +1,8 @@
 //! What a database needs on its server: what was found there goes in, the one next thing to do comes out. No I/O, no clock,
 //! no SQL.
 //!
-//! Evidence decides, never what the server would let us do: a role is ours if its comment is our [`marker`], a database if
-//! such a role owns it. Anything else of that name belongs to somebody else and is left alone.
+//! Ownership decides, not what the server would permit: a role is ours if its comment is our [`marker`], a database if
+//! such a role owns it. Anything else of that name is not ours and is never changed.
 
 mod drop;
 mod endpoint;

@@ -15,11 +15,11 @@ pub struct OpenBaoFlags {
     #[arg(long = "openbao-address", env = "COVENANT_OPENBAO_ADDRESS", value_name = "URL", value_parser = address)]
     pub address: Option<String>,
 
-    /// Authorities that may sign the server's certificate, in PEM. Without it: the public authorities.
+    /// CAs that may sign the server's certificate, in PEM. Without it: the public CAs.
     #[arg(long = "openbao-ca-file", env = "COVENANT_OPENBAO_CA_FILE", value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
 
-    /// Mount of the KV secrets engine, version 2, in which passwords are kept.
+    /// Mount of the KV secrets engine, version 2, in which passwords are stored.
     #[arg(long = "openbao-mount", env = "COVENANT_OPENBAO_MOUNT", value_name = "PATH")]
     #[arg(default_value = "secret", value_parser = path)]
     pub mount: String,

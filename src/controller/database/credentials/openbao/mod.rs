@@ -92,7 +92,7 @@ impl OpenBao {
             (400, _) if reply.summary().contains("check-and-set parameter did not match") => {
                 Err(StoreError::Conflict)
             }
-            _ => Err(self.fault(&reply, "create and update", &entry.key)),
+            _ => Err(self.to_error(&reply, "create and update", &entry.key)),
         }
     }
 
@@ -104,7 +104,7 @@ impl OpenBao {
         }
         let key = self.own("metadata", uid);
         let reply = self.0.request(Method::DELETE, &escaped(&key), None).await?;
-        if reply.status == 204 { Ok(()) } else { Err(self.fault(&reply, "delete", &key)) }
+        if reply.status == 204 { Ok(()) } else { Err(self.to_error(&reply, "delete", &key)) }
     }
 
     fn own(&self, part: &str, uid: &str) -> String {
@@ -122,19 +122,19 @@ impl OpenBao {
             (404, Some(version)) => (version, None),
             // Any other 404 comes from a wrong mount or a proxy, and says nothing about the entry.
             (404, None) if reply.body == json!({"errors": []}) => (0, None),
-            _ => return Err(self.fault(&reply, "read", &key)),
+            _ => return Err(self.to_error(&reply, "read", &key)),
         };
         let owner = secret.as_ref().and_then(record::owner);
         Ok((Entry { url: self.0.url(&path), key, version, owner }, secret))
     }
 
-    fn fault(&self, reply: &Reply, capability: &str, key: &str) -> StoreError {
+    fn to_error(&self, reply: &Reply, capability: &str, key: &str) -> StoreError {
         let remedy = if reply.status == 403 {
             format!("a policy of the role {} must allow that on {key}", self.0.flags.role)
         } else {
             "the mount must be a KV secrets engine of version 2".to_owned()
         };
-        reply.fault(&format!("the controller cannot {capability} {}", self.0.url(&escaped(key))), &remedy)
+        reply.to_error(&format!("the controller cannot {capability} {}", self.0.url(&escaped(key))), &remedy)
     }
 }
 

@@ -28,7 +28,7 @@ use crate::rules::text;
 const TIMEOUT: Duration = Duration::from_secs(15);
 const CONNECTIONS: usize = 8;
 const REPLY_BYTES: usize = 1 << 20;
-/// A token that is refused at this age lacks a right. Without this limit each refusal would cost the server a new token.
+/// A token that is refused at this age lacks a permission. Without this limit each refusal would cost the server a new token.
 const FRESH: Duration = Duration::from_secs(5);
 
 type AnyError = Box<dyn Error + Send + Sync>;
@@ -58,7 +58,7 @@ impl Session {
     /// Asks the server nothing yet: the controller must start while it is down.
     pub(super) fn new(address: &str, flags: &OpenBaoFlags) -> Result<Self, StartError> {
         let tls = tls(flags.ca_file.as_deref()).map_err(|error| {
-            let remedy = "name a file with the authority that signed the server's certificate, in PEM";
+            let remedy = "name a file with the CA that signed the server's certificate, in PEM";
             StartError::configuration(format!("--openbao-ca-file: {error}"), remedy)
         })?;
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1();
@@ -122,7 +122,7 @@ impl Session {
                 "that auth method must be able to review tokens, and its role {role} must admit the controller's service \
                  account and the audience of its token"
             );
-            reply.fault(&format!("the login at {} failed", self.url(&path)), &remedy)
+            reply.to_error(&format!("the login at {} failed", self.url(&path)), &remedy)
         })
     }
 
@@ -184,8 +184,8 @@ impl Reply {
         text::cut(words.fold(self.status.to_string(), |line, word| line + " " + word), 256)
     }
 
-    /// The fault for an unwanted reply. `remedy` is for one that does not pass by itself.
-    pub(super) fn fault(&self, what: &str, remedy: &str) -> StoreError {
+    /// The error for an unexpected reply. `remedy` is shown if the error is not transient.
+    pub(super) fn to_error(&self, what: &str, remedy: &str) -> StoreError {
         let text = format!("{what} ({})", self.summary());
         let is_upgrading = text.contains("Upgrading from non-versioned");
         if is_upgrading || matches!(self.status, 412 | 429 | 500..) {
