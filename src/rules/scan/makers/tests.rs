@@ -1,3 +1,5 @@
+//! What each kind makes, and how the makers of one Secret combine.
+
 use serde_json::json;
 
 use super::*;
