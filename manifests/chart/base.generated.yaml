@@ -144,6 +144,9 @@ crds/postgresqldatabases.yaml: |
   apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition
   metadata:
+    annotations:
+      argocd.argoproj.io/sync-options: Prune=false,Delete=false
+      kustomize.toolkit.fluxcd.io/prune: disabled
     name: postgresqldatabases.database.ayatori.ddupan.top
   spec:
     group: database.ayatori.ddupan.top
@@ -476,6 +479,11 @@ crds/postgresqldatabases.yaml: |
                     cluster. It contains no password and no token.
                   maxLength: 2048
                   type: string
+                handBackPending:
+                  description: >-
+                    True from an accepted hand-back annotation until the database is verified for
+                    its new Tenant.
+                  type: boolean
                 identity:
                   description: >-
                     The identity of the database on its server, recorded when it was first
@@ -675,6 +683,9 @@ crds/postgresqlinstances.yaml: |
   apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition
   metadata:
+    annotations:
+      argocd.argoproj.io/sync-options: Prune=false,Delete=false
+      kustomize.toolkit.fluxcd.io/prune: disabled
     name: postgresqlinstances.database.ayatori.ddupan.top
   spec:
     group: database.ayatori.ddupan.top
@@ -963,6 +974,9 @@ crds/postgresqltenants.yaml: |
   apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition
   metadata:
+    annotations:
+      argocd.argoproj.io/sync-options: Prune=false,Delete=false
+      kustomize.toolkit.fluxcd.io/prune: disabled
     labels:
       servicebinding.io/provisioned-service: "true"
     name: postgresqltenants.database.ayatori.ddupan.top
@@ -1390,6 +1404,9 @@ crds/secretcontracts.yaml: |
   apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition
   metadata:
+    annotations:
+      argocd.argoproj.io/sync-options: Prune=false,Delete=false
+      kustomize.toolkit.fluxcd.io/prune: disabled
     name: secretcontracts.secrets.codepop.tech
   spec:
     group: secrets.codepop.tech
@@ -2877,7 +2894,9 @@ policies/database-reopen.yaml: |
   #     controller's. PUT and PATCH look the same from here: a `kubectl replace` with a file that leaves spec.tenantRef out is a
   #     re-open too;
   #   - to set the annotation `…/abandon`, which leaves a database on a server that will not come back;
-  #   - to set the annotation `…/former-uid`, which takes a database and its login over.
+  #   - to set the annotation `…/former-uid`, which takes a database and its login over;
+  #   - to set the annotation `…/hand-back`, which gives a released database to a new Tenant with the name of its former one;
+  #   - to set the annotation `…/confirm-database`, which accepts another database under the name of an imported one.
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
   metadata:
@@ -2900,7 +2919,8 @@ policies/database-reopen.yaml: |
           request.operation == 'UPDATE' && oldObject.?spec.?tenantRef.hasValue() && !object.?spec.?tenantRef.hasValue()
       - name: setsAnnotations
         expression: >-
-          ['database.ayatori.ddupan.top/abandon', 'database.ayatori.ddupan.top/former-uid'].filter(name,
+          ['database.ayatori.ddupan.top/abandon', 'database.ayatori.ddupan.top/former-uid',
+          'database.ayatori.ddupan.top/hand-back', 'database.ayatori.ddupan.top/confirm-database'].filter(name,
           object.metadata.?annotations[?name].hasValue()
           && (request.operation == 'CREATE'
           || object.metadata.?annotations[?name] != oldObject.metadata.?annotations[?name]))
@@ -3250,10 +3270,11 @@ rbac/controller.yaml: |
       resources: [postgresqlinstances]
       verbs: [get, list, watch, create, update]
     # Databases: `create` for a dynamic one, `update` for finalizer and spec.tenantRef, `delete` for a released one whose
-    # policy says so. `bind` is a virtual verb: the admission policy covenant-database-bind asks for it.
+    # policy says so. `bind` is a virtual verb: the admission policy covenant-database-bind asks for it. `reopen`
+    # is another one, for handing a database back when an administrator asks for that.
     - apiGroups: [database.ayatori.ddupan.top]
       resources: [postgresqldatabases]
-      verbs: [get, list, watch, create, update, delete, bind]
+      verbs: [get, list, watch, create, update, delete, bind, reopen]
     # Tenants: `update` for the finalizer alone.
     - apiGroups: [database.ayatori.ddupan.top]
       resources: [postgresqltenants]
@@ -3267,6 +3288,14 @@ rbac/controller.yaml: |
       resources: [postgresqldatabases/finalizers, postgresqltenants/finalizers]
       verbs: [update]
 
+    # Deleting a CRD deletes all its objects. The controller checks for that before it drops a database.
+    - apiGroups: [apiextensions.k8s.io]
+      resources: [customresourcedefinitions]
+      resourceNames:
+        - postgresqldatabases.database.ayatori.ddupan.top
+        - postgresqlinstances.database.ayatori.ddupan.top
+        - postgresqltenants.database.ayatori.ddupan.top
+      verbs: [get]
     # Nothing is bound in a namespace that is going away. `create` is for covenant-credentials alone: the admission policy
     # covenant-secrets refuses every other name.
     - apiGroups: [""]
@@ -3645,6 +3674,59 @@ restarts/role.yaml: |
     - apiGroups: [apps]
       resources: [deployments, statefulsets, daemonsets]
       verbs: [patch]
+use-policy/kustomization.yaml: |
+  # Lets a namespace use only the Instances and Databases that it was granted: kubectl apply -k manifests/use-policy
+  apiVersion: kustomize.config.k8s.io/v1beta1
+  kind: Kustomization
+  resources:
+    - policy.yaml
+use-policy/policy.yaml: |
+  # A Tenant may name only an Instance or Database on which its namespace has the virtual verb `use`. The policy checks the
+  # namespace's service account `default` and not the requesting user, because a GitOps tool writes for all teams.
+  # Existing Tenants are not affected until they name another target.
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata:
+    name: covenant-use
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    failurePolicy: Fail
+    matchConstraints:
+      matchPolicy: Equivalent
+      resourceRules:
+        - apiGroups: [database.ayatori.ddupan.top]
+          apiVersions: [v1alpha1]
+          operations: [CREATE, UPDATE]
+          resources: [postgresqltenants]
+          scope: Namespaced
+    variables:
+      # The resource and name that the new and the old object ask for.
+      - name: targets
+        expression: >-
+          [object, oldObject].map(tenant, tenant == null ? ['', '']
+          : has(tenant.spec.provision) ? ['postgresqlinstances', string(tenant.spec.provision.instanceRef.name)]
+          : ['postgresqldatabases', string(tenant.spec.databaseRef.name)])
+    validations:
+      - expression: >-
+          variables.targets[0] == variables.targets[1]
+          || authorizer.serviceAccount(request.namespace, 'default').group('database.ayatori.ddupan.top')
+          .resource(variables.targets[0][0]).name(variables.targets[0][1]).check('use').allowed()
+        messageExpression: >-
+          'namespace "' + request.namespace + '" may not use ' + variables.targets[0][0] + ' "' + variables.targets[0][1]
+          + '": ask the platform team to grant the verb use on it to the group system:serviceaccounts:' + request.namespace
+        message: the namespace needs the verb use on the Instance or Database that the Tenant names
+        reason: Forbidden
+  ---
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata:
+    name: covenant-use
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    policyName: covenant-use
+    validationActions: [Deny]
 warnings/kustomization.yaml: |
   # Warns at kubectl apply when a Secret lacks a key that a contract requires: kubectl apply -k manifests/warnings
   apiVersion: kustomize.config.k8s.io/v1beta1

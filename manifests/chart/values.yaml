@@ -72,6 +72,10 @@ openbao:
 restarts:
   enabled: false
 
+# Lets a namespace use only the Instances and Databases on which it has the verb use.
+usePolicy:
+  enabled: false
+
 # Warns at kubectl apply when a Secret lacks a key that a contract requires. The write is never refused.
 warnings:
   enabled: false

@@ -2,6 +2,9 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: postgresqldatabases.database.ayatori.ddupan.top
 spec:
   group: database.ayatori.ddupan.top
@@ -334,6 +337,11 @@ spec:
                   cluster. It contains no password and no token.
                 maxLength: 2048
                 type: string
+              handBackPending:
+                description: >-
+                  True from an accepted hand-back annotation until the database is verified for
+                  its new Tenant.
+                type: boolean
               identity:
                 description: >-
                   The identity of the database on its server, recorded when it was first

@@ -5,7 +5,9 @@
 #     controller's. PUT and PATCH look the same from here: a `kubectl replace` with a file that leaves spec.tenantRef out is a
 #     re-open too;
 #   - to set the annotation `…/abandon`, which leaves a database on a server that will not come back;
-#   - to set the annotation `…/former-uid`, which takes a database and its login over.
+#   - to set the annotation `…/former-uid`, which takes a database and its login over;
+#   - to set the annotation `…/hand-back`, which gives a released database to a new Tenant with the name of its former one;
+#   - to set the annotation `…/confirm-database`, which accepts another database under the name of an imported one.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -28,7 +30,8 @@ spec:
         request.operation == 'UPDATE' && oldObject.?spec.?tenantRef.hasValue() && !object.?spec.?tenantRef.hasValue()
     - name: setsAnnotations
       expression: >-
-        ['database.ayatori.ddupan.top/abandon', 'database.ayatori.ddupan.top/former-uid'].filter(name,
+        ['database.ayatori.ddupan.top/abandon', 'database.ayatori.ddupan.top/former-uid',
+        'database.ayatori.ddupan.top/hand-back', 'database.ayatori.ddupan.top/confirm-database'].filter(name,
         object.metadata.?annotations[?name].hasValue()
         && (request.operation == 'CREATE'
         || object.metadata.?annotations[?name] != oldObject.metadata.?annotations[?name]))

@@ -23,10 +23,11 @@ rules:
     resources: [postgresqlinstances]
     verbs: [get, list, watch, create, update]
   # Databases: `create` for a dynamic one, `update` for finalizer and spec.tenantRef, `delete` for a released one whose
-  # policy says so. `bind` is a virtual verb: the admission policy covenant-database-bind asks for it.
+  # policy says so. `bind` is a virtual verb: the admission policy covenant-database-bind asks for it. `reopen`
+  # is another one, for handing a database back when an administrator asks for that.
   - apiGroups: [database.ayatori.ddupan.top]
     resources: [postgresqldatabases]
-    verbs: [get, list, watch, create, update, delete, bind]
+    verbs: [get, list, watch, create, update, delete, bind, reopen]
   # Tenants: `update` for the finalizer alone.
   - apiGroups: [database.ayatori.ddupan.top]
     resources: [postgresqltenants]
@@ -40,6 +41,14 @@ rules:
     resources: [postgresqldatabases/finalizers, postgresqltenants/finalizers]
     verbs: [update]
 
+  # Deleting a CRD deletes all its objects. The controller checks for that before it drops a database.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames:
+      - postgresqldatabases.database.ayatori.ddupan.top
+      - postgresqlinstances.database.ayatori.ddupan.top
+      - postgresqltenants.database.ayatori.ddupan.top
+    verbs: [get]
   # Nothing is bound in a namespace that is going away. `create` is for covenant-credentials alone: the admission policy
   # covenant-secrets refuses every other name.
   - apiGroups: [""]

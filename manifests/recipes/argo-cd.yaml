@@ -1,5 +1,9 @@
 # Part of the ConfigMap argocd-cm: what is Ready is Healthy, what is wrong is Degraded. What is not judged yet or waits for an
 # object that another tool has still to make is Progressing, because a sync with waves fails at the first Degraded object.
+#
+# Do not sync PostgreSQLTenants with Force: Argo CD would delete a Tenant whose edit is refused, and with reclaimPolicy Delete that
+# drops its database. Annotate other objects with `argocd.argoproj.io/sync-options: Force=true,Replace=true` instead.
+# To keep a Tenant that is removed from Git, annotate it with `argocd.argoproj.io/sync-options: Prune=false,Delete=false`.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,6 +1,10 @@
 # A Kustomization of Flux that is ready only when the contracts in it are. Of a contract that the controller has not looked at
 # yet Flux says that the expressions cannot be evaluated, because it has no status, and waits for one. `failed` ends the wait at
 # once, so it leaves out what another tool has still to make.
+#
+# Do not set `force: true` here if the path has PostgreSQLTenants: Flux would delete a Tenant whose edit is refused, and with
+# reclaimPolicy Delete that drops its database. Annotate other objects with `kustomize.toolkit.fluxcd.io/force: enabled` instead.
+# To keep a Tenant that is removed from Git, annotate it with `kustomize.toolkit.fluxcd.io/prune: disabled`.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

@@ -129,6 +129,13 @@ impl Kind {
             let label = ("servicebinding.io/provisioned-service".to_owned(), "true".to_owned());
             crd.metadata.labels = Some([label].into());
         }
+        // Deleting a CRD deletes all its objects, so GitOps tools must not prune it.
+        let annotations = [
+            ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+            ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
+        ];
+        crd.metadata.annotations =
+            Some(annotations.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
         normalise(&mut crd);
         crd
     }

@@ -57,6 +57,14 @@ pub const FORMER_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/former-uid"
 /// is. Any value counts, so that a mistyped one never costs data.
 pub const ABANDON_ANNOTATION: &str = "database.ayatori.ddupan.top/abandon";
 
+/// Annotation on a Released `PostgreSQLDatabase` that gives it to the waiting Tenant with the namespace and name of its former
+/// one. Any value counts. The controller removes it.
+pub const HAND_BACK_ANNOTATION: &str = "database.ayatori.ddupan.top/hand-back";
+
+/// Annotation on an imported `PostgreSQLDatabase` whose database was created again, as when a dump is restored: the OID of the
+/// new database.
+pub const CONFIRMED_DATABASE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirm-database";
+
 /// The namespace that keeps the credentials of all databases.
 pub const CREDENTIALS_NAMESPACE: &str = "covenant-credentials";
 

@@ -97,6 +97,11 @@ pub const DATABASE_IS_STILL_HELD: Message =
 /// A role on the server is still held for a deleted or terminating claim.
 pub const ROLE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another role or have that one deleted");
+/// A name on the server belongs to the database of a former Tenant with the same namespace and name.
+pub const KEPT_FROM_FORMER_TENANT: Message = Message::new(
+    "belongs to the database that was kept from a former tenant of this name",
+    "the tenant's status will show the command that hands it back",
+);
 /// A credential's location belongs to another claim.
 pub const CREDENTIAL_IS_TAKEN: Message =
     Message::new("is the location of another Database's credential", "each needs its own");

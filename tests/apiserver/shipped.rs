@@ -304,7 +304,7 @@ fn the_processes_may_do_what_they_must_and_not_what_would_hurt() {
         (&controller, None, "patch", configurations, "covenant", true),
         (&controller, None, "patch", configurations, "other", false),
         (&controller, None, "update", configurations, "covenant", false),
-        (&controller, None, "reopen", databases, "", false),
+        (&controller, None, "reopen", databases, "", true),
         (&controller, home, "update", "leases.coordination.k8s.io", "covenant-controller", true),
         (&controller, home, "update", "leases.coordination.k8s.io", "other", false),
         (&controller, Some("default"), "create", "leases.coordination.k8s.io", "", false),

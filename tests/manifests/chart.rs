@@ -14,7 +14,7 @@ use crate::support::{list, repository, strings, text};
 type Objects = BTreeMap<String, Value>;
 
 /// The folders of `manifests/` that the templates read.
-const BUNDLED: [&str; 11] = [
+const BUNDLED: [&str; 12] = [
     "controller",
     "crds",
     "monitoring",
@@ -24,6 +24,7 @@ const BUNDLED: [&str; 11] = [
     "rbac",
     "rbac/certificates",
     "restarts",
+    "use-policy",
     "warnings",
     "webhook",
 ];
@@ -144,11 +145,12 @@ fn each_certificate_variant_is_its_overlay() {
 
 #[test]
 fn each_optional_part_is_its_folder() {
-    let expected = kustomize(&["overlays/openbao", "restarts", "warnings", "monitoring"]);
+    let expected = kustomize(&["overlays/openbao", "restarts", "use-policy", "warnings", "monitoring"]);
     let server = &expected["ConfigMap/covenant-openbao"]["data"];
     let values = json!({
         "openbao": {"enabled": true, "address": server["address"], "ca": server["ca.crt"]},
         "restarts": {"enabled": true},
+        "usePolicy": {"enabled": true},
         "warnings": {"enabled": true},
         "monitoring": {"enabled": true},
     });

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::support::{files_below, installed, kustomization, manifests, strings};
 
 /// Folders that are kustomizations of their own and not part of their parent's.
-const APART: [&str; 10] = [
+const APART: [&str; 11] = [
     "monitoring",
     "openbao",
     "overlays/cert-manager",
@@ -16,6 +16,7 @@ const APART: [&str; 10] = [
     "rbac/certificates",
     "restarts",
     "samples",
+    "use-policy",
     "warnings",
 ];
 

@@ -63,7 +63,7 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
     // Our own virtual verbs, on our own kind alone, each in the hands named for it.
     for (verb, holders) in [
         ("bind", ["covenant-controller", "covenant-database-repair"].as_slice()),
-        ("reopen", &["covenant-resource-admin"]),
+        ("reopen", &["covenant-controller", "covenant-resource-admin"]),
     ] {
         if verbs.iter().any(|each| each == verb)
             && (resources != ["postgresqldatabases"] || !holders.contains(&holder))
@@ -178,11 +178,13 @@ fn the_processes_hold_these_rights_and_no_others() {
         }
     }
     let expected = [
+        "ClusterRole covenant-controller customresourcedefinitions postgresqldatabases.database.ayatori.ddupan.top,\
+         postgresqlinstances.database.ayatori.ddupan.top,postgresqltenants.database.ayatori.ddupan.top: get",
         "ClusterRole covenant-controller events: create patch",
         "ClusterRole covenant-controller namespaces: get create",
         "ClusterRole covenant-controller postgresqldatabases/finalizers: update",
         "ClusterRole covenant-controller postgresqldatabases/status: update",
-        "ClusterRole covenant-controller postgresqldatabases: get list watch create update delete bind",
+        "ClusterRole covenant-controller postgresqldatabases: get list watch create update delete bind reopen",
         "ClusterRole covenant-controller postgresqlinstances/status: update",
         "ClusterRole covenant-controller postgresqlinstances: get list watch create update",
         "ClusterRole covenant-controller postgresqltenants/finalizers: update",

@@ -162,6 +162,9 @@ pub struct PostgreSQLDatabaseStatus {
     /// The previous release, saved when the database was re-opened.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_release: Option<Release>,
+    /// True from an accepted hand-back annotation until the database is verified for its new Tenant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hand_back_pending: Option<bool>,
     /// Ready says whether the database was verified, and is free or bound.
     #[schemars(
         length(max = 16),

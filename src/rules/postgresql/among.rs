@@ -117,9 +117,16 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         let Some(name) = name.filter(|name| !name.is_empty()) else { continue };
         let key = key(instance.to_owned(), name.to_owned());
         let databases = world.having(Kind::PostgreSQLDatabase, &key).filter(is_other_database);
-        let holders = databases.chain(unbound_tenants(&key, world).filter(is_other_tenant));
-        let Some(mut finding) = duplicate(claim.duplicate, field, name, living, holders) else { continue };
-        if finding.severity == Severity::Warning {
+        let holders: Vec<_> = databases.chain(unbound_tenants(&key, world).filter(is_other_tenant)).collect();
+        let Some(mut finding) = duplicate(claim.duplicate, field, name, living, holders.iter().copied())
+        else {
+            continue;
+        };
+        // A restored Database may not have been released yet when its Tenant is restored.
+        if holders.iter().all(|holder| stored::names_tenant(holder, object)) {
+            finding = finding.as_warning();
+            finding.detail = texts::KEPT_FROM_FORMER_TENANT;
+        } else if finding.severity == Severity::Warning {
             finding.detail = leaving;
         }
         findings.push(finding);

@@ -61,6 +61,13 @@ pub(super) fn tenant_uid(database: &Value) -> &str {
     raw::text(raw::object(spec(database), "tenantRef"), "uid").unwrap_or_default()
 }
 
+/// Whether `spec.tenantRef` has the namespace and name of `tenant`, with whichever UID.
+pub(super) fn names_tenant(database: &Value, tenant: &Value) -> bool {
+    let reference = raw::object(spec(database), "tenantRef");
+    raw::text(reference, "namespace") == Some(namespace(tenant))
+        && raw::text(reference, "name") == Some(name(tenant))
+}
+
 /// Whether what an object holds is on its way out, so that somebody else may already ask for it.
 pub(super) fn is_leaving(object: &Value) -> bool {
     let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];

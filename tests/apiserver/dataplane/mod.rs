@@ -3,6 +3,7 @@
 //! `world` starts them, `rules` has a test for each of the rules that must always hold, `crashes` the one on
 //! crashes, with `wire` in front of the server, and `user_errors` what people get wrong.
 
+mod accidents;
 pub mod crashes;
 mod idle;
 mod rotation;

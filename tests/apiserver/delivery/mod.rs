@@ -70,6 +70,7 @@ impl Team {
             namespace: &self.namespace,
             tenant: "orders",
             tenant_uid: &self.tenant_uid,
+            former_tenant_uid: None,
             secret: SECRET,
             database_uid: "d-uid",
             endpoint: &ENDPOINT,

@@ -4,3 +4,4 @@
 mod contract_author;
 mod database;
 mod required_keys;
+mod use_policy;

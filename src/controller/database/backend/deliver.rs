@@ -49,6 +49,7 @@ impl Servers {
             namespace: &place.namespace,
             tenant: &place.name,
             tenant_uid: &place.uid,
+            former_tenant_uid: database.former_tenant_uid(),
             secret: &secret,
             database_uid: &database.metadata.uid,
             endpoint: &access.endpoint,

@@ -121,6 +121,7 @@ struct Asked {
     is_deleting: bool,
     rotation: Option<String>,
     former_uid: Option<String>,
+    confirmed_database: Option<String>,
     extensions: Vec<String>,
     is_begun: bool,
 }
@@ -132,6 +133,7 @@ impl Asked {
             is_deleting: database.metadata.is_deleting,
             rotation: database.rotation.clone(),
             former_uid: database.former_uid.clone(),
+            confirmed_database: database.confirmed_database.clone(),
             extensions: extensions.to_vec(),
             is_begun: database.status.attempt.is_some(),
         }

@@ -6,13 +6,13 @@ use super::job::Job;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::api::{Kind, raw};
+use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation, Verification};
 use crate::controller::database::credentials::{Credential, Owner, Password, StoreError, Stored};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::controller::database::provision::{
-    Action, Found, StoredState, Wanted, import_faults, is_still_imported, marker,
+    Action, Found, StoredState, Wanted, import_faults, is_still_imported, marked_uid, marker,
 };
 use crate::process::clock;
 use crate::rules::facts::Lookup;
@@ -27,7 +27,7 @@ impl Job<'_> {
         let Database { database: name, login_role: role, .. } = database;
         let wanted = Wanted {
             uid: self.uid(),
-            former_uid: database.former_uid.as_deref(),
+            former_uid: None,
             database: name,
             role,
             rotation: database.rotation.as_deref(),
@@ -35,8 +35,15 @@ impl Job<'_> {
         // The identity in the status outlives the loss of the credential.
         let recorded = database.status.identity.as_ref();
         let mut stored = store.read(self.uid()).await?;
+        let mut former_uid = database.former_uid.clone();
         for _ in 0..ROUNDS {
             let (mut turn, found) = self.look().await?;
+            // After a restore, only the role's marker still has the UID that the Database had.
+            if database.is_being_handed_back() {
+                let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
+                former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
+            }
+            let former_uid = former_uid.as_deref();
             let credential = stored.as_ref().map(|stored| &stored.credential);
             let kept = StoredState {
                 has_credential: credential.is_some(),
@@ -47,7 +54,7 @@ impl Job<'_> {
                 },
                 evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(recorded),
             };
-            let action = wanted.next(&kept, &found);
+            let action = Wanted { former_uid, ..wanted }.next(&kept, &found);
             let action = action.map_err(|obstacle| Stop::obstacle(obstacle, database))?;
             if action != Action::LogIn && kept.evidence.is_none() && database.status.attempt.is_none() {
                 return Ok(Observation::Clear);
@@ -73,7 +80,7 @@ impl Job<'_> {
                     stored = Some(store.replace(&self.owner(), before, &credential).await?);
                 }
                 (Action::TakeOver, _) => {
-                    stored = self.take_over(stored).await?;
+                    stored = self.take_over(former_uid.unwrap_or_default(), stored).await?;
                     turn.administrator().await?.set_marker(role, &marker(self.uid())).await?;
                 }
                 (Action::CreateRole, Some(stored)) => {
@@ -87,7 +94,7 @@ impl Job<'_> {
                 (Action::Rotate, Some(before)) => stored = Some(self.rotate(&mut turn, before).await?),
                 (Action::LogIn, Some(stored)) => {
                     let is_new = stored.credential.evidence.is_none();
-                    let proved = self.prove(&mut turn, stored, &found).await;
+                    let proved = self.prove(&mut turn, stored, &found, former_uid).await;
                     drop(turn);
                     // Another leader has deleted it while it was being made here: nobody else would ever drop it.
                     if is_new && proved.is_err() && store.read(self.uid()).await?.is_none() {
@@ -130,10 +137,17 @@ impl Job<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
-    /// Takes over the credential that was kept under the former UID.
-    async fn take_over(&self, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
-        let former = self.database.former_uid.as_deref().unwrap_or_default();
-        match (own, self.servers.store.read(former).await?) {
+    /// Takes over the credential that was kept under the former UID, unless a Database with that UID exists.
+    async fn take_over(&self, former_uid: &str, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
+        let former = self.servers.store.read(former_uid).await?;
+        if let Some(name) = self.servers.store.database_with(former_uid, former.as_ref()).await? {
+            let text = format!(
+                "the role {:?} belongs to the PostgreSQLDatabase {name}, which still exists, so it is not taken over",
+                self.database.login_role
+            );
+            return Err(Stop::Failed(DatabaseReason::Conflict, text));
+        }
+        match (own, former) {
             (None, Some(former)) => {
                 Ok(Some(self.servers.store.create(&self.owner(), &former.credential).await?))
             }
@@ -156,7 +170,13 @@ impl Job<'_> {
     }
 
     /// Logs in, adds what extensions are missing, and records what identifies the database.
-    async fn prove(&self, turn: &mut Turn<'_>, stored: &Stored, found: &Found) -> Result<Observation, Stop> {
+    async fn prove(
+        &self,
+        turn: &mut Turn<'_>,
+        stored: &Stored,
+        found: &Found,
+        former_uid: Option<&str>,
+    ) -> Result<Observation, Stop> {
         let credential = &stored.credential;
         let (extensions, missing_extensions) = self.log_in(turn, credential, true).await?;
         let evidence = found.identity();
@@ -164,7 +184,7 @@ impl Job<'_> {
             let credential = Credential { evidence: Some(evidence.clone()), ..credential.clone() };
             self.servers.store.replace(&self.owner(), stored, &credential).await?;
         }
-        if let Some(former) = self.database.former_uid.as_deref().filter(|former| *former != self.uid()) {
+        if let Some(former) = former_uid.filter(|former| *former != self.uid()) {
             // What cannot be removed now is removed with the next proof.
             let _ = self.servers.store.forget_former(former, credential).await;
         }
@@ -201,9 +221,19 @@ impl Job<'_> {
         if let Some(recorded) = &database.status.identity
             && !is_still_imported(recorded, &found)
         {
-            let text =
-                format!("the database {:?} that was imported is not there any more", database.database);
-            return Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
+            let lost = |text| Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
+            let (name, object) = (&database.database, &database.metadata.name);
+            let Some(oid) = found.database.as_ref().map(|found| found.oid.to_string()) else {
+                return lost(format!("the imported database {name:?} does not exist any more"));
+            };
+            // It may be another team's database by now, which reclaimPolicy Delete would drop.
+            if database.confirmed_database.as_ref() != Some(&oid) {
+                return lost(format!(
+                    "the imported database {name:?} was dropped and created again. If it was restored from a dump, an \
+                     administrator with the verb reopen confirms it: kubectl annotate --overwrite pgdb {object} {}={oid}",
+                    names::CONFIRMED_DATABASE_ANNOTATION
+                ));
+            }
         }
         let mut faults = import_faults(&database.database, &database.login_role, &turn.access.user, &found);
         if credential.username != database.login_role {

@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::graph::Graph;
+use super::graph::{Graph, Object};
 use super::objects::{Database, Metadata, Resource, Target, Tenant};
 use super::read::annotation;
 use super::step::{Operation, Step, StepName, delete};
@@ -130,6 +130,17 @@ impl Graph {
             }
             Target::Existing { .. } | Target::Invalid => self.database_claims(own?),
         }
+    }
+
+    /// A claim of an earlier Database with this one's name. A restored claim has no owner, so it is never garbage collected.
+    pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {
+        let Metadata { name, uid, .. } = &database.metadata;
+        self.objects(Resource::Lease).find_map(|object| match object {
+            Object::Lease(lease) if lease.database.as_ref() == Some(name) && lease.holder != *uid => {
+                Some(&**lease)
+            }
+            _ => None,
+        })
     }
 
     /// `own` is the Database that needs them, if it was made already.

@@ -1,6 +1,6 @@
 //! What a pass knows besides the [`Graph`](super::Graph).
 
-use super::observation::{Delivery, Observation, Withdrawal};
+use super::observation::{Crds, Delivery, Observation, Withdrawal};
 use super::outcome::{Outcome, Tried};
 use super::step::StepName;
 
@@ -13,6 +13,8 @@ pub struct Context {
     pub delivery: Delivery,
     /// Whether the ExternalSecrets of a Tenant that is being deleted were removed.
     pub withdrawal: Withdrawal,
+    /// The state of the CRDs.
+    pub crds: Crds,
     /// Whether the Tenant's namespace is being deleted.
     pub is_terminating: bool,
     /// What became of the step that this pass has tried, if it was not done.

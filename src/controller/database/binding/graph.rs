@@ -234,9 +234,13 @@ impl Graph {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
 
-    /// The Database that a Tenant asks for, or that was made for it.
+    /// The Database that a Tenant asks for, or that was made for it or handed back to it.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
-        self.database(&tenant.named_database()?)
+        let handed_back = || {
+            let carrying = self.carrying(&tenant.metadata.uid);
+            carrying.filter(|_| tenant.instance().is_some()).find(|database| database.is_dynamic())
+        };
+        self.database(&tenant.named_database()?).or_else(handed_back)
     }
 
     /// The Tenant at the namespace and name that a Database has on record. It may have another UID.

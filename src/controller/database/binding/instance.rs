@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::graph::Graph;
 use super::objects::{Instance, Tenant};
-use super::observation::InstanceObservation;
+use super::observation::{Crds, InstanceObservation};
 use super::report::Ready;
 use super::step::{Act, Step, StepName, add_finalizer, remove_finalizer};
 use super::texts;
@@ -17,10 +17,17 @@ const VERSION_BYTES: usize = 128;
 const IDENTIFIER_LETTERS: usize = 64;
 
 /// The one step for an Instance.
-pub fn plan(instance: &Instance, graph: &Graph, observation: &InstanceObservation, now: Timestamp) -> Step {
+pub fn plan(
+    instance: &Instance,
+    graph: &Graph,
+    observation: &InstanceObservation,
+    crds: Crds,
+    now: Timestamp,
+) -> Step {
     let is_protected = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
     match (instance.metadata.is_deleting, is_protected) {
-        (true, true) => deleting(graph, instance, now),
+        (true, true) if crds == Crds::NotRead => Step::Act(Act::ReadCrds),
+        (true, true) => deleting(graph, instance, crds, now),
         (true, false) => Step::Idle,
         (false, false) => {
             add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER)
@@ -29,14 +36,14 @@ pub fn plan(instance: &Instance, graph: &Graph, observation: &InstanceObservatio
     }
 }
 
-/// It goes only when nothing refers to it.
-fn deleting(graph: &Graph, instance: &Instance, now: Timestamp) -> Step {
+/// An Instance stays while something refers to it, unless that would block the deletion of a CRD.
+fn deleting(graph: &Graph, instance: &Instance, crds: Crds, now: Timestamp) -> Step {
     let name = &instance.metadata.name;
     let databases = graph.databases().filter(|database| database.instance == *name);
     let databases: Vec<_> = databases.map(|database| database.metadata.name.clone()).collect();
     let waiting = graph.tenants().filter(|tenant| tenant.waits_for(name)).map(Tenant::identity);
     let waiting: Vec<_> = waiting.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name)).collect();
-    if databases.is_empty() && waiting.is_empty() {
+    if crds == Crds::Deleted || (databases.is_empty() && waiting.is_empty()) {
         return remove_finalizer(
             StepName::RemoveInstanceFinalizer,
             &instance.metadata,

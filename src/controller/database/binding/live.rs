@@ -145,6 +145,9 @@ impl LiveReads {
                 reads.extend(siblings.map(|name| Read::Object(Resource::Database.key(name))));
             }
         }
+        if let Some(tenant) = graph.tenant_of(database).filter(|_| database.wants_hand_back) {
+            reads.push(list(Resource::Database, "spec.tenantRef.uid", &tenant.metadata.uid));
+        }
         self.of_claims(graph, graph.database_claims(database), reads);
     }
 

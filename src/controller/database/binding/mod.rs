@@ -60,7 +60,7 @@ pub use live::{LiveReads, Read};
 pub use objects::{
     Database, Instance, Metadata, NamespacedName, ObjectKey, Resource, Target, Tenant, tenant_key,
 };
-pub use observation::{Delivery, InstanceObservation, Observation, Verification, Withdrawal};
+pub use observation::{Crds, Delivery, InstanceObservation, Observation, Verification, Withdrawal};
 pub use outcome::{Outcome, Tried};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;

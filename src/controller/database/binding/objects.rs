@@ -1,7 +1,7 @@
 //! The objects of the protocol as plain data. Nothing here was judged yet.
 
 use crate::api::phases::{DatabasePhase, TenantPhase};
-use crate::api::postgresql_database::effective::Source;
+use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -146,8 +146,8 @@ pub struct Database {
     pub source: String,
     /// `spec.credentialRef`.
     pub credential: Option<CredentialRef>,
-    /// `spec.reclaimPolicy`; every word but Delete keeps the database.
-    pub reclaim_policy: String,
+    /// `spec.reclaimPolicy`; an unknown value is read as Retain.
+    pub reclaim_policy: ReclaimPolicy<'static>,
     /// `spec.tenantRef`; a part that is missing is empty.
     pub tenant_ref: Option<TenantRef>,
     /// What SHAPE refuses of it, as one text.
@@ -160,6 +160,10 @@ pub struct Database {
     pub former_uid: Option<String>,
     /// Whether an administrator leaves the database on its server, by an annotation.
     pub is_abandoned: bool,
+    /// Whether it has the annotation that asks for a hand-back.
+    pub wants_hand_back: bool,
+    /// The OID of a recreated imported database that an administrator has confirmed, by an annotation.
+    pub confirmed_database: Option<String>,
     /// The stored status; one that cannot be read counts as empty.
     pub status: PostgreSQLDatabaseStatus,
 }
@@ -313,6 +317,40 @@ impl Database {
     /// Whether the claims on its names are its own, held or about to be taken again: it is or was bound, or was verified.
     pub const fn keeps_its_names(&self) -> bool {
         self.tenant_ref.is_some() || self.status.instance_uid.is_some()
+    }
+
+    /// Whether it was created for a Tenant with `spec.provision`. After a hand-back, its name has the former Tenant's UID.
+    pub(super) fn is_dynamic(&self) -> bool {
+        self.metadata.name.starts_with(names::TENANT_DATABASE_PREFIX)
+    }
+
+    /// Whether a hand-back was accepted, and the database was not verified since.
+    pub fn is_being_handed_back(&self) -> bool {
+        self.status.hand_back_pending == Some(true)
+    }
+
+    /// Whether it was bound to a former Tenant with this one's namespace and name, and is what this one asks for.
+    pub(super) fn is_kept_for(&self, tenant: &Tenant) -> bool {
+        let Metadata { namespace, name, uid, .. } = &tenant.metadata;
+        let is_former =
+            |former: &TenantRef| former.namespace == *namespace && former.name == *name && former.uid != *uid;
+        let is_asked_for = match &tenant.target {
+            Target::Provision { instance, database, login_role } => {
+                self.is_dynamic()
+                    && self.source == Source::Provision.as_str()
+                    && (&self.instance, &self.database, &self.login_role) == (instance, database, login_role)
+            }
+            Target::Existing { name } => self.metadata.name == *name,
+            Target::Invalid => false,
+        };
+        is_asked_for && !self.metadata.is_deleting && self.tenant_ref.as_ref().is_some_and(is_former)
+    }
+
+    /// The UID of the Tenant that had the database before, if it had the namespace and name of the current one.
+    pub fn former_tenant_uid(&self) -> Option<&str> {
+        let (current, former) =
+            (self.tenant_ref.as_ref()?, self.status.last_release.as_ref()?.tenant_ref.as_ref()?);
+        (former.namespace == current.namespace && former.name == current.name).then_some(&former.uid)
     }
 
     /// Whether this is the Database that is made for the Tenant with this UID.

@@ -138,3 +138,19 @@ pub enum Withdrawal {
     /// They are gone, or their deletion was refused. Then they are garbage collected with the Tenant, which owns them.
     Done,
 }
+
+/// The state of the three CRDs, read after an object was seen being deleted.
+///
+/// Deleting a CRD deletes all its objects. That is never a request to drop their data.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Crds {
+    /// They were not read in this reconcile.
+    #[default]
+    NotRead,
+    /// The read failed. Only deletions that would drop data wait for it.
+    Unreadable,
+    /// All exist, and none is being deleted.
+    Installed,
+    /// At least one is being deleted or is gone.
+    Deleted,
+}

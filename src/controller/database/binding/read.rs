@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::objects::{Database, Instance, Metadata, Resource, Target, Tenant};
 use crate::api::postgresql_database::CredentialRef;
-use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
+use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
 use crate::api::postgresql_instance::effective::EffectiveInstance;
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::refs::TenantRef;
@@ -88,13 +88,19 @@ impl Database {
             credential: object
                 .pointer("/spec/credentialRef")
                 .and_then(|found| CredentialRef::deserialize(found).ok()),
-            reclaim_policy: effective.reclaim_policy.as_str().to_owned(),
+            reclaim_policy: if effective.reclaim_policy == ReclaimPolicy::Delete {
+                ReclaimPolicy::Delete
+            } else {
+                ReclaimPolicy::Retain
+            },
             tenant_ref,
             fault: fault(findings),
             confirmed_instance: annotation(object, names::CONFIRMED_INSTANCE_ANNOTATION),
             rotation: annotation(object, names::ROTATE_ANNOTATION),
             former_uid: annotation(object, names::FORMER_UID_ANNOTATION),
             is_abandoned: annotation(object, names::ABANDON_ANNOTATION).is_some(),
+            wants_hand_back: annotation(object, names::HAND_BACK_ANNOTATION).is_some(),
+            confirmed_database: annotation(object, names::CONFIRMED_DATABASE_ANNOTATION),
             status: status(object),
         })
     }

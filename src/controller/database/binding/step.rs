@@ -36,6 +36,8 @@ pub enum Act {
     Deliver,
     /// Delete the ExternalSecrets of a Tenant.
     Withdraw,
+    /// Read the CRDs, to find out whether a deletion comes from one of them being deleted.
+    ReadCrds,
 }
 
 /// One write.
@@ -85,6 +87,12 @@ closed_words! {
         DeleteDatabase,
         /// A re-opened Database's record of release is archived.
         ArchiveRelease,
+        /// A Released Database's status names the Tenant that it is handed back to.
+        BeginHandBack,
+        /// A Database that is handed back loses its former `spec.tenantRef`.
+        ReopenDatabase,
+        /// The hand-back annotation is removed, and `spec.tenantRef` is set if the request was accepted.
+        EndHandBack,
         /// Our finalizer off a Database.
         RemoveDatabaseFinalizer,
         /// Our finalizer on an Instance.
@@ -107,6 +115,15 @@ pub enum Operation {
         finalizers: Vec<String>,
         /// The new `spec.tenantRef` of a Database that has none.
         tenant_ref: Option<TenantRef>,
+    },
+    /// PUT of a Database as it was read, with the changes of a hand-back.
+    HandBack {
+        /// The Database.
+        object: Metadata,
+        /// The whole new `spec.tenantRef`.
+        tenant_ref: Option<TenantRef>,
+        /// Whether the annotation stays, because another step follows.
+        keeps_annotation: bool,
     },
     /// POST of a Database or a Lease.
     Create {
@@ -161,6 +178,10 @@ closed_words! {
         Released,
         /// A Database was given back for use by an administrator.
         Reopened,
+        /// A kept Database was given to a Tenant with the name of its former one.
+        HandedBack,
+        /// The hand-back annotation was removed without effect.
+        HandBackIgnored,
         /// The Database of a bound Tenant is gone.
         DatabaseLost,
         /// An object is to be deleted but is in use.
@@ -173,7 +194,7 @@ closed_words! {
 impl EventReason {
     /// Whether the type of the Event is Warning; else Normal.
     pub const fn is_warning(self) -> bool {
-        matches!(self, Self::Conflict | Self::DatabaseLost | Self::DeletionBlocked)
+        matches!(self, Self::Conflict | Self::DatabaseLost | Self::DeletionBlocked | Self::HandBackIgnored)
     }
 }
 

@@ -8,7 +8,7 @@ pub(super) mod instance;
 pub(super) use self::database::*;
 use super::claims::{Claim, ClaimKind};
 use super::objects::{Database, Target};
-use crate::api::names::ROTATE_ANNOTATION;
+use crate::api::names::{HAND_BACK_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::refs::TenantRef;
 use crate::rules::text;
 
@@ -63,7 +63,23 @@ fn tenant(tenant: &TenantRef) -> String {
     format!("PostgreSQLTenant \"{}/{}\" (UID {})", tenant.namespace, tenant.name, tenant.uid)
 }
 
+fn hand_back_command(name: &str) -> String {
+    format!("kubectl annotate pgdb {name} {HAND_BACK_ANNOTATION}=now")
+}
+
+pub(super) const CRDS_UNREADABLE: &str = "The database is dropped only if Covenant's CustomResourceDefinitions are not being \
+    deleted, and they cannot be read. This is retried. If it persists, check that the controller may get customresourcedefinitions.";
+
 // What a Tenant reads.
+
+pub(super) fn kept_from_former_tenant(name: &str) -> String {
+    format!(
+        "{} was kept from a former PostgreSQLTenant of this name. To give it to this one with its data and password, an \
+         administrator with the verb reopen runs: {}",
+        database(name),
+        hand_back_command(name)
+    )
+}
 
 /// The one text for a Database that cannot be bound, whatever the cause.
 pub(super) fn not_bindable(name: &str) -> String {

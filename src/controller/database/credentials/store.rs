@@ -6,6 +6,7 @@
 use kube::Client;
 
 use super::{Credential, Entry, OpenBao, import, secrets};
+use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
 
@@ -184,6 +185,24 @@ impl CredentialStore {
             Some(secret) => secrets::remove(&self.client, &secret).await,
             None => Ok(()),
         }
+    }
+
+    /// The name of the PostgreSQLDatabase with this UID, if it exists. Its `credential` has the name, which saves a list.
+    pub async fn database_with(
+        &self,
+        uid: &str,
+        credential: Option<&Stored>,
+    ) -> Result<Option<String>, StoreError> {
+        if let Some(credential) = credential {
+            return import::user_of(&self.client, credential).await;
+        }
+        let databases =
+            objects::list(&self.client, &objects::collection(Kind::PostgreSQLDatabase, None), &[]).await;
+        let databases = databases.map_err(|error| {
+            StoreError::Unavailable(format!("the PostgreSQLDatabases cannot be listed: {error}"))
+        })?;
+        let found = databases.iter().find(|database| raw::text(database.get("metadata"), "uid") == Some(uid));
+        Ok(found.and_then(|database| raw::text(database.get("metadata"), "name")).map(str::to_owned))
     }
 
     /// Forgets the credential that was stored under a former UID, once its `successor` was verified: where both are for the same database

@@ -178,8 +178,7 @@ impl ExternalSecret<'_> {
     }
 
     fn is_ours(&self, found: &Value) -> bool {
-        raw::text(found.pointer("/metadata/labels"), names::TENANT_UID_LABEL)
-            == Some(self.delivery.tenant_uid)
+        self.delivery.is_recipient(raw::text(found.pointer("/metadata/labels"), names::TENANT_UID_LABEL))
     }
 
     fn collection(&self) -> String {

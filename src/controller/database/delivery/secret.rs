@@ -26,6 +26,8 @@ pub struct Delivery<'a> {
     pub tenant: &'a str,
     /// The Tenant's UID.
     pub tenant_uid: &'a str,
+    /// The UID of a former Tenant of this name that had the same database. What was delivered to it is taken over.
+    pub former_tenant_uid: Option<&'a str>,
     /// The name of the Secret.
     pub secret: &'a str,
     /// The UID of the Tenant's PostgreSQLDatabase.
@@ -126,6 +128,11 @@ impl Delivery<'_> {
         })
     }
 
+    /// Whether this UID is the Tenant's, or that of its predecessor.
+    pub(super) fn is_recipient(&self, uid: Option<&str>) -> bool {
+        uid.is_some_and(|uid| uid == self.tenant_uid || Some(uid) == self.former_tenant_uid)
+    }
+
     /// What to do about the Secret that was found under the name.
     pub(super) fn step(&self, found: Option<&StoredSecret>) -> Step {
         let Some(found) = found else { return Step::Create };
@@ -133,7 +140,8 @@ impl Delivery<'_> {
         let label = |name| metadata.labels.get(name).map(String::as_str);
         let is_labelled = label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY);
         let is_for_tenant = is_labelled && label(names::TENANT_UID_LABEL) == Some(self.tenant_uid);
-        if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_for_tenant) {
+        let is_ours = is_labelled && self.is_recipient(label(names::TENANT_UID_LABEL));
+        if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_ours) {
             return Step::Leave(self.why_not_ours(is_labelled && label(names::TENANT_UID_LABEL).is_some()));
         }
         if metadata.deletion_timestamp.is_some() {
@@ -210,6 +218,7 @@ mod tests {
             namespace: "shop",
             tenant: "orders",
             tenant_uid: "t-uid",
+            former_tenant_uid: None,
             secret: "main-orders-postgresql",
             database_uid: "d-uid",
             endpoint: &ENDPOINT,

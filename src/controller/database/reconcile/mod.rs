@@ -4,6 +4,7 @@
 //! `shared` holds the graph and wakes passes, `pass` plans, reads and writes, `watches` and `delivered` follow the cluster,
 //! `observe` is the border to the data plane.
 
+mod crds;
 mod delivered;
 mod observe;
 mod pass;

@@ -6,15 +6,15 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::delivered;
 use super::shared::Shared;
-use crate::api::Kind;
+use super::{crds, delivered};
 use crate::api::refs::TenantRef;
+use crate::api::{Kind, names};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::controller::database::binding::{
-    Act, Context, Database, Delivery, Metadata, Object, ObjectKey, Operation, Read, Resource, Step, Write,
-    plan_database, plan_instance, plan_tenant,
+    Act, Context, Crds, Database, Delivery, Metadata, Object, ObjectKey, Operation, Read, Resource, Step,
+    Write, plan_database, plan_instance, plan_tenant,
 };
 use crate::process::clock;
 use crate::rules::facts::{Lookup, ReadFailure};
@@ -60,7 +60,7 @@ impl<'a> Pass<'a> {
                 plan_database(database, &graph, context, clock::now())
             }
             Some(Object::Instance(instance)) => {
-                plan_instance(instance, &graph, &observer.instance(instance), clock::now())
+                plan_instance(instance, &graph, &observer.instance(instance), context.crds, clock::now())
             }
             Some(Object::Lease(_)) | None => Step::Idle,
         }
@@ -72,6 +72,10 @@ impl<'a> Pass<'a> {
         let instance_of = |database: &Database| shared.graph().instance(&database.instance).cloned();
         let object = shared.graph().get(&self.key)?.clone();
         match (act, object, shared.process.observer.servers()) {
+            (Act::ReadCrds, ..) => {
+                let _turn = shared.turns.acquire().await;
+                self.context.crds = crds::read(&shared.process.client).await;
+            }
             (Act::Withdraw, Object::Tenant(tenant), _) if tenant.metadata.is_deleting => {
                 let _turn = shared.turns.acquire().await;
                 self.context.withdrawal = delivered::withdraw(&shared.process, &tenant.metadata).await;
@@ -120,12 +124,18 @@ impl<'a> Pass<'a> {
                     (Lookup::Found(object), _) => self.keep(*resource, object)?,
                     (Lookup::Absent, Some(uid)) => shared.gone(key.clone(), &uid),
                     (Lookup::Absent, None) => {}
+                    (Lookup::NotServed, _) if self.context.crds == Crds::Deleted => {}
                     _ => return None,
                 }
             }
             Read::List(resource, field, value) => {
                 let path = shared.path(*resource, "");
-                for object in objects::list(client, &path, &[(field, value)]).await.ok()? {
+                let found = match objects::list(client, &path, &[(field, value)]).await {
+                    // One CRD is gone, and another still waits for its objects.
+                    Err(ReadFailure::Status(404)) if self.context.crds == Crds::Deleted => Vec::new(),
+                    found => found.ok()?,
+                };
+                for object in found {
                     self.keep(*resource, object)?;
                 }
             }
@@ -156,6 +166,18 @@ impl<'a> Pass<'a> {
                 let path = shared.path(object.resource, &object.namespace);
                 (object.resource, objects::replace(client, &path, &object.name, None, &body, dry_run).await?)
             }
+            Operation::HandBack { object, tenant_ref, keeps_annotation } => {
+                let mut body =
+                    updated(self.raw.get(&object.key()), object, &object.finalizers, tenant_ref.as_ref())?;
+                if tenant_ref.is_none() {
+                    remove_field(&mut body, "/spec", "tenantRef");
+                }
+                if !keeps_annotation {
+                    remove_field(&mut body, "/metadata/annotations", names::HAND_BACK_ANNOTATION);
+                }
+                let path = shared.path(object.resource, "");
+                (object.resource, objects::replace(client, &path, &object.name, None, &body, dry_run).await?)
+            }
             Operation::ReplaceStatus { object, status } => {
                 let Metadata { resource, namespace, name, uid, resource_version, .. } = object;
                 let body = json!({
@@ -180,6 +202,12 @@ impl<'a> Pass<'a> {
             self.keep(resource, stored.clone());
         }
         Ok(stored)
+    }
+}
+
+fn remove_field(object: &mut Value, parent: &str, field: &str) {
+    if let Some(Value::Object(parent)) = object.pointer_mut(parent) {
+        parent.remove(field);
     }
 }
 

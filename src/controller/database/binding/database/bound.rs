@@ -1,6 +1,6 @@
 //! A Database with a `spec.tenantRef`, not being deleted: bound while its Tenant lives, released once it is gone.
 
-use super::{Party, Pass, contested_phase, on_record, record_release, releasing};
+use super::{Party, Pass, contested_phase, hand_back, on_record, record_release, releasing};
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
@@ -8,7 +8,7 @@ use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::objects::Tenant;
-use crate::controller::database::binding::observation::Observation;
+use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName, delete};
 use crate::controller::database::binding::texts;
@@ -30,17 +30,30 @@ pub(super) fn plan(pass: &Pass<'_>, tenant: &TenantRef) -> Result<Step, Step> {
         (Party::Going(going), None) if going.metadata.has_finalizer(names::TENANT_FINALIZER) => {
             Ok(Step::Idle)
         }
-        (Party::Going(going), None) => released(pass, tenant, Some(going.records(pass.database))),
-        // Nobody can say any more whether the binding was complete.
-        (Party::Gone, None) => released(pass, tenant, None),
+        (Party::Going(going), None) => {
+            let policy = match (pass.policy_of_release(), pass.context.crds) {
+                (ReclaimPolicy::Retain, _) | (_, Crds::Deleted) => ReclaimPolicy::Retain,
+                (policy, Crds::Installed) => policy,
+                (_, Crds::NotRead) => return Ok(Step::Act(Act::ReadCrds)),
+                (_, Crds::Unreadable) => return Ok(Step::Wait),
+            };
+            released(pass, tenant, policy, Some(going.records(pass.database)))
+        }
+        // An absent Tenant need not have been deleted: after a restore it has another UID, or is still to come.
+        (Party::Gone, None) => released(pass, tenant, ReclaimPolicy::Retain, None),
         (Party::Gone, Some(release)) => gone(pass, tenant, release),
     }
 }
 
 /// Records the release for a Tenant that cannot do so itself. A restored Database claims what it stands for before that.
-fn released(pass: &Pass<'_>, tenant: &TenantRef, completed: Option<bool>) -> Result<Step, Step> {
+fn released(
+    pass: &Pass<'_>,
+    tenant: &TenantRef,
+    policy: ReclaimPolicy<'_>,
+    completed: Option<bool>,
+) -> Result<Step, Step> {
     let _ = pass.claimed()?;
-    Ok(record_release(pass.database, tenant, pass.policy_of_release(), completed, pass.now))
+    Ok(record_release(pass.database, tenant, policy, completed, pass.now))
 }
 
 /// Whether other records say that the binding is not so.
@@ -60,6 +73,9 @@ fn is_contested(pass: &Pass<'_>, tenant: &TenantRef, party: &Party<'_>) -> bool 
 fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Step> {
     let claimed = pass.claimed()?;
     let mut fields = PostgreSQLDatabaseStatus { release: None, ..on_record(pass.database, tenant) };
+    if pass.database.is_being_handed_back() {
+        fields.last_release = pass.database.status.release.clone().or(fields.last_release);
+    }
     let trusted = pass.instance().ok();
     if let Some(instance) = trusted {
         fields.instance_uid = Some(instance.metadata.uid.clone());
@@ -128,7 +144,7 @@ fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, 
     // Every word but Delete keeps the database.
     let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
     let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
-    if deletes && database.reclaim_policy == policy {
+    if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
         if let Some(message) = pass.context.refusal(StepName::DeleteDatabase) {
             let ready = Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, message));
             return Ok(pass.stay(DatabasePhase::Releasing, ready).or_wait());
@@ -137,11 +153,12 @@ fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, 
     }
     let claimed = pass.claimed()?;
     let is_served = claimed.is_none();
+    let is_awaited = hand_back::waiting_tenant(pass).is_some();
     let fields = pass.proven(on_record(database, tenant));
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {
-            let message = texts::released(database, tenant, fields.rotation.as_deref());
+            let message = texts::released(database, tenant, fields.rotation.as_deref(), is_awaited);
             Ready::no(DatabaseReason::Released, pass.with_rotation(&message))
         }
     };

@@ -8,7 +8,7 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::objects::Tenant;
-use crate::controller::database::binding::observation::Observation;
+use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
 use crate::controller::database::binding::texts;
@@ -20,6 +20,11 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
     let database = pass.database;
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Step::Idle;
+    }
+    match pass.context.crds {
+        Crds::NotRead => return Step::Act(Act::ReadCrds),
+        Crds::Deleted => return let_go(pass, Some(ReclaimPolicy::Retain.as_str())),
+        Crds::Installed | Crds::Unreadable => {}
     }
     let Some(tenant) = &database.tenant_ref else {
         return if pass.has_referrers() { blocked(pass) } else { let_go(pass, None) };
@@ -88,7 +93,7 @@ fn let_go(pass: &Pass<'_>, captured: Option<&str>) -> Step {
     let database = pass.database;
     let (was_begun, was_seen) = (database.status.attempt.is_some(), database.status.identity.is_some());
     let is_import = database.is_import();
-    let policy = captured.unwrap_or(&database.reclaim_policy);
+    let policy = captured.unwrap_or_else(|| database.reclaim_policy.as_str());
     let drops = policy == ReclaimPolicy::Delete.as_str() && (was_begun || (is_import && was_seen));
     let step =
         remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
@@ -108,6 +113,9 @@ fn dropped(pass: &Pass<'_>, end: Step) -> Step {
     let stay = |reason, message: String| pass.stay(DatabasePhase::Deleting, Ready::no(reason, message));
     let way_out = |message: &str| texts::drop_waits(message, &database.metadata.name, &database.database);
     match (&pass.context.observation, pass.instance()) {
+        _ if pass.context.crds != Crds::Installed => {
+            stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait()
+        }
         (Observation::Dropped { kept_role: None }, _) => end,
         (Observation::Dropped { kept_role: Some(role) }, _) => {
             let message = texts::role_kept(role, &database.instance);

@@ -1,10 +1,11 @@
 //! The plan for a Database.
 //!
 //! Who decides what: `deleting` a Database that is being deleted; `bound` one with a `spec.tenantRef`; `unbound` one
-//! without. `left` is what a Tenant's pass writes here before that Tenant goes.
+//! without. `hand_back` goes before the last two. `left` is what a Tenant's pass writes here before that Tenant goes.
 
 mod bound;
 mod deleting;
+mod hand_back;
 mod left;
 mod unbound;
 
@@ -33,6 +34,7 @@ pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestam
     let pass = Pass { database, graph, context, now };
     let step = match (&database.tenant_ref, database.metadata.is_deleting) {
         (_, true) => Ok(deleting::plan(&pass)),
+        _ if database.wants_hand_back => Ok(hand_back::plan(&pass)),
         (Some(tenant), false) => bound::plan(&pass, tenant),
         (None, false) => unbound::plan(&pass),
     };
@@ -73,13 +75,13 @@ impl<'a> Pass<'a> {
         self.graph.referrers(self.database).next().is_some()
     }
 
-    /// The policy that the release captures once the Tenant is gone. Where another Database names the same Tenant, nobody can
+    /// The policy that the release captures after a deletion that was seen. Where another Database names the same Tenant, nobody can
     /// say which of them was its own: then nothing is ever dropped.
-    fn policy_of_release(&self) -> &'a str {
+    fn policy_of_release(&self) -> ReclaimPolicy<'static> {
         if self.graph.siblings(self.database).is_empty() {
-            &self.database.reclaim_policy
+            self.database.reclaim_policy
         } else {
-            ReclaimPolicy::Retain.as_str()
+            ReclaimPolicy::Retain
         }
     }
 
@@ -178,6 +180,7 @@ impl<'a> Pass<'a> {
                 identity: proof.identity.clone().or(fields.identity),
                 rotation: proof.rotation.clone().or(fields.rotation),
                 credential_url: proof.credential_url.clone(),
+                hand_back_pending: None,
                 ..fields
             },
             _ => fields,
@@ -261,17 +264,21 @@ fn contested_phase(database: &Database) -> DatabasePhase {
 pub(super) fn record_release(
     database: &Database,
     tenant: &TenantRef,
-    policy: &str,
+    policy: ReclaimPolicy<'_>,
     completed: Option<bool>,
     now: Timestamp,
 ) -> Step {
     let release = Release {
-        policy: Some(policy.to_owned()),
+        policy: Some(policy.as_str().to_owned()),
         tenant_ref: Some(TenantIdentity::from(tenant)),
         released_at: Some(time(now)),
         completed,
     };
-    let fields = PostgreSQLDatabaseStatus { release: Some(release), ..on_record(database, tenant) };
+    let fields = PostgreSQLDatabaseStatus {
+        release: Some(release),
+        hand_back_pending: None,
+        ..on_record(database, tenant)
+    };
     let (phase, ready) = releasing(tenant, database);
     database.report(StepName::RecordRelease, phase, fields, ready, now)
 }

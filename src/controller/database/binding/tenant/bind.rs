@@ -31,7 +31,7 @@ pub(super) fn plan(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
         return Err(pass.contradiction(None));
     }
     if database.status.release.is_some() {
-        // A record of release that names a live Tenant is false. The Database's own pass puts it right.
+        // The release is left from a hand-back, or is false. The Database's reconcile removes it.
         return Err(Step::Idle);
     }
     refusals(pass)?;
@@ -148,7 +148,7 @@ fn deleting(pass: &Pass<'_>, database: &Database, asks_for_it: bool) -> Step {
 }
 
 /// Records on the Tenant's side which Database it has.
-fn complete(pass: &Pass<'_>, database: &Database) -> Step {
+pub(super) fn complete(pass: &Pass<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();
     let step =

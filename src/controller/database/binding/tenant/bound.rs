@@ -1,7 +1,7 @@
-//! A Tenant whose status names a Database: do both sides still agree? `status.databaseRef` is never changed here; where
-//! it was written by somebody else, the way out is to delete the Tenant.
+//! A Tenant whose status names a Database: do both sides still agree? `status.databaseRef` changes only in a hand-back; if
+//! it is wrong otherwise, the way out is to delete the Tenant.
 
-use super::bind::{bound_fields, trusted_instance};
+use super::bind::{bound_fields, complete, trusted_instance};
 use super::{Pass, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
@@ -16,11 +16,16 @@ pub(super) fn plan(pass: &Pass<'_>, recorded: &str) -> Result<Step, Step> {
     let on_record = pass.carrying.iter().find(|database| pass.tenant.records(database));
     match (on_record, pass.carrying.as_slice()) {
         (Some(database), [_]) => agreed(pass, database),
+        // A restored status has the UID that the Database had before the restore.
+        (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
+            Ok(complete(pass, database))
+        }
         // Its data is there, whatever the record names.
         (None, [_, ..]) => Err(pass.contradiction(pass.phase_when_bound())),
         // A UID does not come back.
         (None, []) if pass.recorded().is_none() => {
-            Err(pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, texts::lost(recorded)))
+            let message = pass.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
+            Err(pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
         }
         _ => Err(pass.contradiction(Some(TenantPhase::Bound))),
     }

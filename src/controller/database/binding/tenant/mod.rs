@@ -10,7 +10,7 @@ mod unbound;
 
 use jiff::Timestamp;
 
-use super::claims::{Claim, Claims, Standing};
+use super::claims::{Claim, Claims, Holder, Standing};
 use super::context::Context;
 use super::graph::Graph;
 use super::objects::{Database, Target, Tenant};
@@ -21,7 +21,7 @@ use super::step::{Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::TenantReason;
 use crate::api::names;
-use crate::api::phases::TenantPhase;
+use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 
@@ -135,7 +135,21 @@ impl<'a> Pass<'a> {
 
     /// The conflict over a name that somebody else has claimed.
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
-        self.pending(TenantReason::Conflict, texts::name_is_taken(&self.tenant.target, claim))
+        let kept = match &claim.standing {
+            Standing::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),
+            _ => None,
+        };
+        self.pending(
+            TenantReason::Conflict,
+            kept.unwrap_or_else(|| texts::name_is_taken(&self.tenant.target, claim)),
+        )
+    }
+
+    /// How to get the Database of this name back, if it was kept from a former Tenant with this one's namespace and name.
+    fn hand_back_advice(&self, name: &str) -> Option<String> {
+        let database = self.graph.database(name)?;
+        let is_kept = database.phase() == Some(DatabasePhase::Released) && database.is_kept_for(self.tenant);
+        is_kept.then(|| texts::kept_from_former_tenant(name))
     }
 
     /// Our finalizer, unless nothing may be begun in the namespace. `Err` holds what to do instead of going on.
@@ -161,7 +175,7 @@ fn differences(tenant: &Tenant, database: &Database) -> Vec<&'static str> {
     differs(database.tenant_ref.as_ref() != Some(&identity), "spec.tenantRef");
     match &tenant.target {
         Target::Provision { instance, database: name, login_role } => {
-            differs(!database.is_made_for(&identity.uid), "metadata.name");
+            differs(!database.is_dynamic(), "metadata.name");
             differs(database.instance != *instance, "spec.instanceRef");
             differs(database.database != *name, "spec.database");
             differs(database.login_role != *login_role, "spec.loginRole");

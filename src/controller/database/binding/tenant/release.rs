@@ -16,7 +16,7 @@ use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::controller::database::binding::database::{binding_left, record_release};
 use crate::controller::database::binding::objects::Database;
-use crate::controller::database::binding::observation::Withdrawal;
+use crate::controller::database::binding::observation::{Crds, Withdrawal};
 use crate::controller::database::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::controller::database::binding::texts;
 
@@ -32,6 +32,9 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
     if let Some(message) = NEEDED.into_iter().find_map(|step| context.refusal(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);
         return going(pass, message).or_wait();
+    }
+    if context.crds == Crds::NotRead {
+        return Step::Act(Act::ReadCrds);
     }
     match context.withdrawal {
         Withdrawal::Due => return Step::Act(Act::Withdraw),
@@ -89,6 +92,11 @@ fn record(pass: &Pass<'_>, database: &Database) -> Step {
     let completed = (is_on_record || is_half).then_some(is_on_record);
     // What existed before, and that the Tenant never had, is not its to take along.
     let is_its_own = is_clear && (!is_half || database.is_made_for(uid));
-    let policy = if is_its_own { database.reclaim_policy.as_str() } else { ReclaimPolicy::Retain.as_str() };
+    let policy = match pass.context.crds {
+        _ if !is_its_own || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
+        Crds::Installed => ReclaimPolicy::Delete,
+        Crds::Deleted => ReclaimPolicy::Retain,
+        Crds::NotRead | Crds::Unreadable => return going(pass, texts::CRDS_UNREADABLE).or_wait(),
+    };
     record_release(database, &pass.tenant.identity(), policy, completed, pass.now)
 }

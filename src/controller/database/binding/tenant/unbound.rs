@@ -119,6 +119,9 @@ fn new<'a>(
 fn existing<'a>(pass: &Pass<'a>, name: &str) -> Result<Bindable<'a>, Step> {
     let no = |reason| Err(pass.pending(reason, texts::not_bindable(name)));
     let Some(database) = pass.graph.database(name) else { return no(TenantReason::NotAvailable) };
+    if let Some(advice) = pass.hand_back_advice(name) {
+        return Err(pass.pending(TenantReason::NotAvailable, advice));
+    }
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
         return no(if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict });

@@ -5,6 +5,7 @@ use jiff::Timestamp;
 use super::world::{Referred, TenantWorld, plan_tenant};
 use crate::api::conditions::{Condition, ConditionStatus};
 use crate::api::names;
+pub(super) use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -144,7 +145,7 @@ pub(super) fn made() -> Database {
         database: "orders".to_owned(),
         login_role: "orders".to_owned(),
         source: "Provision".to_owned(),
-        reclaim_policy: "Retain".to_owned(),
+        reclaim_policy: ReclaimPolicy::Retain,
         tenant_ref: Some(tenant_ref("t1")),
         fault: None,
         confirmed_instance: None,
@@ -152,6 +153,8 @@ pub(super) fn made() -> Database {
         rotation: None,
         former_uid: None,
         is_abandoned: false,
+        wants_hand_back: false,
+        confirmed_database: None,
         status: PostgreSQLDatabaseStatus::default(),
     }
 }

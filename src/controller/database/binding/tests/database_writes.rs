@@ -67,8 +67,8 @@ fn the_text_names_what_the_webhook_lets_through() {
 
 #[test]
 fn nothing_is_dropped_where_two_name_one_tenant() {
-    let mut database = made();
-    database.reclaim_policy = "Delete".to_owned();
+    let mut database = made().attempted().deleting();
+    database.reclaim_policy = ReclaimPolicy::Delete;
     let captured = |siblings| {
         let world = DatabaseWorld { siblings, ..alone(database.clone()) };
         let step = plan_database(&world, now());

@@ -96,13 +96,13 @@ scenarios! {
     d05_orphan: alone(made()) => "RecordRelease Releasing/Releasing";
     d06_released: alone(made().released("Retain", true)) => "ReportStatus Released/Released";
     d07_deleted_as_captured: alone(Database {
-        reclaim_policy: "Delete".to_owned(), ..made().released("Delete", true)
+        reclaim_policy: ReclaimPolicy::Delete, ..made().released("Delete", true)
     }) => "DeleteDatabase";
     d07_a_status_alone_deletes_nothing: alone(made().released("Delete", true)) => "ReportStatus Released/Released";
     d04_a_status_alone_says_nothing_of_half_a_binding: alone(made().released("Retain", false))
         => "ReportStatus Released/Released";
     d06_an_unknown_policy_keeps: alone(Database {
-        reclaim_policy: "Delete".to_owned(), ..made().released("Wipe", true)
+        reclaim_policy: ReclaimPolicy::Delete, ..made().released("Wipe", true)
     }) => "ReportStatus Released/Released";
     d04_half_bound_existing: alone(legacy().carrying("t1").released("Retain", false)) => "AddDatabaseFinalizer";
     d04_half_bound_with_work_begun: alone(made().attempted().released("Retain", false))
@@ -121,7 +121,7 @@ scenarios! {
     d09_but_first_its_claims: unclaimed(with(made(), tenant().deleting())) => "TakeClaim";
     d09_its_tenant_records_the_release_itself: with(made(), tenant().protected().deleting()) => "Idle";
     d11_a_later_policy_does_not_act: alone(Database {
-        reclaim_policy: "Delete".to_owned(), ..made().released("Retain", true)
+        reclaim_policy: ReclaimPolicy::Delete, ..made().released("Retain", true)
     }) => "ReportStatus Released/Released";
     d17_no_server_is_asked: DatabaseWorld { instance: None, ..alone(made().released("Retain", true)) }
         => "ReportStatus Released/Released";

@@ -105,7 +105,7 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
 #[test]
 fn a_tenant_at_another_place_is_not_gone() {
     let mut database = made().on_record("t1");
-    database.reclaim_policy = "Delete".to_owned();
+    database.reclaim_policy = ReclaimPolicy::Delete;
     database.tenant_ref.as_mut().unwrap().name = "elsewhere".to_owned();
     let step = plan_database(&databases::seen(database.clone().seen_with(&["t1"]), None), now());
     assert_eq!(shown(&step), "ReportStatus Bound/Conflict");

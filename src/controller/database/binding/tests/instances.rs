@@ -4,7 +4,7 @@ use super::build::*;
 use crate::api::conditions::{ConditionStatus, InstanceReason};
 use crate::api::names;
 use crate::controller::database::binding::{
-    Graph, Instance, InstanceObservation, Object, Operation, Status, Step, Tenant, plan_instance,
+    Crds, Graph, Instance, InstanceObservation, Object, Operation, Status, Step, Tenant, plan_instance,
 };
 
 fn protected() -> Instance {
@@ -26,11 +26,11 @@ fn deleting(databases: &[&str], tenant: Option<Tenant>) -> Step {
     if let Some(tenant) = tenant {
         graph.put(Object::Tenant(tenant.into()));
     }
-    plan_instance(&instance, &graph, &InstanceObservation::NotObserved, now())
+    plan_instance(&instance, &graph, &InstanceObservation::NotObserved, Crds::Installed, now())
 }
 
 fn observed(instance: Instance, observation: InstanceObservation) -> Step {
-    plan_instance(&instance, &Graph::default(), &observation, now())
+    plan_instance(&instance, &Graph::default(), &observation, Crds::NotRead, now())
 }
 
 #[test]

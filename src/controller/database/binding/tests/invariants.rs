@@ -38,6 +38,9 @@ impl Simulation {
                             .values()
                             .any(|tenant| tenant.metadata.uid == *uid && !tenant.metadata.is_deleting);
                         assert!(!lives, "N6: a release of a living tenant");
+                        let drops = status.release.as_ref().unwrap().policy.as_deref() == Some("Delete");
+                        let is_asked_for = stored.metadata.is_deleting || self.deleted.contains(uid);
+                        assert!(!drops || is_asked_for, "a drop, and no deletion was seen");
                     }
                     if status.phase.as_deref() == Some("Available") {
                         self.check_nobody_is_owed(&object.uid, None);

@@ -1,6 +1,7 @@
 //! The tests of the protocol: one row per scenario that a plan alone decides, and a property test over a model of an API
 //! server.
 
+mod accidents;
 mod build;
 mod claims;
 mod database_writes;

@@ -158,9 +158,9 @@ impl Server {
                 let adds = finalizers.iter().any(|new| !stored.has_finalizer(new));
                 if stored.is_deleting && adds { Err(Outcome::Changed) } else { Ok(()) }
             }
-            Operation::ReplaceStatus { object, .. } | Operation::Delete { object } => {
-                self.metadata(object).map(drop)
-            }
+            Operation::ReplaceStatus { object, .. }
+            | Operation::HandBack { object, .. }
+            | Operation::Delete { object } => self.metadata(object).map(drop),
             Operation::Create { resource: Resource::Database, body } => exists_not(&self.databases, body),
             Operation::Create { body, .. } => exists_not(&self.leases, body),
         }
@@ -181,6 +181,19 @@ impl Server {
                     database.tenant_ref = Some(tenant_ref.clone());
                     database.metadata.finalizers.clone_from(finalizers);
                     database.metadata.generation += 1;
+                });
+            }
+            Operation::HandBack { object, tenant_ref, keeps_annotation } => {
+                self.edit_database(&object.name, |database| {
+                    if database.tenant_ref != *tenant_ref {
+                        assert!(
+                            database.tenant_ref.is_none() || tenant_ref.is_none(),
+                            "spec.tenantRef is replaced"
+                        );
+                        database.tenant_ref.clone_from(tenant_ref);
+                        database.metadata.generation += 1;
+                    }
+                    database.wants_hand_back = *keeps_annotation;
                 });
             }
             Operation::Create { resource: Resource::Database, body } => {

@@ -1,14 +1,14 @@
 //! Passes of two controllers over the model of an API server, cut into each other at every read and every write, with
 //! users, faults and lost replies in between; and the invariants, checked at every write of ours.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::build::now;
 use super::model::Server;
 use crate::controller::database::binding::{
-    Context, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation, Operation,
-    Outcome, Read, Resource, Step, StepName, Tried, Verification, Withdrawal, Write, plan_database,
-    plan_instance, plan_tenant,
+    Context, Crds, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation,
+    Operation, Outcome, Read, Resource, Step, StepName, Tried, Verification, Withdrawal, Write,
+    plan_database, plan_instance, plan_tenant,
 };
 
 /// A small generator, so that a failure is repeated by its seed.
@@ -71,6 +71,8 @@ pub(super) struct Simulation {
     /// The Databases that a Tenant was bound to and was not released from, both by UID: nobody else may have them, whatever
     /// records are lost meanwhile.
     pub(super) owed: BTreeMap<String, String>,
+    /// The UIDs of the Tenants that a controller has seen being deleted.
+    pub(super) deleted: BTreeSet<String>,
     /// The Tenants whose passes are under way.
     passing: Vec<String>,
     /// After so many writes a pass is killed.
@@ -93,6 +95,7 @@ impl Simulation {
             forged: Vec::new(),
             forced: Vec::new(),
             owed: BTreeMap::new(),
+            deleted: BTreeSet::new(),
             passing: Vec::new(),
             longest_pass: 16,
             depth: 0,
@@ -165,6 +168,7 @@ impl Simulation {
         let context = |database: Option<&Database>| Context {
             observation: self.observation(database.map_or(0, |database| database.metadata.generation)),
             withdrawal: Withdrawal::Done,
+            crds: Crds::Installed,
             tried,
             ..Context::default()
         };
@@ -176,7 +180,7 @@ impl Simulation {
                 plan_database(database, graph, &context(Some(database)), now())
             }
             Some(Object::Instance(instance)) => {
-                plan_instance(instance, graph, &InstanceObservation::NotObserved, now())
+                plan_instance(instance, graph, &InstanceObservation::NotObserved, Crds::Installed, now())
             }
             Some(Object::Lease(_)) | None => Step::Idle,
         }
@@ -223,6 +227,8 @@ impl Simulation {
             if self.plan(&self.graphs[controller], key, tried.clone()) != step {
                 continue;
             }
+            let deleting = self.graphs[controller].tenants().filter(|tenant| tenant.metadata.is_deleting);
+            self.deleted.extend(deleting.map(|tenant| tenant.metadata.uid.clone()));
             writes += 1;
             match self.execute(&write) {
                 None => {
@@ -245,7 +251,9 @@ impl Simulation {
     /// The answer to a write goes into the graph of the controller that has made it.
     fn take_in(&mut self, controller: usize, write: &Write) {
         let key = match &write.operation {
-            Operation::Update { object, .. } | Operation::ReplaceStatus { object, .. } => object.key(),
+            Operation::Update { object, .. }
+            | Operation::HandBack { object, .. }
+            | Operation::ReplaceStatus { object, .. } => object.key(),
             Operation::Create { resource, body } => resource.key(body["metadata"]["name"].as_str().unwrap()),
             Operation::Delete { .. } => return,
         };
@@ -287,6 +295,7 @@ impl Simulation {
 fn target(operation: &Operation) -> String {
     match operation {
         Operation::Update { object, .. }
+        | Operation::HandBack { object, .. }
         | Operation::ReplaceStatus { object, .. }
         | Operation::Delete { object } => format!("{}/{}", object.name, object.uid),
         Operation::Create { body, .. } => body["metadata"]["name"].to_string(),

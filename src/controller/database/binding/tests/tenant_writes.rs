@@ -142,21 +142,24 @@ fn release(step: &Step) -> (String, Option<bool>) {
 
 #[test]
 fn what_the_release_captures() {
-    let policy =
-        |policy: &str, database: Database| Database { reclaim_policy: policy.to_owned(), ..database };
+    let policy = |reclaim_policy, database: Database| Database { reclaim_policy, ..database };
     let complete = tenant().bound_to("tenant-t1", "d1").deleting();
     let half = tenant().binding().deleting();
     let half_of_legacy = tenant_for_legacy().binding().deleting();
     for (tenant, database, expected) in [
-        (&complete, policy("Delete", made().on_record("t1")), ("Delete", Some(true))),
-        (&complete, policy("Retain", made().on_record("t1")), ("Retain", Some(true))),
-        (&half, policy("Delete", made()), ("Delete", Some(false))),
+        (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
+        (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
+        (&half, policy(ReclaimPolicy::Delete, made()), ("Delete", Some(false))),
         // The Database's own record keeps it where the Tenant's status says that the binding had not got that far.
-        (&half, policy("Retain", made().on_record("t1")), ("Retain", None)),
+        (&half, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", None)),
         // Rule 10: what existed before is released, whatever its policy, where the Tenant never had it.
-        (&half_of_legacy, policy("Delete", legacy().carrying("t1")), ("Retain", Some(false))),
+        (&half_of_legacy, policy(ReclaimPolicy::Delete, legacy().carrying("t1")), ("Retain", Some(false))),
         // The record names another Database: nothing of this one was clearly the Tenant's.
-        (&tenant().bound_to("tenant-t1", "d0").deleting(), policy("Delete", made()), ("Retain", None)),
+        (
+            &tenant().bound_to("tenant-t1", "d0").deleting(),
+            policy(ReclaimPolicy::Delete, made()),
+            ("Retain", None),
+        ),
     ] {
         let step = plan_tenant(&with(tenant.clone(), database), now());
         assert_eq!(release(&step), (expected.0.to_owned(), expected.1));
@@ -165,7 +168,7 @@ fn what_the_release_captures() {
 
 #[test]
 fn only_the_database_on_record_is_ever_deleted() {
-    let delete = |database: Database| Database { reclaim_policy: "Delete".to_owned(), ..database };
+    let delete = |database: Database| Database { reclaim_policy: ReclaimPolicy::Delete, ..database };
     let tenant = tenant().bound_to("tenant-t1", "d1").deleting();
     let (other, own) = (delete(legacy().carrying("t1")), delete(made()));
     let step = plan_tenant(&world(tenant.clone(), vec![own.clone().seen(), other.clone().seen()]), now());
@@ -223,7 +226,10 @@ fn one_text_whatever_the_cause() {
     assert!(missing.starts_with(
         "PostgreSQLDatabase \"legacy\" cannot be bound now: it does not exist, is not verified, or is not free"
     ));
-    for database in [legacy(), other(), other().phase("Released", "Released"), legacy().deleting()] {
+    let mut released = other().phase("Released", "Released");
+    assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with("/hand-back=now"));
+    released.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
+    for database in [legacy(), other(), released, legacy().deleting()] {
         assert_eq!(text(&wanting_legacy(tenant_for_legacy(), database)), missing);
     }
     assert_eq!(text(&world(tenant_for_legacy(), vec![available().seen_with(&["t2"])])), missing);

@@ -4,6 +4,7 @@ use super::build::{TenantExt as _, legacy, tenant, tenant_for_legacy};
 use super::model::{Server, delete};
 use super::simulation::Simulation;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
 use crate::controller::database::binding::{Target, Tenant};
@@ -42,10 +43,10 @@ impl Simulation {
                 self.server.edit_database(&name, |database| delete(&mut database.metadata));
             }
             10 => {
-                let policy = self.random.pick(&["Retain", "Delete"]).unwrap();
+                let policy = self.random.pick(&[ReclaimPolicy::Retain, ReclaimPolicy::Delete]).unwrap();
                 self.server.edit_database(&name, |database| {
                     if database.status.release.is_none() && !database.metadata.is_deleting {
-                        database.reclaim_policy = policy.to_owned();
+                        database.reclaim_policy = policy;
                         database.metadata.generation += 1;
                     }
                 });

@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use super::build::{DatabaseExt as _, TenantExt as _, instance, legacy, metadata, tenant};
 use crate::controller::database::binding::claims::{ClaimKind, Holder, Standing, lease_name};
 use crate::controller::database::binding::{
-    self, Context, Database, Delivery, Graph, Instance, Lease, Object, Observation, Resource, Step, Tenant,
-    Tried, Withdrawal,
+    self, Context, Crds, Database, Delivery, Graph, Instance, Lease, Object, Observation, Resource, Step,
+    Tenant, Tried, Withdrawal,
 };
 
 /// How the claims on the database and the role `orders` of the Instance i1 stand.
@@ -92,7 +92,7 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
     let mut graph = graph_of(instance, Some(tenant.clone()), databases);
     let own = graph.database_of(&tenant).cloned();
     put_claims(&mut graph, claims, own.as_ref());
-    let context = Context { observation, delivery, withdrawal, is_terminating, tried };
+    let context = Context { observation, delivery, withdrawal, crds: Crds::Installed, is_terminating, tried };
     binding::plan_tenant(&tenant, &graph, &context, now)
 }
 
@@ -108,7 +108,12 @@ pub(super) fn plan_database(world: &DatabaseWorld, now: Timestamp) -> Step {
     for name in strange_claims {
         put_lease(&mut graph, name, Some(&database));
     }
-    binding::plan_database(&database, &graph, &Context { observation, ..Context::default() }, now)
+    binding::plan_database(
+        &database,
+        &graph,
+        &Context { observation, crds: Crds::Installed, ..Context::default() },
+        now,
+    )
 }
 
 fn graph_of(instance: Option<Instance>, own: Option<Tenant>, databases: Vec<Referred>) -> Graph {

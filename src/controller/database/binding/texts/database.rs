@@ -1,6 +1,6 @@
 //! What an administrator reads at a Database. These texts may name Tenants.
 
-use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, tenant};
+use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, hand_back_command, tenant};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::names;
 use crate::api::refs::{TenantIdentity, TenantRef};
@@ -182,7 +182,13 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
 }
 
 /// `rotation` is the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
-pub(crate) fn released(database: &Database, bound: &TenantRef, rotation: Option<&str>) -> String {
+/// `is_awaited` says that a new Tenant of the same name asks for the database.
+pub(crate) fn released(
+    database: &Database,
+    bound: &TenantRef,
+    rotation: Option<&str>,
+    is_awaited: bool,
+) -> String {
     let kept = if database.is_import() {
         "the database was kept. Its password still works until it is changed on the server".to_owned()
     } else if let Some(request) = rotation {
@@ -198,8 +204,17 @@ pub(crate) fn released(database: &Database, bound: &TenantRef, rotation: Option<
             names::ROTATE_ANNOTATION
         )
     } else {
-        "no database was made on the server".to_owned()
+        // The status may have been lost in a restore, so the lack of a record says nothing about the server.
+        "nothing was dropped".to_owned()
     };
+    if is_awaited {
+        return format!(
+            "{} is gone, and {kept}. A new tenant of this name is waiting. To hand the database back to it (needs the verb \
+             reopen): {}",
+            tenant(bound),
+            hand_back_command(&database.metadata.name)
+        );
+    }
     let uid = serde_json::Value::from(bound.uid.as_str());
     let patch = format!(
         r#"[{{"op":"test","path":"/spec/tenantRef/uid","value":{uid}}},{{"op":"remove","path":"/spec/tenantRef"}}]"#
@@ -212,6 +227,13 @@ pub(crate) fn released(database: &Database, bound: &TenantRef, rotation: Option<
         shell::quote(&patch)
     )
 }
+
+pub(crate) fn handed_back(new: &TenantRef) -> String {
+    format!("The database is handed back to {}.", tenant(new))
+}
+
+pub(crate) const HAND_BACK_IGNORED: &str = "The hand-back annotation was removed without effect. Set it again once the database \
+    is Released, and a tenant with the namespace and name in spec.tenantRef asks for the same database and role.";
 
 pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
     let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();

@@ -1,0 +1,3 @@
+{{- if .Values.usePolicy.enabled -}}
+  {{- include "covenant.folder" (dict "root" $ "folder" "use-policy") -}}
+{{- end -}}

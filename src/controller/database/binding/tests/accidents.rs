@@ -1,0 +1,115 @@
+//! The drop rule, and the hand-back of a kept database.
+
+use super::build::*;
+use super::simulation::{Simulation, Weather};
+use crate::controller::database::binding::{
+    Context, Crds, Database, Graph, Object, Observation, Operation, Status, Step, Target, Tenant, Withdrawal,
+    plan_database, plan_tenant,
+};
+
+fn to_be_dropped() -> Database {
+    Database { reclaim_policy: ReclaimPolicy::Delete, ..made().on_record("t1").attempted() }
+}
+
+fn context(crds: Crds) -> Context {
+    Context { crds, observation: Observation::Due, withdrawal: Withdrawal::Done, ..Context::default() }
+}
+
+fn graph(database: &Database) -> Graph {
+    let mut graph = Graph::default();
+    graph.put(Object::Instance(instance().into()));
+    graph.put(Object::Database(database.clone().into()));
+    graph
+}
+
+/// The policy of the release that a step records, or else the step.
+fn captured(step: &Step) -> String {
+    match step.as_write().map(|write| &write.operation) {
+        Some(Operation::ReplaceStatus { status: Status::Database(status), .. }) => {
+            status.release.clone().unwrap().policy.unwrap()
+        }
+        _ => shown(step),
+    }
+}
+
+#[test]
+fn a_deleted_tenant_captures_delete_only_while_the_crds_stay() {
+    let (tenant, graph) = (tenant().bound_to("tenant-t1", "d1").deleting(), graph(&to_be_dropped()));
+    for (crds, expected) in [
+        (Crds::NotRead, "Act(ReadCrds)"),
+        (Crds::Unreadable, "ReportStatus Releasing/Releasing"),
+        (Crds::Deleted, "Retain"),
+        (Crds::Installed, "Delete"),
+    ] {
+        assert_eq!(captured(&plan_tenant(&tenant, &graph, &context(crds), now())), expected);
+    }
+}
+
+#[test]
+fn a_deleted_database_is_dropped_only_while_the_crds_stay() {
+    let database = to_be_dropped().released("Delete", true).deleting();
+    for (crds, expected) in [
+        (Crds::NotRead, "Act(ReadCrds)"),
+        (Crds::Unreadable, "ReportStatus Deleting/DeletionBlocked"),
+        (Crds::Deleted, "RemoveDatabaseFinalizer"),
+        (Crds::Installed, "Act(Drop)"),
+    ] {
+        assert_eq!(shown(&plan_database(&database, &graph(&database), &context(crds), now())), expected);
+    }
+}
+
+const CALM: Weather =
+    Weather { faults: 0, interruptions: 0, tampering: false, verified: true, lagging: false };
+
+fn settle(simulation: &mut Simulation) {
+    assert!((0..50).any(|_| !simulation.round()), "{:#?}", simulation.log);
+}
+
+/// A Tenant whose Database has the policy Delete vanishes, and `successor` is created. Returns the Database's name.
+fn replaced_by(seed: u64, successor: Tenant) -> (Simulation, String) {
+    let mut simulation = Simulation::new(seed, CALM);
+    simulation.server.create_tenant(tenant());
+    settle(&mut simulation);
+    let name = simulation.server.databases.keys().next().unwrap().clone();
+    simulation.server.edit_database(&name, |database| database.reclaim_policy = ReclaimPolicy::Delete);
+    simulation.server.tenants.clear();
+    simulation.server.create_tenant(successor);
+    settle(&mut simulation);
+    assert_eq!(simulation.server.databases[&name].status.phase.as_deref(), Some("Released"));
+    simulation.server.edit_database(&name, |database| database.wants_hand_back = true);
+    (simulation, name)
+}
+
+#[test]
+fn a_hand_back_survives_crashes_failed_requests_and_lost_replies() {
+    for seed in 0..100 {
+        let (mut simulation, name) = replaced_by(seed, tenant());
+        (simulation.weather.faults, simulation.longest_pass) = (15, 1);
+        for _ in 0..seed % 12 {
+            simulation.round();
+        }
+        (simulation.weather.faults, simulation.longest_pass) = (0, 16);
+        settle(&mut simulation);
+        let (database, tenant) =
+            (&simulation.server.databases[&name], &simulation.server.tenants["team/orders"]);
+        assert!(tenant.records(database) && database.carries(&tenant.metadata.uid), "{:#?}", simulation.log);
+        assert!(!database.wants_hand_back && !database.is_being_handed_back());
+        assert!(database.status.release.is_none() && database.former_tenant_uid().is_some());
+    }
+}
+
+#[test]
+fn nothing_is_handed_to_a_tenant_in_another_namespace_or_with_another_role() {
+    let mut elsewhere = tenant();
+    elsewhere.metadata.namespace = "other".to_owned();
+    let (instance, database, login_role) = ("main".to_owned(), "orders".to_owned(), "other".to_owned());
+    for successor in
+        [elsewhere, Tenant { target: Target::Provision { instance, database, login_role }, ..tenant() }]
+    {
+        let (mut simulation, name) = replaced_by(1, successor);
+        settle(&mut simulation);
+        let database = &simulation.server.databases[&name];
+        assert_eq!((database.wants_hand_back, database.status.phase.as_deref()), (false, Some("Released")));
+        assert!(simulation.server.tenants.values().all(|tenant| tenant.recorded_database().is_none()));
+    }
+}

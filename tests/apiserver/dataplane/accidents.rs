@@ -1,0 +1,240 @@
+//! Operators' accidents drop nothing, and one command gives the data back to its team.
+
+use serde_json::{Value, json};
+
+use super::world::{World, majors, new_database};
+use crate::binding::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
+use crate::support::{Finished as _, eventually, wait_for_definitions};
+
+const CREDENTIALS: &str = "covenant-credentials";
+const HAND_BACK: &str = "database.ayatori.ddupan.top/hand-back";
+
+fn world(id: &str) -> World {
+    World::new(id, *majors().last().unwrap())
+}
+
+/// Runs SQL with a Tenant's delivered Secret.
+fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
+    let secret = world.secret(tenant);
+    let text = |key: &str| secret[key].as_str().unwrap();
+    world
+        .server
+        .psql_as(text("username"), text("password"), text("database"), sql)
+        .success()
+        .trim()
+        .to_owned()
+}
+
+/// A Ready Tenant whose database has one row with its name.
+fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
+    world.tenant(name, spec);
+    as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
+    world.lab.patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": policy}})).unwrap();
+}
+
+/// Creates a database on the server and imports it. Returns the spec of a Tenant for it.
+fn import(world: &World, name: &str) -> Value {
+    world.sql("postgres", &format!("CREATE ROLE {name} LOGIN PASSWORD 'password-of-{name}'"));
+    world.sql("postgres", &format!("CREATE DATABASE {name} OWNER {name}"));
+    let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": CREDENTIALS}},
+        {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": CREDENTIALS},
+            "stringData": {"username": name, "password": format!("password-of-{name}")}},
+    ]});
+    world.lab.kubectl(&["apply", "-f", "-"], Some(&objects.to_string()));
+    let spec = json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Import",
+        "credentialRef": {"mount": "kubernetes", "path": name}});
+    world.lab.create(DATABASE, name, &spec);
+    json!({"databaseRef": {"name": name}})
+}
+
+/// Runs the `kubectl annotate` command that ends a message.
+fn run_advice(world: &World, object: &Value) {
+    let message = message(object);
+    let (_, command) = message.rsplit_once("kubectl annotate ").unwrap_or_else(|| panic!("{message}"));
+    let arguments: Vec<&str> = ["annotate"].into_iter().chain(command.split(' ')).collect();
+    world.lab.kubectl(&arguments, None);
+}
+
+fn until_annotation_is_removed(world: &World, database: &str) -> Value {
+    let is_removed = |database: &Value| database["metadata"]["annotations"][HAND_BACK].is_null();
+    world.lab.until(DATABASE, database, "the annotation is removed", is_removed)
+}
+
+#[test]
+fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
+    let world = world("again");
+    let lab = &world.lab;
+    tenant_with_row(&world, "shop", &new_database(), "Retain");
+    let (database, secret) = (world.database_of("shop"), world.secret("shop"));
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
+
+    // Without a waiting Tenant the annotation has no effect, neither now nor later.
+    lab.kubectl(&["annotate", "pgdb", &database, &format!("{HAND_BACK}=now")], None);
+    until_annotation_is_removed(&world, &database);
+    lab.create(TENANT, "shop", &new_database());
+    let waiting = lab.until_reason(TENANT, "shop", "Conflict");
+    assert!(message(&waiting).contains("former PostgreSQLTenant of this name"), "{}", message(&waiting));
+
+    run_advice(&world, &waiting);
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert_eq!((world.database_of("shop"), world.secret("shop")), (database.clone(), secret));
+    assert_eq!(as_tenant(&world, "shop", "SELECT name FROM rows"), "shop");
+
+    // It is an ordinary binding from here on.
+    world.rotate("shop", "1");
+    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.delete(TENANT, "shop");
+    lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("shop"), (0, 0));
+}
+
+/// The objects of a cluster in the order in which Velero restores them: Secrets, then the other kinds by name.
+fn back_up(world: &World) -> Vec<Value> {
+    let selections: [&[&str]; 6] = [
+        &["secrets", "-n", CREDENTIALS],
+        &["secrets", "-n", &world.lab.namespace],
+        &["leases", "-n", "covenant-system"],
+        &["pgdb"],
+        &["pgi"],
+        &["pgt", "-n", &world.lab.namespace],
+    ];
+    let list = |selection: &[&str]| {
+        let list = world.lab.kubectl(&[&["get", "-o", "json"], selection].concat(), None);
+        serde_json::from_str::<Value>(&list).unwrap()["items"].as_array().unwrap().clone()
+    };
+    selections.into_iter().flat_map(list).collect()
+}
+
+/// Removes the objects behind the controller's back, then creates them again as Velero does: with new UIDs, without owners,
+/// and with the status in a second request.
+fn lose_and_restore(world: &World, backup: &[Value], with_status: bool) {
+    let lab = &world.lab;
+    let list = |items: &[Value]| json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
+    let mut objects = backup.to_vec();
+    for object in &mut objects {
+        let metadata = object["metadata"].as_object_mut().unwrap();
+        metadata.retain(|field, _| {
+            ["name", "namespace", "labels", "annotations", "finalizers"].contains(&&**field)
+        });
+    }
+    let (all, no_finalizers) = (list(&objects), r#"{"metadata":{"finalizers":null}}"#);
+    lab.kubectl(&["patch", "-f", "-", "--type=merge", "-p", no_finalizers], Some(&all));
+    lab.kubectl(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], Some(&all));
+    lab.kubectl(&["create", "-f", "-"], Some(&all));
+    for object in objects.iter().filter(|object| with_status && !object["status"].is_null()) {
+        let (kind, name) = (object["kind"].as_str().unwrap(), object["metadata"]["name"].as_str().unwrap());
+        lab.patch_status(kind, name, &object["status"]);
+    }
+}
+
+fn ten_tenants_survive_a_restore(with_status: bool) {
+    let world = world("restore");
+    let lab = &world.lab;
+    let names: Vec<String> = (0..10).map(|index| format!("team{index}")).collect();
+    for (index, name) in names.iter().enumerate() {
+        let spec = if index < 6 { new_database() } else { import(&world, name) };
+        tenant_with_row(&world, name, &spec, if index % 2 == 0 { "Delete" } else { "Retain" });
+    }
+    let secrets: Vec<Value> = names.iter().map(|name| world.secret(name)).collect();
+    let databases: Vec<String> = names.iter().map(|name| world.database_of(name)).collect();
+    let former_uid = uid(&lab.get(DATABASE, &databases[0]));
+    world.kill();
+    // An annotation that is in the backup is no request.
+    lab.kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")], None);
+    lose_and_restore(&world, &back_up(&world), with_status);
+    world.start();
+
+    for (name, database) in names.iter().zip(&databases) {
+        let is_advised =
+            |object: &Value| message(object).contains(&format!("pgdb {database} {HAND_BACK}=now"));
+        let kept = lab.until(DATABASE, database, "it is Released and names the command", is_advised);
+        assert_eq!(kept["status"]["phase"], "Released");
+        assert!(!message(&kept).contains("no database was made"), "{}", message(&kept));
+        lab.until(TENANT, name, "it names the command", is_advised);
+    }
+    lab.kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")], None);
+
+    for ((name, database), secret) in names.iter().zip(&databases).zip(&secrets) {
+        lab.until_reason(TENANT, name, "Ready");
+        assert_eq!((&world.database_of(name), &world.secret(name)), (database, secret));
+        assert_eq!(as_tenant(&world, name, "SELECT name FROM rows"), *name);
+    }
+    assert_eq!((lab.all(DATABASE).len(), lab.claims().len()), (10, 20));
+    assert!(lab.is_refused(&["get", "secret", "-n", CREDENTIALS, &former_uid]), "the password has moved");
+    world.rotate(&names[0], "1");
+    assert!(world.logs_in(&world.secret(&names[0])));
+}
+
+#[test]
+#[ignore = "slow"]
+fn ten_tenants_survive_a_restore_without_status() {
+    ten_tenants_survive_a_restore(false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn ten_tenants_survive_a_restore_with_status() {
+    ten_tenants_survive_a_restore(true);
+}
+
+/// Installs the CRDs again, for the next test on this control plane.
+struct Reinstall<'a>(&'a World);
+
+impl Drop for Reinstall<'_> {
+    fn drop(&mut self) {
+        let lab = &self.0.lab;
+        self.0.kill();
+        lab.kubectl(&["apply", "-k", concat!(env!("CARGO_MANIFEST_DIR"), "/manifests/crds")], None);
+        wait_for_definitions(lab.plane());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn deleting_the_crds_keeps_the_data_and_ends() {
+    let world = world("prune");
+    tenant_with_row(&world, "shop", &new_database(), "Delete");
+    tenant_with_row(&world, "pruned", &import(&world, "pruned"), "Delete");
+    let secrets = [world.secret("shop"), world.secret("pruned")];
+    let _reinstall = Reinstall(&world);
+    // The Tenants go first and completely, so that the other kinds cannot list them any more.
+    for plurals in [&["postgresqltenants"][..], &["postgresqlinstances", "postgresqldatabases"]] {
+        let crds: Vec<String> = plurals.iter().map(|plural| format!("crd/{plural}.{GROUP}")).collect();
+        let crds = crds.iter().map(String::as_str);
+        world.lab.kubectl(&["delete", "--timeout=30s"].into_iter().chain(crds).collect::<Vec<_>>(), None);
+    }
+    assert!(secrets.iter().all(|secret| world.logs_in(secret)));
+}
+
+#[test]
+fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
+    let world = world("dump");
+    let lab = &world.lab;
+    world.tenant("dumped", &import(&world, "dumped"));
+    world.kill();
+    world.sql("postgres", "DROP DATABASE dumped WITH (FORCE)");
+    world.sql("postgres", "CREATE DATABASE dumped OWNER dumped");
+    world.start();
+    run_advice(&world, &lab.until_reason(DATABASE, "dumped", "DatabaseLost"));
+    lab.until_reason(DATABASE, "dumped", "Bound");
+    lab.until_reason(TENANT, "dumped", "Ready");
+}
+
+#[test]
+fn former_uid_never_takes_from_a_database_that_exists() {
+    let world = world("owner");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let owner = uid(&lab.get(DATABASE, &world.database_of("shop")));
+    // Claims are per Instance, so they do not protect against a second Instance for the same server.
+    world.instance("twin", &world.server);
+    lab.until_reason(INSTANCE, "twin", "Ready");
+    let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
+    lab.create(DATABASE, "copy", &spec);
+    lab.kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")], None);
+    eventually("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists").then_some(()));
+    let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
+    assert!(marker.contains(&owner), "{marker}");
+}

@@ -1,0 +1,40 @@
+//! `covenant-use`: a Tenant may name only what its namespace was granted. The policy sees every Tenant of its cluster, so the
+//! test has a control plane of its own.
+
+use serde_json::{Value, json};
+
+use crate::shipped::folder;
+use crate::support::{Finished as _, OwnControlPlane, eventually, wait_for_definitions};
+
+#[test]
+fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
+    let own = OwnControlPlane::start();
+    let plane = own.as_static();
+    let kubectl = |arguments: &[&str], input: Option<&str>| plane.kubectl(arguments, input).unwrap();
+    let apply = |name: &str, spec: &Value, flags: &[&str]| {
+        let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+            "metadata": {"name": name, "namespace": "default"}, "spec": spec});
+        kubectl(&[&["apply", "-f", "-"], flags].concat(), Some(&tenant.to_string()))
+    };
+    let on = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}}});
+    let refusal = |name: &str, spec: &Value| apply(name, spec, &["--dry-run=server"]).stderr;
+    kubectl(&["apply", "--server-side", "-k", &folder("crds")], None).success();
+    wait_for_definitions(plane);
+    apply("early", &on("main"), &[]).success();
+    kubectl(&["apply", "-k", &folder("use-policy")], None).success();
+
+    let denied = r#"namespace "default" may not use postgresqlinstances "main""#;
+    eventually("the policy is in force", || refusal("shop", &on("main")).contains(denied).then_some(()));
+    let import = json!({"databaseRef": {"name": "legacy"}});
+    assert!(refusal("shop", &import).contains(r#"may not use postgresqldatabases "legacy""#));
+    kubectl(&["label", "pgt", "early", "-n", "default", "still=editable"], None).success();
+
+    let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "use-main"},
+        "rules": [{"apiGroups": ["database.ayatori.ddupan.top"], "resources": ["postgresqlinstances"],
+            "resourceNames": ["main"], "verbs": ["use"]}]});
+    kubectl(&["apply", "-f", "-"], Some(&role.to_string())).success();
+    let group = "--group=system:serviceaccounts:default";
+    kubectl(&["create", "clusterrolebinding", "uses-main", "--clusterrole=use-main", group], None).success();
+    eventually("the grant is in force", || apply("shop", &on("main"), &[]).is_success().then_some(()));
+    assert!(refusal("shop", &on("other")).contains(r#"may not use postgresqlinstances "other""#));
+}
