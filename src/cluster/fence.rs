@@ -5,12 +5,13 @@
 //! look at the clock after that is worth anything. What is under way when the time runs out has a few seconds more to land
 //! and is then given up, before another leader can have begun.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use futures::TryFutureExt as _;
 use http::{Method, Request};
+use parking_lot::{Mutex, MutexGuard};
 use tower::{BoxError, Layer, Service};
 
 /// How long a write that has begun in time may go on after the time has run out. A leader's time runs out 5 s before another
@@ -51,7 +52,7 @@ impl Fence {
     }
 
     fn end(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Waits until whatever is under way has to be given up; the time may be lengthened meanwhile.

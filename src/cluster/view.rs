@@ -1,11 +1,12 @@
 //! The PostgreSQL kinds in memory, for the rules that compare an object with others. A review never waits for the API server.
 
 use std::collections::HashSet;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use futures::{Stream, StreamExt as _};
 use kube::Client;
 use kube::runtime::watcher::Event;
+use parking_lot::RwLock;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
@@ -45,7 +46,7 @@ impl View {
         let mut events = std::pin::pin!(events);
         let mut list = Vec::new();
         while let Some(event) = events.next().await {
-            let Held { objects, listed } = &mut *self.0.write().unwrap_or_else(PoisonError::into_inner);
+            let Held { objects, listed } = &mut *self.0.write();
             match event {
                 Event::Init => list.clear(),
                 Event::InitApply(object) => list.push(object),
@@ -62,7 +63,7 @@ impl View {
 
     /// Looks at the objects. Nothing changes meanwhile. While not all are listed, the view does not know what is absent.
     pub fn look<T>(&self, look: impl FnOnce(&Objects) -> T) -> T {
-        look(&self.0.read().unwrap_or_else(PoisonError::into_inner).objects)
+        look(&self.0.read().objects)
     }
 }
 

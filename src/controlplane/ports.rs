@@ -5,8 +5,8 @@
 
 use std::net::{Ipv4Addr, UdpSocket};
 use std::ops::Range;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tokio::net::TcpSocket;
 
 use super::Error;
@@ -19,7 +19,7 @@ const BLOCK: u16 = 50;
 /// A free TCP port on 127.0.0.1. While this process lives, no other call returns it, here or in another process.
 pub fn free_port() -> Result<u16, Error> {
     static RESERVED: Mutex<Reserved> = Mutex::new(Reserved::new());
-    RESERVED.lock().unwrap_or_else(PoisonError::into_inner).take()
+    RESERVED.lock().take()
 }
 
 struct Reserved {

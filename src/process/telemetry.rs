@@ -5,8 +5,9 @@
 
 use std::fmt;
 use std::io::Write as _;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
+use parking_lot::Mutex;
 use tracing::{Event, Subscriber};
 use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::filter::{LevelFilter, Targets};
@@ -90,7 +91,7 @@ pub fn start(level: LogLevel, format: LogFormat) {
     // A second subscriber (tests in one process) leaves the first in place.
     if tracing_subscriber::registry().with(filter).with(layer).try_init().is_ok() {
         let _ = FILTER.set(handle);
-        *WRITER.lock().unwrap_or_else(PoisonError::into_inner) = Some(writer);
+        *WRITER.lock() = Some(writer);
     }
 }
 
@@ -120,7 +121,7 @@ pub struct End;
 
 impl Drop for End {
     fn drop(&mut self) {
-        drop(WRITER.lock().unwrap_or_else(PoisonError::into_inner).take());
+        drop(WRITER.lock().take());
     }
 }
 
