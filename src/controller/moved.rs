@@ -1,6 +1,9 @@
 //! The paths that the controllers' modules had in earlier releases. The crate root re-exports them, hidden from the docs.
 
-pub use super::certificates::plan as authority;
+#[doc(hidden)]
+pub mod authority {
+    pub use crate::controller::certificates::plan::{CaSecret as AuthoritySecret, Decision as Pass, *};
+}
 
 #[doc(hidden)]
 pub mod binding {

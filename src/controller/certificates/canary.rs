@@ -1,4 +1,4 @@
-//! The canary: an Instance that the definitions let pass and the webhook refuses, created as a dry run. Whether it comes
+//! The canary: an Instance that the CRD accepts and the webhook refuses, created as a dry run. Whether it comes
 //! back refused by the webhook tells whether API servers get an answer from there. It is cluster-scoped, so that no
 //! namespace can hide it.
 
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::api::{Kind, names};
 use crate::cluster::request::RequestError;
 
-/// What is asked for. Its address has the form of a mapped one, which is as far as the definitions look.
+/// What is asked for. Its address has the form of a mapped one, which is all that the CRD checks.
 pub(super) fn object() -> Value {
     json!({
         "apiVersion": Kind::PostgreSQLInstance.api_version(),
@@ -55,6 +55,6 @@ mod tests {
         ] {
             assert!(!came_back(&Err(refusal)));
         }
-        assert!(!came_back(&Ok(object())), "nobody looked at it");
+        assert!(!came_back(&Ok(object())), "no webhook validated it");
     }
 }

@@ -17,11 +17,11 @@ use crate::rules::facts::ReadFailure;
 pub(super) enum Outcome {
     /// It was done.
     Done,
-    /// Somebody else was faster: what is there is to be judged anew.
-    Overtaken,
+    /// Another write came first: the object must be read again.
+    Conflict,
     /// The canary did not come back; why.
     NotBack(String),
-    /// It was not done, or nobody said so; why.
+    /// It failed, or was not confirmed; the reason.
     Failed(String),
 }
 
@@ -30,7 +30,7 @@ impl Outcome {
     pub(super) const fn as_str(&self) -> &'static str {
         match self {
             Self::Done => "done",
-            Self::Overtaken => "overtaken",
+            Self::Conflict => "overtaken",
             Self::NotBack(_) => "not-back",
             Self::Failed(_) => "failed",
         }
@@ -38,35 +38,35 @@ impl Outcome {
 }
 
 impl Process {
-    /// Carries out a step. `stored` is what the pass has read: a write replaces exactly these versions.
+    /// Carries out a step. `stored` is what the reconcile has read: a write replaces exactly these versions.
     pub(super) async fn execute(&self, step: &Step, stored: Option<&Stored>) -> Result<Outcome, pki::Error> {
         Ok(match (step, stored) {
             (Step::Idle, _) => Outcome::Done,
             (Step::SendCanary, _) => self.send_canary().await,
             (Step::ApplyConfiguration(wanted, _), _) => {
                 let (name, patch) = (names::WEBHOOK_CONFIGURATION, json!(wanted));
-                // Server-side apply could not take out what somebody else has put in.
+                // Server-side apply could not take out what another client has added.
                 written(objects::merge(&self.client, WEBHOOK_CONFIGURATIONS, name, &patch).await.map(drop))
             }
             // The other steps are planned only where both Secrets were read.
-            (_, None) => Outcome::Overtaken,
+            (_, None) => Outcome::Conflict,
             (Step::MakeAuthority(validity, former), Some(stored)) => {
-                let authority = make_authority(*validity)?;
-                let (pem, key) = (authority.cert_pem(), authority.key_pem());
-                self.keep(&stored.authority, pem.as_bytes(), key.pem().as_bytes(), former).await
+                let ca = make_ca(*validity)?;
+                let (pem, key) = (ca.cert_pem(), ca.key_pem());
+                self.keep(&stored.ca, pem.as_bytes(), key.pem().as_bytes(), former).await
             }
             (Step::AnnounceAuthority(validity), Some(stored)) => {
-                let authority = make_authority(*validity)?;
-                let (pem, key) = (authority.cert_pem(), authority.key_pem());
+                let ca = make_ca(*validity)?;
+                let (pem, key) = (ca.cert_pem(), ca.key_pem());
                 let changes =
                     [(NEXT_CERTIFICATE, Some(pem.as_bytes())), (NEXT_KEY, Some(key.pem().as_bytes()))];
-                written(stored_secret::replace(&self.client, &stored.authority, &changes).await)
+                written(stored_secret::replace(&self.client, &stored.ca, &changes).await)
             }
             (Step::PromoteAuthority(former), Some(stored)) => {
-                self.keep_from(&stored.authority, NEXT_CERTIFICATE, NEXT_KEY, former).await
+                self.keep_from(&stored.ca, NEXT_CERTIFICATE, NEXT_KEY, former).await
             }
             (Step::RecordAuthorities(former), Some(stored)) => {
-                self.keep_from(&stored.authority, CERTIFICATE, KEY, former).await
+                self.keep_from(&stored.ca, CERTIFICATE, KEY, former).await
             }
             (Step::IssueLeaf(validity), Some(stored)) => self.issue(stored, *validity).await?,
         })
@@ -84,15 +84,15 @@ impl Process {
         })
     }
 
-    /// The authority that stands under these keys signs from now on.
+    /// The CA that stands under these keys signs from now on.
     async fn keep_from(&self, stored: &StoredSecret, cert: &str, key: &str, former: &Former) -> Outcome {
         let value = |key| stored.value(key).unwrap_or_default();
-        // One text for one certificate, whoever has written it there.
+        // One text for one certificate, however it was formatted.
         let pem = pki::Certificate::all_in(value(cert)).first().map(pki::Certificate::pem);
         self.keep(stored, pem.unwrap_or_default().as_bytes(), value(key), former).await
     }
 
-    /// Writes the authority that signs, with those that stay trusted beside it and the time until when. What was announced
+    /// Writes the CA that signs, with those that stay trusted beside it and the time until when. What was announced
     /// goes, but where only the others are recorded.
     async fn keep(&self, stored: &StoredSecret, cert_pem: &[u8], key_pem: &[u8], former: &Former) -> Outcome {
         let mut trusted: Vec<u8> = former.authorities.iter().flat_map(|one| one.pem.bytes()).collect();
@@ -111,13 +111,13 @@ impl Process {
     }
 
     async fn issue(&self, stored: &Stored, validity: Validity) -> Result<Outcome, pki::Error> {
-        let value = |key| stored.authority.value(key).unwrap_or_default();
-        let authority = Authority::from_pem(value(CERTIFICATE), value(KEY))?;
+        let value = |key| stored.ca.value(key).unwrap_or_default();
+        let ca = Authority::from_pem(value(CERTIFICATE), value(KEY))?;
         let name = &names::webhook_host(&self.namespace);
         let request = LeafRequest::serving(name, validity.not_before, validity.not_after)
             .dns_name(name)
             .dns_name(&format!("{name}.cluster.local"));
-        let (pair, issuer) = (authority.issue(request)?, authority.cert_pem());
+        let (pair, issuer) = (ca.issue(request)?, ca.cert_pem());
         let changes = [
             (CERTIFICATE, Some(pair.cert_pem.as_bytes())),
             (KEY, Some(pair.key_pem.pem().as_bytes())),
@@ -127,14 +127,14 @@ impl Process {
     }
 }
 
-fn make_authority(validity: Validity) -> Result<Authority, pki::Error> {
+fn make_ca(validity: Validity) -> Result<Authority, pki::Error> {
     Authority::new(names::AUTHORITY_SECRET, validity.not_before, validity.not_after)
 }
 
 fn written(result: Result<(), RequestError>) -> Outcome {
     match result {
         Ok(()) => Outcome::Done,
-        Err(RequestError { failure: ReadFailure::Status(404 | 409), .. }) => Outcome::Overtaken,
+        Err(RequestError { failure: ReadFailure::Status(404 | 409), .. }) => Outcome::Conflict,
         Err(refusal) => Outcome::Failed(refusal.to_string()),
     }
 }
@@ -147,7 +147,7 @@ mod tests {
     fn who_was_overtaken_judges_again() {
         let refused = |failure| Err(RequestError::new(failure, "no"));
         assert_eq!(written(Ok(())), Outcome::Done);
-        assert_eq!(written(refused(ReadFailure::Status(409))), Outcome::Overtaken);
+        assert_eq!(written(refused(ReadFailure::Status(409))), Outcome::Conflict);
         assert_eq!(written(refused(ReadFailure::Status(422))), Outcome::Failed("no (422)".into()));
         assert_eq!(written(refused(ReadFailure::Timeout)), Outcome::Failed("no".into()));
     }

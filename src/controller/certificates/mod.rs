@@ -8,12 +8,12 @@ mod canary;
 #[cfg(feature = "controller")]
 mod execute;
 #[cfg(feature = "controller")]
-mod keeper;
-#[cfg(feature = "controller")]
 mod observe;
 pub mod plan;
 #[cfg(feature = "controller")]
 mod process;
+#[cfg(feature = "controller")]
+mod reconcile;
 #[cfg(feature = "controller")]
 mod repairs;
 

@@ -1,4 +1,4 @@
-//! Reads what a pass needs. What is read of a key is looked at here and given to nobody but the executor.
+//! Reads what a reconcile needs. What is read of a key is inspected here and given only to the executor.
 
 use jiff::Timestamp;
 use kube::Client;
@@ -8,27 +8,27 @@ use crate::api::names;
 use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::certificates::plan::{
-    AuthoritySecret, Certificate, Configuration, Entry, Leaf, Memory, Secrets,
+    CaSecret, Certificate, Configuration, Entry, Leaf, Memory, Secrets,
 };
 use crate::pki::{self, Authority, Places, ServingPair};
 use crate::rules::facts::Lookup;
 
-/// The authority's certificate; of the other Secret the leaf with its chain.
+/// The CA's certificate; of the other Secret the leaf with its chain.
 pub(super) const CERTIFICATE: &str = "tls.crt";
 /// Its private key.
 pub(super) const KEY: &str = "tls.key";
-/// Every authority that is trusted.
+/// Every CA that is trusted.
 pub(super) const TRUSTED: &str = "ca.crt";
-/// The next authority.
+/// The next CA.
 pub(super) const NEXT_CERTIFICATE: &str = "ca-next.crt";
 /// Its private key.
 pub(super) const NEXT_KEY: &str = "ca-next.key";
-/// Until when authorities that do not sign any more are trusted, RFC 3339.
+/// Until when CAs that do not sign any more are trusted, RFC 3339.
 pub(super) const FORMER_UNTIL: &str = "ca-former-until";
 
-/// What was read of the two Secrets, for whoever writes them.
+/// What was read of the two Secrets, for the executor.
 pub(super) struct Stored {
-    pub(super) authority: StoredSecret,
+    pub(super) ca: StoredSecret,
     pub(super) leaf: StoredSecret,
 }
 
@@ -63,18 +63,18 @@ pub(super) async fn configuration(
 impl Stored {
     /// The two Secrets in `namespace` as they are now.
     pub(super) async fn read(client: &Client, namespace: &str, problems: &mut Vec<String>) -> Option<Self> {
-        let authority = secret(client, namespace, names::AUTHORITY_SECRET, problems).await;
+        let ca = secret(client, namespace, names::AUTHORITY_SECRET, problems).await;
         let leaf = secret(client, namespace, names::WEBHOOK_SECRET, problems).await;
-        Some(Self { authority: authority?, leaf: leaf? })
+        Some(Self { ca: ca?, leaf: leaf? })
     }
 
     /// What the plan needs of them. The leaf must be for `name`; `configuration` says whom API servers trust.
     pub(super) fn parse(&self, name: &str, configuration: Option<&Configuration>, now: Timestamp) -> Secrets {
-        let kept =
-            [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE].map(|key| self.authority.value(key).unwrap_or_default());
+        let stored =
+            [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE].map(|key| self.ca.value(key).unwrap_or_default());
         let bundles = configuration.into_iter().flat_map(Configuration::bundles);
-        let known: Vec<_> = kept.into_iter().chain(bundles).flat_map(pki::Certificate::all_in).collect();
-        Secrets { authority: authority_of(&self.authority), leaf: leaf_of(&self.leaf, name, &known, now) }
+        let known: Vec<_> = stored.into_iter().chain(bundles).flat_map(pki::Certificate::all_in).collect();
+        Secrets { authority: ca_of(&self.ca), leaf: leaf_of(&self.leaf, name, &known, now) }
     }
 }
 
@@ -84,7 +84,7 @@ async fn secret(
     name: &str,
     problems: &mut Vec<String>,
 ) -> Option<StoredSecret> {
-    let absent = "and no certificate can be kept; apply manifests/rbac/certificates";
+    let absent = "and no certificate can be stored; apply manifests/rbac/certificates";
     found(stored_secret::read(client, namespace, name).await, &format!("Secret {name:?}"), absent, problems)
 }
 
@@ -109,10 +109,10 @@ fn certificate(certificate: &pki::Certificate) -> Certificate {
     }
 }
 
-fn authority_of(secret: &StoredSecret) -> AuthoritySecret {
+fn ca_of(secret: &StoredSecret) -> CaSecret {
     let value = |key| secret.value(key).unwrap_or_default();
     let until = std::str::from_utf8(value(FORMER_UNTIL)).ok().and_then(|text| text.parse().ok());
-    AuthoritySecret {
+    CaSecret {
         signing: whole(value(CERTIFICATE), value(KEY)),
         announced: whole(value(NEXT_CERTIFICATE), value(NEXT_KEY)),
         trusted: pki::Certificate::all_in(value(TRUSTED)).iter().map(certificate).collect(),
@@ -120,10 +120,10 @@ fn authority_of(secret: &StoredSecret) -> AuthoritySecret {
     }
 }
 
-/// The authority in two PEM texts, if it is one.
+/// The CA in two PEM texts, if it is one.
 fn whole(cert_pem: &[u8], key_pem: &[u8]) -> Option<Certificate> {
-    let authority = Authority::from_pem(cert_pem, key_pem).ok()?;
-    pki::Certificate::all_in(authority.cert_pem().as_bytes()).first().map(certificate)
+    let ca = Authority::from_pem(cert_pem, key_pem).ok()?;
+    pki::Certificate::all_in(ca.cert_pem().as_bytes()).first().map(certificate)
 }
 
 fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: Timestamp) -> Option<Leaf> {
@@ -144,7 +144,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_cannot_be_read_is_named_and_what_is_absent_is_also_forgotten() {
-        for (code, fault) in [(404, "does not exist, "), (500, "cannot be read: ")] {
+        for (code, error) in [(404, "does not exist, "), (500, "cannot be read: ")] {
             let service = tower::service_fn(move |_| async move {
                 let status = br#"{"details":{"name":"x"}}"#.to_vec();
                 http::Response::builder().status(code).body(kube::client::Body::from(status))
@@ -155,18 +155,18 @@ mod tests {
             assert!(configuration(&client, &mut memory, &mut problems).await.is_none());
             assert_eq!(memory == Memory::default(), code == 404);
             assert!(Stored::read(&client, "n", &mut problems).await.is_none());
-            assert!(problems[0].starts_with(&format!("ValidatingWebhookConfiguration \"covenant\" {fault}")));
-            assert!(problems[1].starts_with(&format!("Secret \"covenant-webhook-ca\" {fault}")));
+            assert!(problems[0].starts_with(&format!("ValidatingWebhookConfiguration \"covenant\" {error}")));
+            assert!(problems[1].starts_with(&format!("Secret \"covenant-webhook-ca\" {error}")));
             assert_eq!(problems.len(), 3);
         }
     }
 
     #[test]
-    fn a_damaged_next_authority_reads_as_none() {
+    fn a_damaged_next_ca_reads_as_none() {
         let secret = json!({"metadata": {"uid": "u", "resourceVersion": "7"},
             "data": {NEXT_CERTIFICATE: "aGVsbG8=", NEXT_KEY: "aGVsbG8="}});
         let secret = StoredSecret::of_json(secret.to_string().as_bytes(), "n", "s").unwrap();
-        assert_eq!(authority_of(&secret).announced, None);
+        assert_eq!(ca_of(&secret).announced, None);
     }
 
     #[test]

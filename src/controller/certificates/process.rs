@@ -10,7 +10,7 @@ use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::keeper::Keeper;
+use super::reconcile::Reconciler;
 use crate::api::names;
 use crate::cluster::events::Events;
 use crate::cluster::watch;
@@ -30,7 +30,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// One with figures that nobody reads.
+    /// One whose metrics are not served.
     pub fn new(client: Client, namespace: &str, certificates: Certificates, lifetimes: Lifetimes) -> Self {
         let metrics = Metrics::register(&mut Registry::default());
         let events = Events::new(client.clone(), names::CONTROLLER, names::CONTROLLER);
@@ -39,7 +39,7 @@ impl Process {
 
     /// Starts it; it works until `ending`.
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
-        tasks.spawn(ending.clone().run_until_cancelled_owned(Keeper::default().run(self)));
+        tasks.spawn(ending.clone().run_until_cancelled_owned(Reconciler::default().run(self)));
     }
 
     /// Something each time that one of the objects may have changed.

@@ -1,4 +1,4 @@
-//! When somebody else writes the same objects: how often the controller answers, and how it reports a repair.
+//! When another client writes the same objects: how often the controller answers, and how it reports a repair.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,7 @@ const REPAIRS: u32 = 100;
 /// How long it takes until one more write is allowed.
 const REPAIR_EVERY: Duration = Duration::from_secs(3);
 
-/// The reason of the Event, as other controllers call it that put back what they keep.
+/// The reason of the Event, as other controllers name it.
 const REASON: &str = "DriftCorrected";
 /// What was done to the configuration.
 const ACTION: &str = "Restore";
@@ -39,8 +39,8 @@ impl Repairs {
     }
 }
 
-/// Tells whoever watches that these fields of the configuration were changed and are put back: Event, log and figure.
-pub(super) fn tell(process: &Process, configuration: &Configuration, changes: &[Change]) {
+/// Reports the restored fields of the configuration: Event, log and metric.
+pub(super) fn report(process: &Process, configuration: &Configuration, changes: &[Change]) {
     let what = describe(changes);
     tracing::warn!("certificates: the webhook configuration was changed; put back: {what}");
     for field in changes.iter().flat_map(|change| &change.fields) {
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_writes_against_us_is_answered_in_turns_and_not_without_end() {
+    fn repairs_are_rate_limited() {
         let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
         let mut repairs = Repairs::default();

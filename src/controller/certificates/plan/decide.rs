@@ -1,10 +1,10 @@
-//! The decision of a pass.
+//! The decision of a reconcile.
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::entries::Configuration;
-use super::observed::{AuthoritySecret, Certificate, Leaf, Lifetimes, Mode, Observed};
-use super::step::{Former, Pass, Problem, Step, Validity};
+use super::observed::{CaSecret, Certificate, Leaf, Lifetimes, Mode, Observed};
+use super::step::{Decision, Former, Problem, Step, Validity};
 
 /// How far before its making a certificate begins to be valid: some clocks are behind.
 const BACKDATE: SignedDuration = SignedDuration::from_hours(1);
@@ -12,15 +12,15 @@ const BACKDATE: SignedDuration = SignedDuration::from_hours(1);
 const MOMENT: SignedDuration = SignedDuration::from_millis(1);
 
 /// What is to be done where this was observed.
-pub fn plan(observed: &Observed) -> Pass {
+pub fn plan(observed: &Observed) -> Decision {
     let configuration = observed.configuration.as_ref();
-    let kept = match &observed.mode {
+    let stored = match &observed.mode {
         Mode::SelfManaged(Some(secrets)) => {
-            Some(Kept { observed, authority: &secrets.authority, leaf: secrets.leaf.as_ref() })
+            Some(StoredCertificates { observed, ca: &secrets.authority, leaf: secrets.leaf.as_ref() })
         }
         Mode::SelfManaged(None) | Mode::External => None,
     };
-    let bundle = kept.as_ref().and_then(Kept::bundle);
+    let bundle = stored.as_ref().and_then(StoredCertificates::bundle);
     let is_in_sync = configuration.is_some_and(|configuration| match (&observed.mode, &bundle) {
         (Mode::SelfManaged(_), Some(bundle)) => configuration.has_bundle(bundle),
         (Mode::SelfManaged(_), None) => false,
@@ -33,17 +33,17 @@ pub fn plan(observed: &Observed) -> Pass {
     };
     let repair = configuration.and_then(|found| repair(observed, found, bundle.as_deref()));
     let is_right = configuration.is_some() && repair.is_none();
-    let step = kept
+    let step = stored
         .as_ref()
-        .and_then(Kept::urgent)
+        .and_then(StoredCertificates::urgent)
         .or(repair)
-        .or_else(|| kept.as_ref().and_then(Kept::patient))
+        .or_else(|| stored.as_ref().and_then(StoredCertificates::routine))
         .or_else(|| canary(observed));
-    let due_in = if step.is_some() { None } else { kept.as_ref().and_then(Kept::due_in) };
-    Pass { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
+    let due_in = if step.is_some() { None } else { stored.as_ref().and_then(StoredCertificates::due_in) };
+    Decision { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
 }
 
-/// The configuration put right, all in one write. A bundle that is not known, or somebody else's, stays as it is.
+/// The corrected configuration, all in one write. A bundle that is not known, or is managed externally, stays as it is.
 fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> Option<Step> {
     let wanted = found.wanted(&observed.shipped, bundle, &observed.memory);
     let changes = found.changes(observed.memory.last_right.as_ref(), &wanted);
@@ -56,25 +56,25 @@ fn canary(observed: &Observed) -> Option<Step> {
     is_needed.then_some(Step::SendCanary)
 }
 
-/// What is kept, where all of it could be read.
-struct Kept<'a> {
+/// The stored certificates, if both Secrets could be read.
+struct StoredCertificates<'a> {
     observed: &'a Observed,
-    authority: &'a AuthoritySecret,
+    ca: &'a CaSecret,
     leaf: Option<&'a Leaf>,
 }
 
-impl Kept<'_> {
+impl StoredCertificates<'_> {
     fn now(&self) -> Timestamp {
         self.observed.now
     }
 
-    /// The authority that signs, if it may.
+    /// The CA that signs, if it may.
     fn signing(&self) -> Option<&Certificate> {
-        self.authority.signing.as_ref().filter(|signing| signing.is_valid_at(self.now()))
+        self.ca.signing.as_ref().filter(|signing| signing.is_valid_at(self.now()))
     }
 
     fn announced(&self) -> Option<&Certificate> {
-        self.authority.announced.as_ref().filter(|next| next.is_valid_at(self.now()))
+        self.ca.announced.as_ref().filter(|next| next.is_valid_at(self.now()))
     }
 
     /// The leaf that API servers accept, with its issuer.
@@ -84,12 +84,12 @@ impl Kept<'_> {
         (leaf.not_before <= self.now() && self.now() <= leaf.not_after).then_some((leaf, issuer))
     }
 
-    /// The authorities that stay trusted when `signer` signs.
+    /// The CAs that stay trusted when `signer` signs.
     fn former(&self, signer: Option<&Certificate>) -> Former {
-        let recorded = self.authority.former_until.filter(|until| self.now() <= *until);
-        let kept = self.authority.trusted.iter().filter(|_| recorded.is_some());
+        let recorded = self.ca.former_until.filter(|until| self.now() <= *until);
+        let stored = self.ca.trusted.iter().filter(|_| recorded.is_some());
         let mut authorities: Vec<Certificate> = Vec::new();
-        for one in kept.chain(self.in_service().map(|(_, issuer)| issuer)) {
+        for one in stored.chain(self.in_service().map(|(_, issuer)| issuer)) {
             if one.is_valid_at(self.now()) && signer != Some(one) && !authorities.contains(one) {
                 authorities.push(one.clone());
             }
@@ -99,8 +99,8 @@ impl Kept<'_> {
         Former { authorities, until }
     }
 
-    /// Every authority that API servers must trust, in an order that stays as it is through a rotation: former ones, the
-    /// one that signs, the next. None while nobody signs.
+    /// Every CA that API servers must trust, in an order that stays as it is through a rotation: former ones, the
+    /// one that signs, the next. None while no CA signs.
     fn bundle(&self) -> Option<String> {
         let signing = self.signing()?;
         let former = self.former(Some(signing)).authorities;
@@ -134,14 +134,14 @@ impl Kept<'_> {
             Some((leaf, issuer)) => {
                 issuer == signing
                     && self.is_short(leaf.not_after, self.observed.lifetimes.leaf)
-                    // An authority that ends with the leaf can sign none that lasts longer.
+                    // A CA that ends with the leaf can sign none that lasts longer.
                     && self.is_longer(leaf, signing)
             }
         };
         is_due.then(|| self.issue(signing))
     }
 
-    /// Somebody must sign: the announced authority, or a new one.
+    /// A CA must sign: the announced CA, or a new one.
     fn begin(&self) -> Step {
         let former = self.former(self.announced());
         if self.announced().is_some() {
@@ -152,12 +152,12 @@ impl Kept<'_> {
     }
 
     /// What may wait until every API server has seen the bundle, or until nothing needs it any more.
-    fn patient(&self) -> Option<Step> {
+    fn routine(&self) -> Option<Step> {
         let signing = self.signing()?;
         let (_, issuer) = self.in_service()?;
         let former = self.former(Some(signing));
-        let is_recorded = self.authority.former_until == former.until
-            && self.authority.trusted.iter().eq(former.authorities.iter().chain([signing]));
+        let is_recorded = self.ca.former_until == former.until
+            && self.ca.trusted.iter().eq(former.authorities.iter().chain([signing]));
         if !is_recorded {
             return Some(Step::RecordAuthorities(former));
         }
@@ -203,7 +203,7 @@ impl Kept<'_> {
         let Lifetimes { authority, leaf, seen_after } = self.observed.lifetimes;
         let ends = |end: Timestamp, lifetime: SignedDuration| [end.checked_sub(lifetime / 3).ok(), Some(end)];
         let signing = self.signing();
-        let mut instants = vec![self.authority.former_until];
+        let mut instants = vec![self.ca.former_until];
         instants.extend(signing.map(|signing| ends(signing.not_after, authority)).into_iter().flatten());
         instants
             .extend(self.in_service().map(|(shown, _)| ends(shown.not_after, leaf)).into_iter().flatten());

@@ -10,9 +10,9 @@ use serde_json::{Map, Value, json};
 use super::memory::Memory;
 use crate::api::names;
 
-/// Refuses what nobody answers.
+/// Refuses a request that the webhook does not answer.
 const FAIL: &str = "Fail";
-/// Lets pass what nobody answers.
+/// Admits a request that the webhook does not answer.
 const IGNORE: &str = "Ignore";
 
 /// What of an entry is the controller's to keep: `entry` is all of it, `service` and `caBundle` stand in `clientConfig`. They
@@ -74,7 +74,7 @@ pub(super) struct ClientConfig {
     other: Map<String, Value>,
 }
 
-/// What somebody has changed in an entry, and what is put back.
+/// What was changed in an entry, and what is put back.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     /// The entry's name.
@@ -98,8 +98,8 @@ impl Entry {
         &self.client_config.bundle.0
     }
 
-    /// Whether it judges creation and change, so that it may come to Fail.
-    fn is_judging(&self) -> bool {
+    /// Whether it validates creation and change, so that it may come to Fail.
+    fn is_validating(&self) -> bool {
         self.name == names::CONTRACT_ENTRY || self.name == names::CLAIM_ENTRY
     }
 
@@ -131,10 +131,10 @@ impl Configuration {
         self.entries.iter().find(|entry| entry.name == name)
     }
 
-    /// Whether both judging entries are there and refuse what nobody answers.
+    /// Whether both validating entries are there and fail closed.
     pub(super) fn is_strict(&self) -> bool {
-        let judging = || self.entries.iter().filter(|entry| entry.is_judging());
-        judging().count() == 2 && judging().all(|entry| entry.failure_policy == FAIL)
+        let validating = || self.entries.iter().filter(|entry| entry.is_validating());
+        validating().count() == 2 && validating().all(|entry| entry.failure_policy == FAIL)
     }
 
     /// The `caBundle` of each entry.
@@ -185,7 +185,7 @@ impl Configuration {
             }
             if entry.name == names::PROTECT_ENTRY {
                 IGNORE.clone_into(&mut entry.failure_policy);
-            } else if entry.is_judging() && goes_to_fail {
+            } else if entry.is_validating() && goes_to_fail {
                 FAIL.clone_into(&mut entry.failure_policy);
             }
         }

@@ -1,4 +1,4 @@
-//! What a process remembers of the configuration between two passes. A restart forgets all of it.
+//! What a process remembers of the configuration between two reconciles. A restart forgets all of it.
 
 use jiff::SignedDuration;
 

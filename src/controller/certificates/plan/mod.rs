@@ -1,8 +1,8 @@
-//! The controller as the webhook's certificate authority: what a pass has read goes in, exactly one step comes out. No I/O,
+//! The controller as the webhook's certificate authority (CA): what a reconcile has read goes in, exactly one step comes out. No I/O,
 //! no clock, no log, no memory but what is handed in.
 //!
-//! Two Secrets and one ValidatingWebhookConfiguration are kept. `covenant-webhook-ca` holds the authority that signs
-//! (`tls.crt`, `tls.key`), every authority that API servers must trust (`ca.crt`), in a rotation also the next one
+//! Two Secrets and one ValidatingWebhookConfiguration are managed. `covenant-webhook-ca` holds the CA that signs
+//! (`tls.crt`, `tls.key`), every CA that API servers must trust (`ca.crt`), in a rotation also the next one
 //! (`ca-next.crt`, `ca-next.key`), and until when former ones are needed (`ca-former-until`). `covenant-webhook-tls` holds
 //! the webhook's pair. `caBundle` of every entry is what `ca.crt` and `ca-next.crt` say together.
 //!
@@ -10,18 +10,18 @@
 //! between two steps is just another state of them. Every step replaces one object, in the version that was read. These rules
 //! stand above all others:
 //!
-//! - A leaf that API servers accept is never replaced by one of another authority before that authority has stood in
+//! - A leaf that API servers accept is never replaced by one of another CA before that CA has stood in
 //!   every entry's `caBundle` for a minute and a canary has come back with it ([`Memory`]).
-//! - An authority is trusted until the longest leaf that it signed has expired, since a webhook that is cut off goes on
+//! - A CA is trusted until the longest leaf that it signed has expired, since a webhook that is cut off goes on
 //!   showing that leaf.
-//! - Where no leaf is in service nothing can be lost, and everything is put right at once.
-//! - No trust comes from the leaf's Secret: who signed a leaf is looked for among the authorities that we keep and those
+//! - Where no leaf is in service nothing can be lost, and everything is fixed at once.
+//! - No trust comes from the leaf's Secret: who signed a leaf is looked for among the CAs that are stored and those
 //!   that API servers trust already.
 //!
-//! What the entries ask about is put back as shipped when somebody has changed it ([`FIELDS`] lists what that is), all in one
+//! What the entries ask about is put back as shipped after a change ([`FIELDS`] lists what that is), all in one
 //! write. A configuration that was deleted is not made again: that is how a person takes the webhook out of the way.
 //!
-//! `failurePolicy` of the two judging entries goes to Fail once a canary came back refused by the webhook, and never back;
+//! `failurePolicy` of the two validating entries goes to Fail once a canary came back refused by the webhook, and never back;
 //! that of the third is Ignore, always. What the memory does not know after a restart is found out again: the wait begins
 //! anew, a canary is sent again.
 
@@ -36,5 +36,5 @@ mod tests;
 pub use decide::plan;
 pub use entries::{Change, Configuration, Entry, FIELDS, Version, describe};
 pub use memory::Memory;
-pub use observed::{AuthoritySecret, Certificate, Leaf, Lifetimes, Mode, Observed, Secrets};
-pub use step::{Former, Pass, Problem, Step, Validity};
+pub use observed::{CaSecret, Certificate, Leaf, Lifetimes, Mode, Observed, Secrets};
+pub use step::{Decision, Former, Problem, Step, Validity};

@@ -1,11 +1,11 @@
-//! What a pass has read.
+//! What a reconcile has read.
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::entries::{Configuration, Entry};
 use super::memory::Memory;
 
-/// A certificate of an authority.
+/// A certificate of a CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
     /// The one PEM text for it.
@@ -25,10 +25,10 @@ impl Certificate {
 
 /// The Secret `covenant-webhook-ca`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AuthoritySecret {
-    /// The authority that signs; none where certificate or key is missing, or they do not make an authority.
+pub struct CaSecret {
+    /// The CA that signs; none where certificate or key is missing, or they do not make a CA.
     pub signing: Option<Certificate>,
-    /// The authority that will sign next; none where no rotation is under way, or what is stored is no authority.
+    /// The CA that will sign next; none where no rotation is under way, or what is stored is no CA.
     pub announced: Option<Certificate>,
     /// Every certificate of `ca.crt`.
     pub trusted: Vec<Certificate>,
@@ -43,15 +43,15 @@ pub struct Leaf {
     pub not_before: Timestamp,
     /// The last instant at which it is valid.
     pub not_after: Timestamp,
-    /// Who signed it, among the authorities that are kept and those that API servers trust.
+    /// Who signed it, among the CAs that are stored and those that API servers trust.
     pub issuer: Option<Certificate>,
 }
 
-/// The two Secrets of an installation that is its own authority.
+/// The two Secrets of an installation that is its own CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Secrets {
-    /// The authority.
-    pub authority: AuthoritySecret,
+    /// The CA.
+    pub authority: CaSecret,
     /// The pair in `covenant-webhook-tls`; none where it is missing, does not belong together or names another host.
     pub leaf: Option<Leaf>,
 }
@@ -61,14 +61,14 @@ pub struct Secrets {
 pub enum Mode {
     /// The controller, with its Secrets if both could be read.
     SelfManaged(Option<Box<Secrets>>),
-    /// Somebody else, who writes `caBundle` too.
+    /// An external issuer, which writes `caBundle` too.
     External,
 }
 
 /// How long things live.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifetimes {
-    /// An authority. It is replaced when a third of this is left.
+    /// A CA. It is replaced when a third of this is left.
     pub authority: SignedDuration,
     /// The webhook's certificate. It is replaced when a third of this is left.
     pub leaf: SignedDuration,
@@ -87,7 +87,7 @@ impl Default for Lifetimes {
     }
 }
 
-/// Everything that a pass knows.
+/// Everything that a reconcile knows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observed {
     /// The time.

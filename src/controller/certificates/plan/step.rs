@@ -1,4 +1,4 @@
-//! What a pass is to do: one step, with everything that its executor needs. The executor decides nothing; it makes keys and
+//! What a reconcile is to do: one step, with everything that its executor needs. The executor decides nothing; it makes keys and
 //! signs.
 
 use jiff::{SignedDuration, Timestamp};
@@ -6,14 +6,14 @@ use jiff::{SignedDuration, Timestamp};
 use super::entries::{Change, Configuration};
 use super::observed::Certificate;
 
-/// What came of a pass.
+/// The result of planning one reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pass {
+pub struct Decision {
     /// What to do now.
     pub step: Step,
-    /// What a person has to put right.
+    /// What a person has to fix.
     pub problem: Option<Problem>,
-    /// Every entry's `caBundle` is as it should be: the figure `covenant_ca_bundle_in_sync`.
+    /// Every entry's `caBundle` is as it should be: the metric `covenant_ca_bundle_in_sync`.
     pub is_in_sync: bool,
     /// Every entry is as it should be in all that is the controller's.
     pub is_right: bool,
@@ -21,7 +21,7 @@ pub struct Pass {
     pub due_in: Option<SignedDuration>,
 }
 
-/// Something that a person has to put right. The text names the object and the remedy.
+/// Something that a person has to fix. The text names the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
     /// Entries are missing, and nothing is left that says how the webhook is reached.
@@ -30,28 +30,28 @@ pub enum Problem {
          asked about all; apply the manifests of this installation again"
     )]
     NoEntries,
-    /// The bundle is somebody else's to write, and is not there.
+    /// An external issuer must write the bundle, and has not.
     #[error(
-        "ValidatingWebhookConfiguration \"covenant\" has no caBundle, so that API servers do not trust the webhook; see that \
-         whoever signs its certificate writes it there"
+        "ValidatingWebhookConfiguration \"covenant\" has no caBundle, so that API servers do not trust the webhook; have the \
+         issuer of its certificate write it there"
     )]
     NoBundle,
 }
 
-/// The one step of a pass.
+/// The one step of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Everything is as it should be, or only time is to pass.
     Idle,
-    /// Make a new authority and keep it as the one that signs. What was announced is dropped.
+    /// Make a new CA and keep it as the one that signs. What was announced is dropped.
     MakeAuthority(Validity, Former),
-    /// Make the next authority and keep it beside the one that signs.
+    /// Make the next CA and keep it beside the one that signs.
     AnnounceAuthority(Validity),
-    /// Let the announced authority sign from now on.
+    /// Let the announced CA sign from now on.
     PromoteAuthority(Former),
-    /// Write down which authorities are trusted beside the one that signs: one that is met in service, or none any more.
+    /// Write down which CAs are trusted beside the one that signs: one that is met in service, or none any more.
     RecordAuthorities(Former),
-    /// Make a pair for the webhook, signed by the authority that signs.
+    /// Make a pair for the webhook, signed by the CA that signs.
     IssueLeaf(Validity),
     /// Replace the entries of the configuration. The changes say which of that undoes somebody's edit.
     ApplyConfiguration(Configuration, Vec<Change>),
@@ -59,7 +59,7 @@ pub enum Step {
     SendCanary,
 }
 
-/// The authorities that stay trusted beside the one that signs.
+/// The CAs that stay trusted beside the one that signs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Former {
     /// Those whose leaves may still be shown.

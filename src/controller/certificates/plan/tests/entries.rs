@@ -1,4 +1,4 @@
-//! Bundle and failurePolicy of the entries, and what a person has to put right.
+//! Bundle and failurePolicy of the entries, and what a person has to fix.
 
 use super::*;
 
@@ -8,18 +8,18 @@ fn applied(observed: &Observed) -> Vec<(String, String)> {
     entries.into_iter().map(|entry| (entry.pem(), entry.failure_policy)).collect()
 }
 
-fn all(bundle: &str, judging: &str) -> Vec<(String, String)> {
+fn all(bundle: &str, validating: &str) -> Vec<(String, String)> {
     let entry = |policy: &str| (bundle.to_owned(), policy.to_owned());
-    vec![entry(judging), entry(judging), entry("Ignore")]
+    vec![entry(validating), entry(validating), entry("Ignore")]
 }
 
 #[test]
 fn a_settled_world_needs_nothing() {
-    let pass = plan(&settled());
+    let decision = plan(&settled());
     let due_in = Some(days(59) + SignedDuration::from_millis(1));
     assert_eq!(
-        pass,
-        Pass { step: Step::Idle, problem: None, is_in_sync: true, is_right: true, due_in },
+        decision,
+        Decision { step: Step::Idle, problem: None, is_in_sync: true, is_right: true, due_in },
         "the leaf's renewal"
     );
 }
@@ -81,10 +81,10 @@ fn a_foreign_entry_keeps_its_policy() {
 
 #[test]
 fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
-    let external = |bundle, judging, memory| {
+    let external = |bundle, validating, memory| {
         settled().with(|observed| {
             observed.mode = Mode::External;
-            observed.configuration = Some(configuration(bundle, judging));
+            observed.configuration = Some(configuration(bundle, validating));
             observed.memory = memory;
         })
     };
@@ -93,7 +93,7 @@ fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
     assert_eq!(
         (without.step, without.problem),
         (Step::Idle, Some(Problem::NoBundle)),
-        "nobody can be reached"
+        "no webhook can be reached"
     );
     assert_eq!(external("x;", "Ignore", Memory::default()).step(), Step::SendCanary);
     assert_eq!(applied(&external("x;", "Ignore", passed.clone())), all("x;", "Fail"));
@@ -104,8 +104,8 @@ fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
 #[test]
 fn without_a_configuration_nothing_fails_and_the_secrets_are_kept_all_the_same() {
     let observed = settled().with(|observed| observed.configuration = None);
-    let pass = plan(&observed);
-    assert_eq!((pass.step, pass.problem, pass.is_in_sync), (Step::Idle, None, false));
+    let decision = plan(&observed);
+    assert_eq!((decision.step, decision.problem, decision.is_in_sync), (Step::Idle, None, false));
     let observed = observed.with(|observed| *observed.secrets().1 = None);
     assert_eq!(observed.name(), Some("IssueLeaf"));
 }

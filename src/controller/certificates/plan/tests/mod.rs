@@ -28,8 +28,8 @@ fn version(number: u64) -> Version {
     Version { uid: "uid".to_owned(), resource_version: number.to_string() }
 }
 
-/// An authority that was made at an instant for a year.
-fn authority(name: &str, made: Timestamp) -> Certificate {
+/// A CA that was made at an instant for a year.
+fn ca(name: &str, made: Timestamp) -> Certificate {
     Certificate {
         pem: format!("{name};"),
         not_before: made - SignedDuration::from_hours(1),
@@ -52,13 +52,13 @@ fn shipped() -> Vec<Entry> {
     ENTRIES.clone()
 }
 
-/// The shipped entries with this bundle and this policy of the judging ones.
-fn configuration(bundle: &str, judging: &str) -> Configuration {
+/// The shipped entries with this bundle and this policy of the validating ones.
+fn configuration(bundle: &str, validating: &str) -> Configuration {
     let mut entries = shipped();
     for entry in &mut entries {
         entry.set_bundle(bundle);
         if entry.name != names::PROTECT_ENTRY {
-            judging.clone_into(&mut entry.failure_policy);
+            validating.clone_into(&mut entry.failure_policy);
         }
     }
     Configuration { version: version(3), entries }
@@ -76,7 +76,7 @@ impl Entry {
 
 /// Everything is as it should be: `a` was made at noon, and so was its leaf.
 fn settled() -> Observed {
-    let a = authority("a", noon());
+    let a = ca("a", noon());
     Observed {
         now: noon() + days(1),
         lifetimes: Lifetimes::default(),
@@ -84,7 +84,7 @@ fn settled() -> Observed {
         configuration: Some(configuration(&a.pem, "Fail")),
         mode: Mode::SelfManaged(Some(Box::new(Secrets {
             leaf: Some(leaf(&a, noon())),
-            authority: AuthoritySecret {
+            authority: CaSecret {
                 trusted: vec![a.clone()],
                 signing: Some(a),
                 announced: None,
@@ -102,7 +102,7 @@ fn settled() -> Observed {
 }
 
 impl Observed {
-    fn secrets(&mut self) -> (&mut AuthoritySecret, &mut Option<Leaf>) {
+    fn secrets(&mut self) -> (&mut CaSecret, &mut Option<Leaf>) {
         let Mode::SelfManaged(Some(secrets)) = &mut self.mode else { panic!("both Secrets are there") };
         (&mut secrets.authority, &mut secrets.leaf)
     }

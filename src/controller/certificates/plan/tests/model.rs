@@ -9,7 +9,7 @@ const LAG: SignedDuration = SignedDuration::from_secs(50);
 struct Pending {
     read: Timestamp,
     step: Step,
-    /// The versions of the authority's and the leaf's Secret that were read.
+    /// The versions of the CA's and the leaf's Secret that were read.
     versions: (u64, u64),
     signing: Option<Certificate>,
     bundles: Vec<String>,
@@ -18,13 +18,13 @@ struct Pending {
 /// Everything that there is.
 pub(super) struct Model {
     pub now: Timestamp,
-    pub authority: AuthoritySecret,
+    pub ca: CaSecret,
     pub leaf: Option<Leaf>,
     pub configuration: Configuration,
     pub lifetimes: Lifetimes,
     pub webhook_is_up: bool,
     processes: [(Memory, Option<Pending>); 2],
-    authority_version: u64,
+    ca_version: u64,
     leaf_version: u64,
     versions: u64,
     made: u32,
@@ -45,18 +45,13 @@ impl Model {
         let configuration = configuration("", "Ignore");
         Self {
             now: noon(),
-            authority: AuthoritySecret {
-                signing: None,
-                announced: None,
-                trusted: Vec::new(),
-                former_until: None,
-            },
+            ca: CaSecret { signing: None, announced: None, trusted: Vec::new(), former_until: None },
             leaf: None,
             configuration,
             lifetimes: Lifetimes { authority: days(30), leaf: days(3), ..Lifetimes::default() },
             webhook_is_up: true,
             processes: Default::default(),
-            authority_version: 0,
+            ca_version: 0,
             leaf_version: 0,
             versions: 10,
             made: 0,
@@ -77,10 +72,10 @@ impl Model {
         self.processes[process] = Default::default();
     }
 
-    /// Somebody throws the authority away, and with it what is known of former ones: no webhook may show a leaf of those.
-    /// Nor may a leaf be on its way that was signed before: it would take the place of the only word of the authority that
+    /// A user deletes the CA, and with it what is known of former ones: no webhook may show a leaf of those.
+    /// Nor may a leaf be on its way that was signed before: it would take the place of the only word of the CA that
     /// webhooks still show, and no write guards two Secrets at once.
-    pub fn wipe_authority(&mut self) {
+    pub fn wipe_ca(&mut self) {
         for (_, pending) in &mut self.processes {
             if pending.as_ref().is_some_and(|pending| matches!(pending.step, Step::IssueLeaf(_))) {
                 *pending = None;
@@ -88,11 +83,11 @@ impl Model {
         }
         let issuer = self.leaf.as_ref().map(|leaf| leaf.issuer.clone());
         self.leaves.retain(|leaf| Some(&leaf.issuer) == issuer.as_ref());
-        self.authority.signing = None;
-        self.authority.announced = None;
-        self.authority.trusted.clear();
-        self.authority.former_until = None;
-        self.authority_version += 1;
+        self.ca.signing = None;
+        self.ca.announced = None;
+        self.ca.trusted.clear();
+        self.ca.former_until = None;
+        self.ca_version += 1;
     }
 
     fn next_version(&mut self) -> Version {
@@ -105,9 +100,9 @@ impl Model {
         let now_there = bundles(&self.configuration);
         let mut leaf = self.leaf.clone();
         let known = |issuer: &Certificate| {
-            self.authority.announced.as_ref() == Some(issuer)
-                || self.authority.signing.as_ref() == Some(issuer)
-                || self.authority.trusted.contains(issuer)
+            self.ca.announced.as_ref() == Some(issuer)
+                || self.ca.signing.as_ref() == Some(issuer)
+                || self.ca.trusted.contains(issuer)
                 || now_there.iter().any(|bundle| bundle.contains(&issuer.pem))
         };
         if let Some(leaf) = &mut leaf {
@@ -116,7 +111,7 @@ impl Model {
         Observed {
             now: self.now,
             lifetimes: self.lifetimes,
-            mode: Mode::SelfManaged(Some(Box::new(Secrets { authority: self.authority.clone(), leaf }))),
+            mode: Mode::SelfManaged(Some(Box::new(Secrets { authority: self.ca.clone(), leaf }))),
             shipped: shipped(),
             configuration: Some(self.configuration.clone()),
             memory: self.processes[process].0.clone(),
@@ -126,15 +121,15 @@ impl Model {
     /// A process reads everything and decides.
     pub fn read(&mut self, process: usize) -> Step {
         let step = plan(&self.observed(process)).step;
-        let signing = self.authority.signing.clone();
+        let signing = self.ca.signing.clone();
         let bundles = bundles(&self.configuration);
-        let versions = (self.authority_version, self.leaf_version);
+        let versions = (self.ca_version, self.leaf_version);
         self.processes[process].1 =
             Some(Pending { read: self.now, versions, step: step.clone(), signing, bundles });
         step
     }
 
-    /// A process carries out what it has decided, if nobody was faster.
+    /// A process carries out what it has decided, unless another write came first.
     pub fn execute(&mut self, process: usize) {
         let Some(Pending { read, versions, step, signing, bundles }) = self.processes[process].1.take()
         else {
@@ -150,22 +145,22 @@ impl Model {
             | Step::AnnounceAuthority(_)
             | Step::PromoteAuthority(_)
             | Step::RecordAuthorities(_)
-                if versions.0 != self.authority_version => {}
+                if versions.0 != self.ca_version => {}
             Step::IssueLeaf(_) if versions.1 != self.leaf_version => {}
             Step::MakeAuthority(validity, former) => {
                 let made = self.make(validity);
-                self.authority.announced = None;
+                self.ca.announced = None;
                 self.trust(former, made);
             }
             Step::AnnounceAuthority(validity) => {
-                self.authority.announced = Some(self.make(validity));
-                self.authority_version += 1;
+                self.ca.announced = Some(self.make(validity));
+                self.ca_version += 1;
             }
             Step::PromoteAuthority(former) => {
-                let next = self.authority.announced.take().unwrap();
+                let next = self.ca.announced.take().unwrap();
                 self.trust(former, next);
             }
-            Step::RecordAuthorities(former) => self.trust(former, self.authority.signing.clone().unwrap()),
+            Step::RecordAuthorities(former) => self.trust(former, self.ca.signing.clone().unwrap()),
             Step::IssueLeaf(Validity { not_before, not_after }) => {
                 assert!(self.now < not_after, "a leaf that is never valid");
                 let leaf = Leaf { not_before, not_after, issuer: signing };
@@ -200,11 +195,11 @@ impl Model {
     }
 
     fn trust(&mut self, former: Former, signing: Certificate) {
-        self.authority.trusted = former.authorities;
-        self.authority.trusted.push(signing.clone());
-        self.authority.signing = Some(signing);
-        self.authority.former_until = former.until;
-        self.authority_version += 1;
+        self.ca.trusted = former.authorities;
+        self.ca.trusted.push(signing.clone());
+        self.ca.signing = Some(signing);
+        self.ca.former_until = former.until;
+        self.ca_version += 1;
     }
 
     /// Reads and carries out until nothing is to be done now.

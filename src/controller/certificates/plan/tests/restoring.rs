@@ -1,4 +1,4 @@
-//! What somebody has changed in the entries is put back, all in one write, and told by its name; what is the
+//! What was changed in the entries is put back, all in one write, and reported by name; what is the
 //! installation's own is left alone.
 
 use super::*;
@@ -139,19 +139,19 @@ fn an_entry_that_was_taken_out_comes_back_as_its_sibling_is_reached() {
     let mut expected = configuration("a;", "Fail").entries.remove(1);
     set_port(&mut expected);
     assert_eq!(entries[1], expected);
-    assert_eq!(entries[1].failure_policy, "Fail", "it has been proven");
+    assert_eq!(entries[1].failure_policy, "Fail", "it has been verified");
     assert_eq!(describe(&changes), "\"claim.database.ayatori.ddupan.top\" itself");
 
     let unproven = observed.with(|observed| observed.memory = Memory::default());
     let (entries, _) = unproven.applied();
-    assert_eq!(entries[1].failure_policy, "Ignore", "nobody knows whether it is answered");
+    assert_eq!(entries[1].failure_policy, "Ignore", "it is unknown whether it is answered");
 }
 
 #[test]
 fn a_configuration_without_entries_was_taken_out_of_the_way() {
     let observed = settled().with(|observed| observed.entries().clear());
-    let pass = plan(&observed);
-    assert_eq!((pass.step.name(), pass.problem), (None, Some(Problem::NoEntries)));
+    let decision = plan(&observed);
+    assert_eq!((decision.step.name(), decision.problem), (None, Some(Problem::NoEntries)));
 }
 
 #[test]

@@ -1,24 +1,24 @@
-//! From nothing to a certificate, renewal, damage, and the change of the authority in two phases.
+//! From nothing to a certificate, renewal, damage, and the change of the CA in two phases.
 
 use super::*;
 
 fn empty() -> Observed {
     settled().with(|observed| {
-        let (authority, leaf) = observed.secrets();
-        (authority.signing, authority.trusted, *leaf) = (None, Vec::new(), None);
+        let (ca, leaf) = observed.secrets();
+        (ca.signing, ca.trusted, *leaf) = (None, Vec::new(), None);
         observed.configuration = Some(configuration("", "Ignore"));
         observed.memory = Memory::default();
     })
 }
 
 #[test]
-fn from_nothing_it_goes_authority_leaf_bundle_canary_fail() {
+fn from_nothing_it_goes_ca_leaf_bundle_canary_fail() {
     let observed = empty();
     let now = observed.now;
     let validity = Validity { not_before: now - SignedDuration::from_hours(1), not_after: now + days(365) };
     let expected = Step::MakeAuthority(validity, Former::default());
     assert_eq!(observed.step(), expected);
-    let a = authority("a", now);
+    let a = ca("a", now);
     let observed = observed.with(|observed| {
         let (kept, _) = observed.secrets();
         (kept.signing, kept.trusted) = (Some(a.clone()), vec![a.clone()]);
@@ -49,14 +49,13 @@ fn a_leaf_is_renewed_when_a_third_of_its_life_is_left_without_waiting_for_anybod
 }
 
 #[test]
-fn an_authority_that_ends_with_its_leaf_does_not_sign_the_same_again_and_again() {
+fn a_ca_that_ends_with_its_leaf_does_not_sign_the_same_again_and_again() {
     let observed = settled().with(|observed| {
-        let (authority, leaf) = observed.secrets();
+        let (ca, leaf) = observed.secrets();
         let end = noon() + days(20);
-        authority.signing.as_mut().unwrap().not_after = end;
-        let short = authority.signing.clone().unwrap();
-        (authority.trusted, authority.announced) =
-            (vec![short.clone()], Some(super::authority("b", noon() + days(1))));
+        ca.signing.as_mut().unwrap().not_after = end;
+        let short = ca.signing.clone().unwrap();
+        (ca.trusted, ca.announced) = (vec![short.clone()], Some(super::ca("b", noon() + days(1))));
         let shown = leaf.as_mut().unwrap();
         (shown.not_after, shown.issuer) = (end, Some(short));
         observed.configuration = Some(configuration("a;b;", "Fail"));
@@ -68,7 +67,7 @@ fn an_authority_that_ends_with_its_leaf_does_not_sign_the_same_again_and_again()
 
 #[test]
 fn a_pair_that_no_api_server_accepts_is_replaced_at_once() {
-    let stranger = authority("stranger", noon());
+    let stranger = ca("stranger", noon());
     let expired = settled().with(|observed| observed.now = noon() + days(91));
     let early = settled().with(|observed| {
         observed.secrets().1.as_mut().unwrap().not_before = noon() + days(2);
@@ -87,9 +86,9 @@ fn a_pair_that_no_api_server_accepts_is_replaced_at_once() {
 }
 
 #[test]
-fn the_authority_is_changed_in_two_phases() {
+fn the_ca_is_changed_in_two_phases() {
     let day = days(365 * 2 / 3 + 1);
-    let (a, b) = (authority("a", noon()), authority("b", noon() + day));
+    let (a, b) = (ca("a", noon()), ca("b", noon() + day));
     let observed = settled().with(|observed| {
         observed.now = noon() + day;
         *observed.secrets().1 = Some(leaf(&a, observed.now - days(1)));
@@ -106,8 +105,11 @@ fn the_authority_is_changed_in_two_phases() {
     let mut observed = observed.with(|observed| observed.memory.canary_after = Some(SignedDuration::ZERO));
     for seconds in [0, 59] {
         observed.memory.held_for = SignedDuration::from_secs(seconds);
-        let pass = plan(&observed);
-        assert_eq!((pass.step, pass.due_in), (Step::Idle, Some(SignedDuration::from_secs(60 - seconds))));
+        let decision = plan(&observed);
+        assert_eq!(
+            (decision.step, decision.due_in),
+            (Step::Idle, Some(SignedDuration::from_secs(60 - seconds)))
+        );
     }
     observed.memory.held_for = SignedDuration::from_secs(60);
     assert_eq!(observed.step(), Step::SendCanary, "the first may have met an API server that lagged behind");
@@ -147,13 +149,13 @@ fn the_authority_is_changed_in_two_phases() {
 }
 
 #[test]
-fn a_lost_authority_is_replaced_and_trusted_until_its_leaf_has_expired() {
-    let a = authority("a", noon());
+fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
+    let a = ca("a", noon());
     let observed = settled().with(|observed| observed.secrets().0.signing = None);
     let Step::MakeAuthority(_, former) = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!((former.authorities, former.until), (vec![a.clone()], Some(noon() + days(90))));
     // Nothing of it is left but the leaf in service and what API servers trust.
-    let b = authority("b", noon() + days(1));
+    let b = ca("b", noon() + days(1));
     let observed = observed.with(|observed| {
         let (kept, _) = observed.secrets();
         (kept.signing, kept.trusted) = (Some(b.clone()), vec![b.clone()]);
@@ -167,8 +169,8 @@ fn a_lost_authority_is_replaced_and_trusted_until_its_leaf_has_expired() {
 }
 
 #[test]
-fn an_authority_that_has_expired_gives_way_to_the_announced_one() {
-    let (a, b) = (authority("a", noon()), authority("b", noon() + days(300)));
+fn a_ca_that_has_expired_gives_way_to_the_announced_one() {
+    let (a, b) = (ca("a", noon()), ca("b", noon() + days(300)));
     let observed = settled().with(|observed| {
         observed.now = a.not_after + days(1);
         observed.secrets().0.announced = Some(b);
@@ -179,7 +181,7 @@ fn an_authority_that_has_expired_gives_way_to_the_announced_one() {
 }
 
 #[test]
-fn an_announced_authority_that_is_damaged_is_announced_anew() {
+fn an_announced_ca_that_is_damaged_is_announced_anew() {
     let observed = settled().with(|observed| {
         observed.now = noon() + days(300);
         observed.secrets().0.announced = None;

@@ -1,4 +1,4 @@
-//! Whatever happens between two steps, no connection fails for the certificate, and all comes right in the end.
+//! Whatever happens between two steps, no connection fails for the certificate, and the state converges in the end.
 
 use proptest::prelude::*;
 
@@ -13,7 +13,7 @@ enum Event {
     Settle(usize),
     Crash(usize),
     Webhook(bool),
-    WipeAuthority,
+    WipeCa,
 }
 
 fn event() -> impl Strategy<Value = Event> {
@@ -24,13 +24,13 @@ fn event() -> impl Strategy<Value = Event> {
         4 => (0..2_usize).prop_map(Event::Settle),
         1 => (0..2_usize).prop_map(Event::Crash),
         1 => any::<bool>().prop_map(Event::Webhook),
-        1 => Just(Event::WipeAuthority),
+        1 => Just(Event::WipeCa),
     ]
 }
 
-/// Days pass, a pass every half minute of the first ten minutes and then every six hours.
-fn live(model: &mut Model, passes: u32) {
-    for _ in 0..passes {
+/// Days go by, with a reconcile every half minute of the first ten minutes and then every six hours.
+fn live(model: &mut Model, reconciles: u32) {
+    for _ in 0..reconciles {
         for _ in 0..5 {
             model.tick(SignedDuration::from_secs(30));
             model.settle(0);
@@ -57,34 +57,34 @@ proptest! {
                 Event::Settle(process) => model.settle(process),
                 Event::Crash(process) => model.crash(process),
                 Event::Webhook(is_up) => model.webhook_is_up = is_up,
-                Event::WipeAuthority => model.wipe_authority(),
+                Event::WipeCa => model.wipe_ca(),
             }
             model.check();
         }
         model.webhook_is_up = true;
         // Longer than any leaf: whatever was former is forgotten.
         live(&mut model, 20);
-        let signing = model.authority.signing.clone().unwrap();
+        let signing = model.ca.signing.clone().unwrap();
         prop_assert!(model.configuration.entries[0].pem().contains(&signing.pem));
         prop_assert!(model.configuration.is_strict());
         prop_assert_eq!(model.leaf.as_ref().unwrap().issuer.as_ref(), Some(&signing));
-        if model.authority.announced.is_none() && model.authority.former_until.is_none() {
-            prop_assert_eq!(&model.authority.trusted, &vec![signing]);
+        if model.ca.announced.is_none() && model.ca.former_until.is_none() {
+            prop_assert_eq!(&model.ca.trusted, &vec![signing]);
         }
     }
 }
 
 #[test]
-fn over_a_year_authorities_and_leaves_are_replaced_and_forgotten() {
+fn over_a_year_cas_and_leaves_are_replaced_and_forgotten() {
     let mut model = Model::new();
     let mut authorities = std::collections::BTreeSet::new();
     let mut leaves = std::collections::BTreeSet::new();
     for _ in 0..4 * 365 {
         live(&mut model, 1);
         assert!(!model.is_lost);
-        authorities.insert(model.authority.signing.clone().unwrap().pem);
+        authorities.insert(model.ca.signing.clone().unwrap().pem);
         leaves.insert(model.leaf.clone().unwrap().not_after);
-        assert!(model.authority.trusted.len() <= 2);
+        assert!(model.ca.trusted.len() <= 2);
     }
     // 20 of 30 days each, two of three days each.
     assert!((17..=20).contains(&authorities.len()), "{}", authorities.len());

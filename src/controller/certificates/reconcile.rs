@@ -1,4 +1,4 @@
-//! One pass after the other: read, decide, do, and wait for what comes next.
+//! The reconcile loop: read, plan, execute, and wait for what comes next.
 
 use std::time::{Duration, Instant};
 
@@ -13,45 +13,45 @@ use crate::controller::certificates::plan::{Entry, Memory, Mode, Observed, Step,
 use crate::controller::flags::{Certificates, signed};
 use crate::process::clock;
 
-/// How long nothing may be looked at.
+/// The longest time between two reconciles.
 const POLL: Duration = Duration::from_secs(45);
 /// The first pause after something failed; it doubles with each further failure in a row.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// The longest pause after something failed.
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 
-/// What goes from one pass to the next. Nothing of it is needed to go on after a restart.
+/// What goes from one reconcile to the next. Nothing of it is needed to go on after a restart.
 #[derive(Default)]
-pub(super) struct Keeper {
+pub(super) struct Reconciler {
     memory: Memory,
-    /// What was told to a person and is not put right yet.
-    told: Vec<String>,
+    /// Problems that were logged and are not fixed yet.
+    logged: Vec<String>,
     /// Failures in a row.
     failures: u32,
     repairs: Repairs,
-    /// The last failure that was told, so that one that lasts is one line.
+    /// The last failure that was logged, so that one that lasts is one line.
     failure: Option<String>,
 }
 
-impl Keeper {
+impl Reconciler {
     /// Goes on for ever.
     pub(super) async fn run(mut self, process: Process) {
         let (mut changes, started) = (process.changes(), Instant::now());
         let shipped = observe::shipped(&process.namespace);
         loop {
-            let pause = self.pass(&process, &shipped, started).await;
+            let pause = self.reconcile(&process, &shipped, started).await;
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 Some(()) = changes.next() => {
-                    // What has come together is looked at together.
+                    // One reconcile covers all changes that have arrived.
                     while let Some(Some(())) = changes.next().now_or_never() {}
                 }
             }
         }
     }
 
-    /// One pass; how long to wait until the next.
-    async fn pass(&mut self, process: &Process, shipped: &[Entry], started: Instant) -> Duration {
+    /// One reconcile; how long to wait until the next.
+    async fn reconcile(&mut self, process: &Process, shipped: &[Entry], started: Instant) -> Duration {
         let Process { client, namespace, .. } = process;
         let mut problems = Vec::new();
         let configuration = observe::configuration(client, &mut self.memory, &mut problems).await;
@@ -75,33 +75,33 @@ impl Keeper {
             configuration,
             memory: self.memory.clone(),
         };
-        let pass = plan(&observed);
-        if pass.is_right {
+        let decision = plan(&observed);
+        if decision.is_right {
             self.memory.found_right();
         }
-        process.metrics.bundle_in_sync(pass.is_in_sync);
+        process.metrics.bundle_in_sync(decision.is_in_sync);
         // What could not be read may be readable in a moment.
         let longest = if problems.is_empty() { POLL } else { LONGEST_PAUSE };
-        problems.extend(pass.problem.map(|problem| problem.to_string()));
-        self.tell(problems);
-        let Some(name) = pass.step.name() else {
+        problems.extend(decision.problem.map(|problem| problem.to_string()));
+        self.log_problems(problems);
+        let Some(name) = decision.step.name() else {
             self.failures = 0;
             self.failure = None;
-            let due = pass.due_in.and_then(|due| Duration::try_from(due).ok());
+            let due = decision.due_in.and_then(|due| Duration::try_from(due).ok());
             return due.map_or(longest, |due| due.min(longest));
         };
-        if pass.step != Step::SendCanary
+        if decision.step != Step::SendCanary
             && let Err(pause) = self.repairs.take(Instant::now())
         {
             return pause;
         }
-        let outcome = process.execute(&pass.step, stored.as_ref()).await;
+        let outcome = process.execute(&decision.step, stored.as_ref()).await;
         let outcome = outcome.unwrap_or_else(|error| Outcome::Failed(error.to_string()));
         process.metrics.certificate_step(name, outcome.as_str());
-        self.after(process, &pass.step, &outcome)
+        self.after(process, &decision.step, &outcome)
     }
 
-    /// Tells what came of a step; how long to wait until the next pass.
+    /// Logs the outcome of a step; how long to wait until the next reconcile.
     fn after(&mut self, process: &Process, step: &Step, outcome: &Outcome) -> Duration {
         let name = step.name().unwrap_or_default();
         match outcome {
@@ -113,15 +113,15 @@ impl Keeper {
                     Step::SendCanary => self.memory.canary_came_back(),
                     Step::IssueLeaf(validity) => not_after = Some(validity.not_after.to_string()),
                     Step::ApplyConfiguration(configuration, changes) if !changes.is_empty() => {
-                        repairs::tell(process, configuration, changes);
+                        repairs::report(process, configuration, changes);
                     }
                     _ => {}
                 }
                 tracing::info!(not_after, "certificates: {name} done");
                 Duration::ZERO
             }
-            Outcome::Overtaken => {
-                tracing::debug!("certificates: {name} was overtaken");
+            Outcome::Conflict => {
+                tracing::debug!("certificates: {name} met a conflict");
                 self.pause()
             }
             Outcome::NotBack(reason) => {
@@ -153,14 +153,14 @@ impl Keeper {
         pause
     }
 
-    /// Tells each problem once, and once that it is over.
-    fn tell(&mut self, problems: Vec<String>) {
-        for problem in problems.iter().filter(|problem| !self.told.contains(problem)) {
+    /// Logs each problem once, and again when it is fixed.
+    fn log_problems(&mut self, problems: Vec<String>) {
+        for problem in problems.iter().filter(|problem| !self.logged.contains(problem)) {
             tracing::warn!("certificates: {problem}");
         }
-        for problem in self.told.iter().filter(|problem| !problems.contains(problem)) {
-            tracing::info!("certificates: put right: {problem}");
+        for problem in self.logged.iter().filter(|problem| !problems.contains(problem)) {
+            tracing::info!("certificates: fixed: {problem}");
         }
-        self.told = problems;
+        self.logged = problems;
     }
 }
