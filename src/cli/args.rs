@@ -41,12 +41,12 @@ pub enum Command {
     Scan(scan::Flags),
     /// Check manifests before they are applied, and Secrets against their contracts.
     ///
-    /// Two things are told of each object: whether admission would refuse it, and whether a SecretContract would be Ready
+    /// Reports two things for each object: whether admission would refuse it, and whether a SecretContract would be Ready
     /// with the Secret, ExternalSecret and workloads that are given beside it. Other objects are skipped. Nothing is sent
     /// anywhere, unless --server asks your cluster.
     ///
-    /// YAML is read as kubectl reads it: by YAML 1.1, where a plain yes, on or 0777 is a boolean or a number. Of a key that
-    /// stands twice in one map the last one counts, with a warning; in a Secret or an object of Covenant it is an error.
+    /// YAML is read as kubectl reads it: by YAML 1.1, where a plain yes, on or 0777 is a boolean or a number. If a key
+    /// appears twice in one map, the last one counts, with a warning; in a Secret or an object of Covenant it is an error.
     ///
     /// Examples: covenant check deploy; helm template . | covenant check -
     ///
@@ -55,15 +55,15 @@ pub enum Command {
     Check(check::Flags),
     /// Say why objects of the cluster are not Ready, and what to do next.
     ///
-    /// Reads your own cluster with your own rights and writes nothing. Exit code: 0 when all that was looked at is Ready, 1
-    /// when something is not, 2 when it cannot be read.
+    /// Reads your own cluster with your own permissions and writes nothing. Exit code: 0 when all selected objects are
+    /// Ready, 1 when one is not, 2 when they cannot be read.
     Status(status::Flags),
-    /// Explain a word of an answer, or a field of a kind.
+    /// Explain a term in Covenant's output, or a field of a kind.
     ///
     /// Examples: covenant explain KeysInvalid; covenant explain contract/env-name-grammar; covenant explain
     /// sctr.spec.requiredKeys.pattern
     Explain {
-        /// A word as it stands in an answer, or KIND.field.path; upper or lower case. By default all words are listed.
+        /// A term such as a condition's reason, or KIND.field.path; upper or lower case. By default all terms are listed.
         #[arg(value_name = "WORD|KIND.FIELD")]
         topic: Option<String>,
     },
@@ -85,7 +85,7 @@ pub enum Command {
     },
     /// Start a local Kubernetes control plane with Covenant in it, show it at work, and keep it up until Ctrl-C.
     ///
-    /// It needs no cluster and no container: etcd and kube-apiserver are found, fetched or built, and kept in the cache.
+    /// It needs no cluster and no container: etcd and kube-apiserver are found, fetched or built, and cached.
     /// Exit code: 0 at the end, 1 when something shown was not as expected, 2 when it cannot start.
     #[cfg(feature = "demo")]
     Demo(super::demo::Flags),
@@ -98,7 +98,7 @@ pub struct ClusterFlags {
     #[arg(long, value_name = "NAME")]
     pub context: Option<String>,
 
-    /// File that says how to reach the cluster; by default that of $KUBECONFIG, else ~/.kube/config.
+    /// Kubeconfig file; by default $KUBECONFIG, else ~/.kube/config.
     #[arg(long, value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
 }

@@ -15,17 +15,17 @@ pub struct Flags {
     #[arg(long, value_name = "KIND", value_parser = kind)]
     kind: Option<Kind>,
 
-    /// How they are printed.
+    /// Output format.
     #[arg(short, long, value_name = "FORMAT", default_value = "yaml")]
     output: CrdFormat,
 }
 
-/// How definitions are printed.
+/// How CRDs are printed.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 enum CrdFormat {
     /// One document for each kind.
     Yaml,
-    /// One object: the definition, or a list of several.
+    /// One object: the CRD, or a list of several.
     Json,
 }
 
@@ -55,7 +55,7 @@ fn value(kind: Kind) -> Result<Value, Failure> {
     crd::to_value(kind).map_err(Failure::internal)
 }
 
-/// The definition of one kind as a YAML document.
+/// The CRD of one kind as a YAML document.
 pub fn yaml(kind: Kind) -> Result<String, Failure> {
     let text = serde_saphyr::to_string(&Folded(&value(kind)?)).map_err(Failure::internal)?;
     // The serializer ends a folded text with a line break; `-` takes it away again.

@@ -16,7 +16,7 @@ use crate::rules::scan::ScanReason;
 pub const HEADINGS: [&str; 4] = [CONTRACT, CLAIM, REFUSAL, RULE];
 const CONTRACT: &str = "WHY A CONTRACT IS OR IS NOT READY";
 const CLAIM: &str = "WHY A POSTGRESQL OBJECT IS OR IS NOT READY";
-const REFUSAL: &str = "WHY AN OBJECT IS REFUSED, OR CANNOT BE JUDGED";
+const REFUSAL: &str = "WHY AN OBJECT IS REFUSED, OR CANNOT BE VALIDATED";
 const RULE: &str = "RULES FOR WHAT IS ADMITTED, AS LOGS AND CODE SCANNING NAME THEM";
 
 /// One word and one of its meanings. `Ready` has several.
@@ -121,8 +121,8 @@ pub fn reason(kind: Kind, word: &str) -> Option<(&'static str, &'static str)> {
 const fn layer_name(layer: Layer) -> &'static str {
     match layer {
         Layer::FieldValidation => "the API server's strict field validation",
-        Layer::Schema => "the schema of the definition",
-        Layer::Cel => "CEL rules of the definition",
+        Layer::Schema => "the schema of the CRD",
+        Layer::Cel => "CEL rules of the CRD",
         Layer::Policy => "an admission policy",
         Layer::Webhook => "the webhook",
         Layer::Controller => "the controller",

@@ -12,7 +12,7 @@ use crate::process::exit::StartError;
 use crate::process::flags::{SharedFlags, dns_label, duration_between};
 use crate::rules::secret_contract::state::Settings;
 
-/// Judges SecretContracts against the Secrets in the cluster and reports in their status; binds PostgreSQL
+/// Validates SecretContracts against the Secrets in the cluster and reports in their status; binds PostgreSQL
 /// Instances, Databases and Tenants.
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "covenant-controller", version)]
@@ -21,7 +21,7 @@ pub struct Flags {
     #[command(flatten)]
     pub shared: SharedFlags,
 
-    /// Namespace whose contracts and tenants are looked at. Repeatable; none given: all namespaces.
+    /// Namespace whose contracts and tenants are reconciled. Repeatable; none given: all namespaces.
     #[arg(
         long = "watch-namespace",
         env = "COVENANT_WATCH_NAMESPACE",
@@ -31,7 +31,7 @@ pub struct Flags {
     )]
     pub watch_namespaces: Vec<String>,
 
-    /// Whether replicas elect one that acts, by the Lease covenant-controller. `false` is for a single process alone.
+    /// Whether replicas elect a leader, with the Lease covenant-controller. `false` is for a single process alone.
     #[arg(
         long,
         env = "COVENANT_LEADER_ELECT",
@@ -43,7 +43,7 @@ pub struct Flags {
     )]
     pub leader_elect: bool,
 
-    /// Who makes the webhook's certificate and keeps caBundle: this process, in two Secrets, or somebody else.
+    /// What issues the webhook's certificate and maintains caBundle: this process, in two Secrets, or an external issuer.
     #[arg(long, env = "COVENANT_CERTIFICATES", value_name = "WHO", default_value = "external")]
     pub certificates: Certificates,
 
@@ -112,7 +112,7 @@ pub struct Flags {
     )]
     pub restart_interval: Duration,
 
-    /// Where the passwords of new databases are kept. An existing one moves there when it is rotated.
+    /// Where the passwords of new databases are stored. An existing one moves there when it is rotated.
     #[arg(long, env = "COVENANT_CREDENTIAL_STORE", value_name = "PLACE", default_value = "cluster")]
     pub credential_store: StoreKind,
 
@@ -121,12 +121,12 @@ pub struct Flags {
     pub openbao: OpenBaoFlags,
 }
 
-/// Who makes the webhook's certificate.
+/// What issues the webhook's certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Certificates {
-    /// Somebody else, such as cert-manager, who also writes `caBundle`.
+    /// An external issuer, such as cert-manager, which also writes `caBundle`.
     External,
-    /// This process, as its own authority.
+    /// This process, as its own CA.
     SelfManaged,
 }
 

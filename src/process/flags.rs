@@ -23,7 +23,7 @@ const EXTERNAL_SECRETS_GROUP: &str = "external-secrets.io";
 /// What both long-running processes take.
 #[derive(Clone, Debug, clap::Args)]
 pub struct SharedFlags {
-    /// File that says how to reach the API server. Without it: the pod's own service account, else `$KUBECONFIG`,
+    /// Kubeconfig file. Without it: the pod's own service account, else `$KUBECONFIG`,
     /// else `~/.kube/config`.
     #[arg(long, env = "COVENANT_KUBECONFIG", value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
@@ -36,11 +36,11 @@ pub struct SharedFlags {
     #[arg(long, env = "COVENANT_METRICS_LISTEN", value_name = "ADDRESS:PORT", default_value = "0.0.0.0:8080", value_parser = socket_address)]
     pub metrics_listen: SocketAddr,
 
-    /// How much is logged.
+    /// Log level.
     #[arg(long, env = "COVENANT_LOG_LEVEL", value_name = "LEVEL", default_value = "info")]
     pub log_level: LogLevel,
 
-    /// How a log line looks.
+    /// Log format.
     #[arg(long, env = "COVENANT_LOG_FORMAT", value_name = "FORMAT", default_value = "json")]
     pub log_format: LogFormat,
 

@@ -95,7 +95,7 @@ rules! {
     TenantDefaultName = "tenant/default-name", [Cel, Webhook, Controller], "Where database or loginRole is left out, metadata.name is a PostgreSQL identifier.";
     TenantDeliveredName = "tenant/delivered-name", [Cel, Webhook, Controller], "The names of Instance and Tenant together leave a valid name for what is delivered.";
     TenantReferenceName = "tenant/reference-name", [Cel, Webhook, Controller], "The names that a Tenant refers to are names of the API's own grammar.";
-    TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension's name is a PostgreSQL identifier that needs no server to be judged.";
+    TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension's name is a PostgreSQL identifier that can be validated without a server.";
 
     TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "Once binding has begun, the target of a Tenant stays as it was written.";
     TenantInstalledExtensions = "tenant/installed-extensions", [Cel, Webhook], "An extension that is installed stays in the list.";

@@ -138,7 +138,7 @@ impl Certificates {
     ) -> Result<Self, StartError> {
         let clients =
             client_ca_file.as_deref().map(ClientAuthorities::load).transpose().map_err(|error| {
-                StartError::configuration(error, "give --client-ca-file the PEM certificates of authorities")
+                StartError::configuration(error, "give --client-ca-file the PEM certificates of CAs")
             })?;
         let mut certificates = Self {
             source,
@@ -218,7 +218,7 @@ impl Certificates {
             Ok(loaded) => {
                 self.client_complaint = None;
                 if self.clients.as_ref().is_none_or(|current| current.pem != loaded.pem) {
-                    tracing::info!("asking clients for certificates of new authorities");
+                    tracing::info!("asking clients for certificates of new CAs");
                     self.clients = Some(loaded);
                     self.configure();
                 }
@@ -226,7 +226,7 @@ impl Certificates {
             Err(error) => {
                 let error = Some(error.to_string());
                 if error != self.client_complaint {
-                    tracing::warn!(error, "keeping the authorities of clients in use");
+                    tracing::warn!(error, "keeping the client CAs in use");
                     self.client_complaint = error;
                 }
             }

@@ -39,8 +39,8 @@ pub struct Arguments {
     #[arg(long, env = "COVENANT_TLS_SECRET", value_name = "NAMESPACE/NAME", value_parser = secret_name)]
     tls_secret: Option<SecretName>,
 
-    /// PEM file of the authorities whose certificate a client must show; read again when it changes. None given: anybody
-    /// may ask.
+    /// PEM file of the CAs that must have signed a client's certificate; read again when it changes. None given: clients
+    /// are not authenticated.
     #[arg(long, env = "COVENANT_CLIENT_CA_FILE", value_name = "FILE")]
     pub(super) client_ca_file: Option<PathBuf>,
 
@@ -53,11 +53,11 @@ pub struct Arguments {
     #[arg(long, env = "COVENANT_MAX_BODY_BYTES", value_name = "BYTES", default_value_t = Limits::default().body_bytes as u64, value_parser = clap::value_parser!(u64).range(64 * 1024..=64 * 1024 * 1024))]
     max_body_bytes: u64,
 
-    /// How many reviews are judged at once.
+    /// How many reviews are evaluated at once.
     #[arg(long, env = "COVENANT_MAX_CONCURRENT_REVIEWS", value_name = "COUNT", default_value_t = Limits::default().concurrent_reviews as u64, value_parser = clap::value_parser!(u64).range(1..=1024))]
     max_concurrent_reviews: u64,
 
-    /// How many reviews may wait for their turn; one more is answered 429 and tried again by the API server.
+    /// How many reviews may be queued; one more is answered 429 and tried again by the API server.
     #[arg(long, env = "COVENANT_MAX_QUEUED_REVIEWS", value_name = "COUNT", default_value_t = Limits::default().queued_reviews as u64, value_parser = clap::value_parser!(u64).range(0..=100_000))]
     max_queued_reviews: u64,
 

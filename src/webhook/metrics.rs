@@ -34,13 +34,13 @@ pub struct Metrics {
     pub review_seconds: Histogram,
     /// Bytes of a request body.
     pub body_bytes: Histogram,
-    /// Reviews being judged.
+    /// Reviews being evaluated.
     pub in_flight: Gauge,
-    /// Reviews waiting for their turn.
+    /// Reviews waiting in the queue.
     pub queued: Gauge,
-    /// Reviews and connections turned away, by `reason`.
+    /// Reviews and connections rejected because of overload, by `reason`.
     pub shed: Family<Labels<1>, Counter>,
-    /// Panics caught while judging.
+    /// Panics caught while evaluating.
     pub panics: Counter,
     /// Open connections.
     pub connections: Gauge,
@@ -71,10 +71,14 @@ impl Metrics {
             reviews: add(registry, "covenant_webhook_reviews", "Admission reviews answered"),
             review_seconds,
             body_bytes,
-            in_flight: add(registry, "covenant_webhook_in_flight", "Reviews being judged"),
-            queued: add(registry, "covenant_webhook_queued", "Reviews waiting for their turn"),
-            shed: add(registry, "covenant_webhook_shed", "Reviews and connections turned away"),
-            panics: add(registry, "covenant_webhook_panics", "Panics caught while judging a review"),
+            in_flight: add(registry, "covenant_webhook_in_flight", "Reviews being evaluated"),
+            queued: add(registry, "covenant_webhook_queued", "Reviews waiting in the queue"),
+            shed: add(
+                registry,
+                "covenant_webhook_shed",
+                "Reviews and connections rejected because of overload",
+            ),
+            panics: add(registry, "covenant_webhook_panics", "Panics caught while evaluating a review"),
             connections: add(registry, "covenant_webhook_connections", "Open connections"),
             handshakes: add(registry, "covenant_tls_handshakes", "TLS handshakes by result"),
             certificate_expiry: add(
@@ -92,7 +96,7 @@ impl Metrics {
                 "covenant_certificate_trust",
                 "Whether caBundle of the registered webhook configuration trusts the serving certificate",
             ),
-            spans: add(registry, "covenant_trace_spans", "Spans of reviews by what became of them"),
+            spans: add(registry, "covenant_trace_spans", "Spans of reviews by result"),
         };
         metrics.begin();
         metrics

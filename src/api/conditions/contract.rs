@@ -54,7 +54,7 @@ closed_words! {
         /// Ready False, the others Unknown: the stored spec breaks a rule that admission would refuse today. Nothing is
         /// checked until the spec is fixed.
         InvalidSpec
-            => "correct the fields that are named; covenant check finds all faults before they are applied",
+            => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// Unknown: the spec asks for something that this version does not know, for example a newer format.
         NotSupported => "use values that this version supports, or update Covenant",
         /// Unknown: the API server does not let Covenant read the object that is declared. This says nothing about the

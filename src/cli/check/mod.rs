@@ -51,20 +51,20 @@ pub struct Flags {
     #[arg(short = 'f', long = "filename", value_name = "PATH")]
     pub files: Vec<PathBuf>,
 
-    /// How the report is written; by default text, and github in a GitHub Actions workflow.
+    /// Output format; by default text, and github in a GitHub Actions workflow.
     #[arg(short, long, value_name = "FORMAT")]
     pub output: Option<Output>,
 
-    /// File or folder with the former versions of the same objects: a fault that the former version has already is a
+    /// File or folder with the previous versions of the same objects: an error that the previous version already has is a
     /// warning.
     #[arg(long, value_name = "PATH")]
     pub old: Option<PathBuf>,
 
-    /// Make an error of a contract of which it cannot be told whether it would be Ready.
+    /// Fail if a contract's Ready status is Unknown.
     #[arg(long)]
     pub strict: bool,
 
-    /// Instant at which ages are judged, as in 2026-10-10T08:30:00Z; by default now.
+    /// Time at which ages are evaluated, as in 2026-10-10T08:30:00Z; by default now.
     #[arg(long, value_name = "TIME", value_parser = instant)]
     pub now: Option<Timestamp>,
 
@@ -76,7 +76,7 @@ pub struct Flags {
     #[command(flatten)]
     pub rules: RuleFlags,
 
-    /// Look up in your own cluster, with your own rights, what is not given: Secrets, ExternalSecrets, workloads, other
+    /// Look up in your own cluster, with your own permissions, what is not given: Secrets, ExternalSecrets, workloads, other
     /// claims on databases, and the stored versions of the same objects. Nothing is written.
     #[arg(long)]
     pub server: bool,

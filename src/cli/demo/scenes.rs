@@ -72,7 +72,7 @@ const SCENES: &[Scene] = &[
         ],
     )
     .under(
-        "A contract says what a Secret must contain. This one has five faults, and all are reported at once",
+        "A contract says what a Secret must contain. This one has five errors, and all are reported at once",
     ),
     shows(
         "kubectl apply -f samples/accepted/contract.yaml",
@@ -85,11 +85,11 @@ const SCENES: &[Scene] = &[
         "kubectl patch secret web --type=merge --patch='{\"stringData\":{\"password\":\"short\"}}'",
         &["patched"],
     )
-    .under("Somebody breaks the Secret. The contract says what is wrong, and never shows a value"),
+    .under("A change breaks the Secret. The contract says what is wrong, and never shows a value"),
     shows("kubectl wait --for=condition=Ready=False secretcontract/web --timeout=30s", &["condition met"]),
     refuses("covenant status secretcontract/web", &["KeysInvalid", "password"]),
     shows("kubectl apply -f samples/accepted/contract.yaml", &["secret/web configured"])
-        .under("The Secret is mended"),
+        .under("The Secret is fixed"),
     shows("kubectl wait --for=condition=Ready secretcontract/web --timeout=30s", &["condition met"]),
     shows(
         "kubectl create rolebinding authors --clusterrole=covenant-contract-editor --user=dev",

@@ -31,9 +31,9 @@ pub struct Entry {
     pub namespace: Option<String>,
     /// Its name; null where it has none.
     pub name: Option<String>,
-    /// What admission would answer; null where nothing is judged.
+    /// What admission would answer; null where nothing is validated.
     pub verdict: Option<Verdict>,
-    /// The status of Ready; null where files are not enough to judge it.
+    /// The status of Ready; null where files are not enough to evaluate it.
     pub ready: Option<ConditionStatus>,
     /// Every condition of a contract.
     pub conditions: Vec<Condition>,
@@ -157,12 +157,12 @@ closed_words! {
     pub enum CheckReason {
         /// A file or a document cannot be read, so nothing is known of what is in it. The message says where and why.
         InputUnreadable,
-        /// What Ready of a PostgreSQL kind will be takes passes of the controller, which write; `--server` quotes what it
-        /// last said of the stored object, and this reason stands where it has said nothing.
+        /// Only the controller can determine Ready of a PostgreSQL kind. `--server` shows the status of the stored
+        /// object; this reason appears if there is none.
         ReadyNotJudged,
-        /// A map has a key several times, in an object that is not judged. The last one counts, as for kubectl.
+        /// A map has a key several times, in an object that is not validated. The last one counts, as for kubectl.
         DuplicateKey,
-        /// A file is a patch of kustomize or a template of Helm, and so only a part of an object. It is not judged: check
+        /// A file is a patch of kustomize or a template of Helm, and so only a part of an object. It is not validated: check
         /// what the tool builds from it.
         PartOfObject,
         /// An object is given twice, by kind, namespace and name. The last one counts, as when one is applied after the

@@ -46,7 +46,7 @@ pub struct Flags {
     #[arg(short = 'A', long)]
     pub all_namespaces: bool,
 
-    /// How the answer is written.
+    /// Output format.
     #[arg(short, long, value_name = "FORMAT", default_value = "text")]
     pub output: Output,
 
@@ -60,7 +60,7 @@ pub struct Flags {
     pub cluster: ClusterFlags,
 }
 
-/// How the answer is written.
+/// Output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Output {
     /// For people, with the last Events.

@@ -64,7 +64,7 @@ fn awaited(server: &Server, subjects: &[Subject]) -> Result<Option<String>, Fail
                 let what = format!("you may not get the Secret {namespace}/{}", observed.name);
                 return Err(Failure::new(
                     what,
-                    "--wait needs that right to see whether the status is about its latest version",
+                    "--wait needs that permission to see whether the status is about its latest version",
                 ));
             }
             _ => {

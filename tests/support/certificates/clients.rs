@@ -42,7 +42,7 @@ pub fn only_those_of_the_authority_get_in() {
     // What cannot be used is not taken up; the next authority is, without a restart.
     std::fs::write(&file, "no certificate").unwrap();
     eventually("the fault is told", || {
-        lab.log("webhook").contains("keeping the authorities of clients in use").then_some(())
+        lab.log("webhook").contains("keeping the client CAs in use").then_some(())
     });
     comes_in(Some(&right)).unwrap();
     std::fs::write(&file, others.cert_pem()).unwrap();
