@@ -1,7 +1,7 @@
 //! Claims: the Leases that give a physical database or role on an Instance to one Database object. A list is no atomic
 //! claim; the creation of an object of a fixed name is.
 //!
-//! The database's name is claimed first and the role's only by who has the database's: so two parties never hold one each
+//! The database's name is claimed first and the role's only by the holder of the database's: so two parties never hold one each
 //! and wait for the other.
 
 use std::fmt::Write as _;
@@ -84,7 +84,7 @@ pub(super) enum Standing {
     Held,
     /// Its holder is gone.
     Stale(Metadata),
-    /// Somebody else has it, or may have it: whoever exists keeps what it has, also where it never took it.
+    /// Another party has it, or may have it: an existing Database keeps a claim, even if it never took it.
     Taken(Holder),
 }
 
@@ -165,7 +165,7 @@ impl Graph {
                     Some(holder) if needs_it(holder) => rival(holder),
                     Some(holder) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
                 },
-                // Claims that were lost go back to whose they were, not to who comes first.
+                // Claims that were lost go back to whose they were, not to the first that asks.
                 None if own.is_some_and(Database::keeps_its_names) => Standing::Free,
                 None => {
                     let keeper = self.databases().find(|other| other.keeps_its_names() && needs_it(other));
@@ -177,7 +177,7 @@ impl Graph {
     }
 }
 
-/// The next step towards holding both claims, as `Err`. Where none is left: the claim that somebody else has, if any.
+/// The next step towards holding both claims, as `Err`. Where none is left: the claim that another party has, if any.
 pub(super) fn hold<'a>(
     claims: &'a Claims<'a>,
     database: &Database,

@@ -1,10 +1,10 @@
-//! What a pass knows besides the [`Graph`](super::Graph).
+//! What a reconcile knows besides the [`Graph`](super::Graph).
 
 use super::observation::{Crds, Delivery, Observation, Withdrawal};
 use super::outcome::{Outcome, Tried};
 use super::step::StepName;
 
-/// What a pass over a Tenant or a Database has found out so far.
+/// What a reconcile over a Tenant or a Database has found out so far.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
     /// What is known of the database on its server. For a Tenant it is the one that the Tenant names.
@@ -17,7 +17,7 @@ pub struct Context {
     pub crds: Crds,
     /// Whether the Tenant's namespace is being deleted.
     pub is_terminating: bool,
-    /// What became of the step that this pass has tried, if it was not done.
+    /// What became of the step that this reconcile has tried, if it was not done.
     pub tried: Option<Tried>,
 }
 

@@ -1,4 +1,4 @@
-//! The plan of one pass over an Instance: protected while something refers to it, and shown as it was observed.
+//! The plan of one reconcile over an Instance: protected while something refers to it, and shown as it was observed.
 
 use jiff::Timestamp;
 
@@ -12,7 +12,7 @@ use crate::api::conditions::InstanceReason;
 use crate::api::names;
 use crate::api::phases::InstancePhase;
 
-/// The longest version, in bytes, and system identifier that the definition takes.
+/// The longest version, in bytes, and system identifier that the CRD takes.
 const VERSION_BYTES: usize = 128;
 const IDENTIFIER_LETTERS: usize = 64;
 
@@ -66,7 +66,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
         ) if *generation == instance.metadata.generation => {
             let found = identifier(system_identifier);
             if let Some(known) = other_on_record(instance, &found) {
-                doubt(texts::instance::another_server(&instance.metadata.name, known, &found))
+                identity_changed(texts::instance::another_server(&instance.metadata.name, known, &found))
             } else {
                 fields.postgresql_version = Some(texts::foreign_within(version, VERSION_BYTES));
                 fields.system_identifier = Some(found);
@@ -77,8 +77,10 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
                 (InstancePhase::Ready, Ready::yes(InstanceReason::Ready, message))
             }
         }
-        // Only a look at the server, or at a confirmed one, ends the doubt.
-        _ if instance.is_another_server() => doubt(instance.message().unwrap_or_default().to_owned()),
+        // Only a look at the server, or at a confirmed one, clears this reason.
+        _ if instance.is_another_server() => {
+            identity_changed(instance.message().unwrap_or_default().to_owned())
+        }
         (Some(fault), _) => (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, fault.clone())),
         (None, InstanceObservation::Failed { reason, message }) => {
             let message = texts::instance::with_note(&texts::from_server(message), note);
@@ -97,7 +99,7 @@ fn identifier(text: &str) -> String {
     text.chars().filter(char::is_ascii_alphanumeric).take(IDENTIFIER_LETTERS).collect()
 }
 
-fn doubt(message: String) -> (InstancePhase, Ready<InstanceReason>) {
+fn identity_changed(message: String) -> (InstancePhase, Ready<InstanceReason>) {
     (InstancePhase::Pending, Ready::no(InstanceReason::InstanceIdentityChanged, message))
 }
 

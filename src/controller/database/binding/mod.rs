@@ -1,38 +1,37 @@
-//! The protocol that binds a PostgreSQLTenant to a PostgreSQLDatabase: what is known goes in, exactly one step comes out. No I/O,
-//! no clock, no log; whatever happened before is in the objects.
+//! The protocol that binds a PostgreSQLTenant to a PostgreSQLDatabase. Each planner takes the known state and returns one step. It
+//! has no I/O, clock or log: all history is in the objects.
 //!
-//! A pass over an object makes a plan from the [`Graph`]. Before it writes it makes the reads that [`LiveReads`] asks for, and plans
-//! again; then it writes with the preconditions that the step carries, puts the answer into the graph, and goes on. Where nothing
-//! is left to be written, a plan may ask for an [`Act`] outside Kubernetes: a look at a server, a database made there, a Secret
-//! delivered. Any crash, lost reply, second replica or foreign edit between two steps is just another state of the objects. Two
-//! rules stand above all others: a read that failed never counts as "gone", and losing a status never gives more rights.
+//! A reconcile plans from the [`Graph`]. Before a write, it makes the reads that [`LiveReads`] asks for and plans again. It writes
+//! with the step's preconditions, stores the response in the graph, and repeats. A plan may also ask for an [`Act`], such as
+//! creating a database or delivering a Secret. A crash, a lost reply, a second replica or a user's edit between two steps is just
+//! another state of the objects.
 //!
-//! A binding is these writes: AddTenantFinalizer, BeginBinding, BindDatabase or CreateDatabase, TakeClaim twice, CompleteBinding
-//! by the Tenant's pass, and RecordBinding by the Database's. A release is RecordRelease and RemoveTenantFinalizer, then
-//! DeleteDatabase where the policy says so.
+//! A binding is these writes: AddTenantFinalizer, BeginBinding, BindDatabase or CreateDatabase, TakeClaim twice and CompleteBinding
+//! in the Tenant's reconcile, then RecordBinding in the Database's. A release is RecordRelease and RemoveTenantFinalizer, then
+//! DeleteDatabase if the policy says so.
 //!
-//! What the design leaves open is decided here so:
+//! The rules:
 //!
-//! - Rights come from `spec.tenantRef` and live UIDs alone. Where other records contradict them, nobody is served and nothing is
-//!   dropped, and the condition prints the records side by side. A live Tenant and a Database that name each other outweigh
-//!   everything else.
-//! - A physical name is claimed by the creation of a Lease, which is atomic also against a leader that was replaced a moment ago,
-//!   and whose name has the Instance's UID in it: that is how a Database whose status was lost is told from one on an Instance
-//!   that was made anew. A list of Databases gives neither. Whoever exists keeps its claims, also those that it never took.
-//! - A Database that is deleted before its binding is complete is let go of only once its Tenant has written down that it noticed
-//!   (reason DatabaseDeleting, or back in Pending). A completion that is under way fails from then on, and the Tenant begins
-//!   anew, so no Tenant ends up Lost for a Database that it never had.
-//! - A Tenant that says it was bound, but not to what, gets no other Database: it waits for the one that comes to carry it, or
-//!   for its own end. Where its whole status was emptied and no Database has it on record, it is like one that was never bound.
-//! - Where a Database carries a Tenant and both statuses were emptied, its finalizer and its two claims say that the binding was
-//!   complete: the Tenant's record is put back at once, so that nothing takes it for half a binding meanwhile.
-//! - A Database becomes free only once no Tenant that asks for it says Binding: where `spec.tenantRef` was removed past the rules,
-//!   a completion may be under way that no list shows.
-//! - A Tenant that loses a claim deletes the Database made for it, and shows the conflict as soon as that one is going, in
-//!   one write.
-//! - A Tenant that goes leaves its identity on the Database that it has on record, where that one lost `spec.tenantRef` and
-//!   says nowhere whose it was: the loss of two records gives it to nobody.
-//! - A Database that is re-opened keeps `status.instanceUID`, so that a new Instance of the same name is still noticed.
+//! - A failed read never means that an object is gone, and losing a status never grants access.
+//! - Data is dropped only after the Tenant or the Database was seen being deleted, and a live read shows that the CRDs are not.
+//! - Access comes from `spec.tenantRef` and live UIDs alone. If other records contradict them, no Tenant is served, nothing is
+//!   dropped, and the condition lists the records. A live Tenant and a Database that name each other outweigh all other records.
+//! - A name on the server is claimed by creating a Lease. Unlike a list of Databases, that is atomic, even against a leader that
+//!   was just replaced. The Lease's name depends on the Instance's UID, which tells a lost status from a recreated Instance. An
+//!   existing Database keeps its claims, even those that it did not take itself.
+//! - A Database that is deleted before its binding is complete stays until its Tenant has acknowledged that (reason
+//!   DatabaseDeleting, or phase Pending). A completion in flight then fails and the Tenant starts again, so no Tenant becomes Lost
+//!   for a Database that it never had.
+//! - A Tenant whose status says that it was bound, but not to what, gets no other Database. It waits until a Database names it, or
+//!   until it is deleted. If its whole status is empty and no Database records it, it counts as never bound.
+//! - If a Database names a Tenant and both statuses are empty, its finalizer and its two claims show that the binding was complete.
+//!   The Tenant's record is restored at once, so that the binding is not mistaken for an incomplete one.
+//! - A Database becomes Available only when no Tenant that asks for it is in phase Binding. If `spec.tenantRef` was removed
+//!   without admission, a completion may be in flight that no list shows yet.
+//! - A Tenant that loses a claim deletes the Database that was created for it, and then reports the conflict in one write.
+//! - A deleted Tenant records itself on its Database if that has lost both `spec.tenantRef` and its own record. Losing two records
+//!   must not make a Database available.
+//! - A re-opened Database keeps `status.instanceUID`, so that a new Instance of the same name is still detected.
 
 mod claims;
 mod context;

@@ -14,7 +14,7 @@ pub enum Observation {
     NotObserved,
     /// Something does, but has not come to this object since the process began: what is stored stays.
     NotYet,
-    /// Its server can be used, and the database is to be looked at now.
+    /// Its server can be used, and the database is to be inspected now.
     Due,
     /// Nothing on the server stands in the way, and nothing was begun there: once that beginning is on record, it is made.
     Clear,
@@ -32,7 +32,7 @@ pub enum Observation {
         /// What was seen.
         proof: Verification,
     },
-    /// It was looked at and is not as it should be; the text may come from a server.
+    /// It was inspected and is not as it should be; the text may come from a server.
     Failed {
         /// Why, in one word.
         reason: DatabaseReason,
@@ -72,10 +72,10 @@ pub struct Verification {
 /// What is known of an Instance's server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum InstanceObservation {
-    /// It was not looked at.
+    /// It was not inspected.
     #[default]
     NotObserved,
-    /// It is to be looked at now.
+    /// It is to be inspected now.
     Due,
     /// The server was reached, identified, and grants what is needed.
     Ready {
@@ -127,13 +127,13 @@ pub enum Delivery {
     },
 }
 
-/// How far a pass has come with removing the ExternalSecrets of a Tenant that is being deleted.
+/// How far a reconcile has come with removing the ExternalSecrets of a Tenant that is being deleted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Withdrawal {
     /// They are to be listed and deleted.
     #[default]
     Due,
-    /// The API server did not answer: a later pass tries again.
+    /// The API server did not answer: a later reconcile tries again.
     Unknown,
     /// They are gone, or their deletion was refused. Then they are garbage collected with the Tenant, which owns them.
     Done,

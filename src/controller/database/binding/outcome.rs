@@ -7,8 +7,8 @@ use super::step::StepName;
 pub enum Outcome {
     /// A dry run passed: the real thing may be tried.
     Admitted,
-    /// The object is not the one that was judged any more (404, 409, a finalizer on an object that is being deleted): all
-    /// is read and judged again, and nobody hears of it.
+    /// The object is not the one that was evaluated any more (404, 409, a finalizer on an object that is being deleted): all
+    /// is read and evaluated again, and nobody hears of it.
     Changed,
     /// Admission said no, definitely.
     Refused {
@@ -24,7 +24,7 @@ pub enum Outcome {
     Unavailable,
 }
 
-/// A step that was tried in this very pass, and what became of it. The world was read anew since.
+/// A step that was tried in this very reconcile, and what became of it. The world was read again since.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tried {
     /// The step.

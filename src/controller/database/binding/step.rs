@@ -1,4 +1,4 @@
-//! What a pass is to do: one step, with everything that its executor needs. The executor decides nothing.
+//! What a reconcile is to do: one step, with everything that its executor needs. The executor decides nothing.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -10,16 +10,16 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::TenantRef;
 use crate::api::words::closed_words;
 
-/// The one step of a pass.
+/// The one step of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Everything is as it should be, until something changes.
     Idle,
-    /// Something could not be found out, or was refused: nothing is written, and the pass comes back after a back-off.
+    /// Something could not be found out, or was refused: nothing is written, and the reconcile comes back after a back-off.
     Wait,
-    /// This is to be written; then the pass comes back.
+    /// This is to be written; then the reconcile comes back.
     Write(Box<Write>),
-    /// The objects agree: this is to be done outside of them; then the pass comes back with what came of it.
+    /// The objects agree: this is to be done outside of them; then the reconcile comes back with what came of it.
     Act(Act),
 }
 
@@ -28,7 +28,7 @@ pub enum Step {
 pub enum Act {
     /// Connect to an Instance's server, and see what it is and grants.
     Inspect,
-    /// Make a database, or what is missing of it, and prove that it can be used; of an imported one only that.
+    /// Make a database, or what is missing of it, and verify that it can be used; of an imported one only that.
     Provision,
     /// Drop a database.
     Drop,
@@ -107,7 +107,7 @@ closed_words! {
 /// A request to the API server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// PUT of the object as it was read in this pass, with these changes.
+    /// PUT of the object as it was read in this reconcile, with these changes.
     Update {
         /// The object.
         object: Metadata,
@@ -172,7 +172,7 @@ closed_words! {
     pub enum EventReason {
         /// A binding is recorded on both sides.
         Bound,
-        /// Somebody has to decide.
+        /// An administrator has to decide.
         Conflict,
         /// A Database is free of its Tenant and kept.
         Released,
@@ -200,7 +200,7 @@ impl EventReason {
 
 impl Step {
     /// This one, but to come back where nothing is to be written: what was said already is not said again, and nothing that would
-    /// wake the pass is going to change.
+    /// enqueue the reconcile is going to change.
     pub(super) fn or_wait(self) -> Self {
         if self == Self::Idle { Self::Wait } else { self }
     }

@@ -84,7 +84,7 @@ pub(super) fn kept_from_former_tenant(name: &str) -> String {
 /// The one text for a Database that cannot be bound, whatever the cause.
 pub(super) fn not_bindable(name: &str) -> String {
     format!(
-        "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: judging whether it \
+        "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: checking whether it \
          can be bound. Sure: this tenant has no right to it and nothing was written to it. Not sure: which of these it is, \
          beyond what the reason says. To check: the name in spec.databaseRef, which can still be changed; else ask the platform's \
          administrators, who can see the PostgreSQLDatabase. The tenant is bound by itself once that is possible.",
@@ -132,7 +132,7 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     .text()
 }
 
-/// A claim of the Database that the Tenant is bound to is somebody else's. Its target is fixed, so that only administrators
+/// A claim of the Database that the Tenant is bound to is another party's. Its target is fixed, so that only administrators
 /// can do something.
 pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> String {
     let what = claim.kind.as_str();

@@ -1,6 +1,6 @@
 //! A Database with a `spec.tenantRef`, not being deleted: bound while its Tenant lives, released once it is gone.
 
-use super::{Party, Pass, contested_phase, hand_back, on_record, record_release, releasing};
+use super::{Party, Planner, contested_phase, hand_back, on_record, record_release, releasing};
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
@@ -13,112 +13,112 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName, delete};
 use crate::controller::database::binding::texts;
 
-pub(super) fn plan(pass: &Pass<'_>, tenant: &TenantRef) -> Result<Step, Step> {
-    let party = pass.party(&tenant.uid);
-    if is_contested(pass, tenant, &party) {
-        return Ok(pass.stay(contested_phase(pass.database), pass.contradiction()));
+pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Result<Step, Step> {
+    let party = planner.party(&tenant.uid);
+    if is_contested(planner, tenant, &party) {
+        return Ok(planner.stay(contested_phase(planner.database), planner.contradiction()));
     }
-    pass.protected()?;
-    match (party, pass.database.release_of(&tenant.uid)) {
+    planner.protected()?;
+    match (party, planner.database.release_of(&tenant.uid)) {
         // A record of release that names a live Tenant is false, and is left out of what is written.
-        (Party::Live(live), _) => bound(pass, tenant, live),
-        (Party::Going(_), Some(_)) => {
-            let (phase, ready) = releasing(tenant, pass.database);
-            Ok(pass.stay(phase, ready))
+        (Party::Live(live), _) => bound(planner, tenant, live),
+        (Party::Deleting(_), Some(_)) => {
+            let (phase, ready) = releasing(tenant, planner.database);
+            Ok(planner.stay(phase, ready))
         }
-        // The Tenant's own pass records the release.
-        (Party::Going(going), None) if going.metadata.has_finalizer(names::TENANT_FINALIZER) => {
+        // The Tenant's own reconcile records the release.
+        (Party::Deleting(going), None) if going.metadata.has_finalizer(names::TENANT_FINALIZER) => {
             Ok(Step::Idle)
         }
-        (Party::Going(going), None) => {
-            let policy = match (pass.policy_of_release(), pass.context.crds) {
+        (Party::Deleting(going), None) => {
+            let policy = match (planner.policy_of_release(), planner.context.crds) {
                 (ReclaimPolicy::Retain, _) | (_, Crds::Deleted) => ReclaimPolicy::Retain,
                 (policy, Crds::Installed) => policy,
                 (_, Crds::NotRead) => return Ok(Step::Act(Act::ReadCrds)),
                 (_, Crds::Unreadable) => return Ok(Step::Wait),
             };
-            released(pass, tenant, policy, Some(going.records(pass.database)))
+            released(planner, tenant, policy, Some(going.records(planner.database)))
         }
         // An absent Tenant need not have been deleted: after a restore it has another UID, or is still to come.
-        (Party::Gone, None) => released(pass, tenant, ReclaimPolicy::Retain, None),
-        (Party::Gone, Some(release)) => gone(pass, tenant, release),
+        (Party::Gone, None) => released(planner, tenant, ReclaimPolicy::Retain, None),
+        (Party::Gone, Some(release)) => gone(planner, tenant, release),
     }
 }
 
 /// Records the release for a Tenant that cannot do so itself. A restored Database claims what it stands for before that.
 fn released(
-    pass: &Pass<'_>,
+    planner: &Planner<'_>,
     tenant: &TenantRef,
     policy: ReclaimPolicy<'_>,
     completed: Option<bool>,
 ) -> Result<Step, Step> {
-    let _ = pass.claimed()?;
-    Ok(record_release(pass.database, tenant, policy, completed, pass.now))
+    let _ = planner.claimed()?;
+    Ok(record_release(planner.database, tenant, policy, completed, planner.now))
 }
 
 /// Whether other records say that the binding is not so.
-fn is_contested(pass: &Pass<'_>, tenant: &TenantRef, party: &Party<'_>) -> bool {
+fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, party: &Party<'_>) -> bool {
     if tenant.uid.is_empty() || tenant.name.is_empty() || tenant.namespace.is_empty() {
         return true;
     }
-    let (graph, database) = (pass.graph, pass.database);
+    let (graph, database) = (planner.graph, planner.database);
     match party {
-        Party::Live(found) | Party::Going(found) => graph.contradicts(database, found),
+        Party::Live(found) | Party::Deleting(found) => graph.contradicts(database, found),
         // A referrer may have the UID, though it is not where spec.tenantRef says.
-        Party::Gone => pass.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
+        Party::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }
 
 /// Everything that a bound Database shows, with its Tenant on record.
-fn bound(pass: &Pass<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Step> {
-    let claimed = pass.claimed()?;
-    let mut fields = PostgreSQLDatabaseStatus { release: None, ..on_record(pass.database, tenant) };
-    if pass.database.is_being_handed_back() {
-        fields.last_release = pass.database.status.release.clone().or(fields.last_release);
+fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Step> {
+    let claimed = planner.claimed()?;
+    let mut fields = PostgreSQLDatabaseStatus { release: None, ..on_record(planner.database, tenant) };
+    if planner.database.is_being_handed_back() {
+        fields.last_release = planner.database.status.release.clone().or(fields.last_release);
     }
-    let trusted = pass.instance().ok();
+    let trusted = planner.instance().ok();
     if let Some(instance) = trusted {
         fields.instance_uid = Some(instance.metadata.uid.clone());
     }
-    let ready = if let Some(fault) = &pass.database.fault {
+    let ready = if let Some(fault) = &planner.database.fault {
         Ready::no(DatabaseReason::InvalidSpec, fault.clone())
-    } else if !pass.graph.siblings(pass.database).is_empty() || has_another(pass, live) {
-        pass.contradiction()
-    } else if let Some(obstacle) = claimed {
-        obstacle
+    } else if !planner.graph.siblings(planner.database).is_empty() || has_another(planner, live) {
+        planner.contradiction()
+    } else if let Some(blocker) = claimed {
+        blocker
     } else {
-        match (&pass.context.observation, trusted) {
+        match (&planner.context.observation, trusted) {
             (Observation::Due, Some(_)) => return Ok(Step::Act(Act::Provision)),
             (Observation::Clear, Some(_)) => {
-                return Ok(pass.begin(StepName::RecordBinding, DatabasePhase::Bound, fields));
+                return Ok(planner.begin(StepName::RecordBinding, DatabasePhase::Bound, fields));
             }
-            (_, Some(instance)) if pass.context.observation.verifies(pass.database, instance) => {
-                fields = pass.proven(fields);
-                Ready::yes(DatabaseReason::Bound, pass.with_rotation(texts::BOUND))
+            (_, Some(instance)) if planner.context.observation.verifies(planner.database, instance) => {
+                fields = planner.with_verification(fields);
+                Ready::yes(DatabaseReason::Bound, planner.with_rotation(texts::BOUND))
             }
-            (Observation::NotYet, _) if is_current(pass) => return Ok(Step::Idle),
+            (Observation::NotYet, _) if is_current(planner) => return Ok(Step::Idle),
             (Observation::Unreachable { .. }, _)
-                if is_current(pass) && pass.database.reason() == Some(DatabaseReason::Bound) =>
+                if is_current(planner) && planner.database.reason() == Some(DatabaseReason::Bound) =>
             {
-                return Ok(pass.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
+                return Ok(planner.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
             }
-            _ => pass.unverified(texts::BOUND_UNVERIFIED),
+            _ => planner.unverified(texts::BOUND_UNVERIFIED),
         }
     };
-    Ok(pass.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, pass.now))
+    Ok(planner.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, planner.now))
 }
 
 /// Whether the Tenant has another Database on record.
-fn has_another(pass: &Pass<'_>, live: &Tenant) -> bool {
-    live.recorded_database().is_some() && !live.records(pass.database)
+fn has_another(planner: &Planner<'_>, live: &Tenant) -> bool {
+    live.recorded_database().is_some() && !live.records(planner.database)
 }
 
 /// Whether what is stored is about this generation and this binding, so that it can stand until something was observed.
-fn is_current(pass: &Pass<'_>) -> bool {
-    pass.database.is_currently(DatabasePhase::Bound)
-        && pass.database.status.release.is_none()
-        && pass.database.recorded_tenant() == pass.database.tenant_ref
-        && pass.database.reason().is_some_and(is_about_the_server)
+fn is_current(planner: &Planner<'_>) -> bool {
+    planner.database.is_currently(DatabasePhase::Bound)
+        && planner.database.status.release.is_none()
+        && planner.database.recorded_tenant() == planner.database.tenant_ref
+        && planner.database.reason().is_some_and(is_about_the_server)
 }
 
 /// Whether a reason tells what was seen on the server, and not what the objects say.
@@ -139,34 +139,35 @@ const fn is_about_the_server(reason: DatabaseReason) -> bool {
 
 /// The Tenant is gone and the release recorded: deleted, or Released. The policy that was captured counts, and only with that of
 /// the spec, which is fixed from then on: a status alone deletes nothing.
-fn gone(pass: &Pass<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, Step> {
-    let database = pass.database;
+fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, Step> {
+    let database = planner.database;
     // Every word but Delete keeps the database.
     let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
     let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
     if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
-        if let Some(message) = pass.context.refusal(StepName::DeleteDatabase) {
+        if let Some(message) = planner.context.refusal(StepName::DeleteDatabase) {
             let ready = Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, message));
-            return Ok(pass.stay(DatabasePhase::Releasing, ready).or_wait());
+            return Ok(planner.stay(DatabasePhase::Releasing, ready).or_wait());
         }
         return Ok(delete(StepName::DeleteDatabase, &database.metadata));
     }
-    let claimed = pass.claimed()?;
+    let claimed = planner.claimed()?;
     let is_served = claimed.is_none();
-    let is_awaited = hand_back::waiting_tenant(pass).is_some();
-    let fields = pass.proven(on_record(database, tenant));
+    let is_awaited = hand_back::waiting_tenant(planner).is_some();
+    let fields = planner.with_verification(on_record(database, tenant));
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {
             let message = texts::released(database, tenant, fields.rotation.as_deref(), is_awaited);
-            Ready::no(DatabaseReason::Released, pass.with_rotation(&message))
+            Ready::no(DatabaseReason::Released, planner.with_rotation(&message))
         }
     };
     let release = Release { policy: Some(policy.to_owned()), ..release.clone() };
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
-    let step = pass.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, pass.now);
+    let step =
+        planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
     // Its password is the one thing that changes before it is re-opened, and only where that is asked for.
-    let asks = is_served && pass.wants_rotation() && pass.context.observation == Observation::Due;
+    let asks = is_served && planner.wants_rotation() && planner.context.observation == Observation::Due;
     Ok(if asks && database.reason() == Some(DatabaseReason::Released) {
         Step::Act(Act::Provision)
     } else {

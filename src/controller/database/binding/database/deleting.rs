@@ -1,7 +1,7 @@
 //! A Database that is being deleted: it stays while a Tenant uses it, and what was made for it is dropped only with
 //! evidence. Where nothing outside Kubernetes was begun, our finalizer simply comes off.
 
-use super::{Party, Pass, record_release, releasing};
+use super::{Party, Planner, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
@@ -16,45 +16,46 @@ use crate::controller::database::binding::texts;
 /// How many claims a Database has: its name and its role's.
 const CLAIMS: usize = 2;
 
-pub(super) fn plan(pass: &Pass<'_>) -> Step {
-    let database = pass.database;
+pub(super) fn plan(planner: &Planner<'_>) -> Step {
+    let database = planner.database;
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Step::Idle;
     }
-    match pass.context.crds {
+    match planner.context.crds {
         Crds::NotRead => return Step::Act(Act::ReadCrds),
-        Crds::Deleted => return let_go(pass, Some(ReclaimPolicy::Retain.as_str())),
+        Crds::Deleted => return finalize(planner, Some(ReclaimPolicy::Retain.as_str())),
         Crds::Installed | Crds::Unreadable => {}
     }
     let Some(tenant) = &database.tenant_ref else {
-        return if pass.has_referrers() { blocked(pass) } else { let_go(pass, None) };
+        return if planner.has_referrers() { blocked(planner) } else { finalize(planner, None) };
     };
-    let (party, release) = (pass.party(&tenant.uid), database.release_of(&tenant.uid));
+    let (party, release) = (planner.party(&tenant.uid), database.release_of(&tenant.uid));
     let was_begun = database.status.attempt.is_some();
     match (party, release) {
-        (Party::Going(_), Some(_)) => {
+        (Party::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, database);
-            pass.stay(phase, ready)
+            planner.stay(phase, ready)
         }
-        _ if pass.has_referrers() => blocked(pass),
-        (Party::Live(_) | Party::Going(_), _) if was_begun => blocked(pass),
-        (Party::Live(live), _) if has_it(pass, live) => blocked(pass),
+        _ if planner.has_referrers() => blocked(planner),
+        (Party::Live(_) | Party::Deleting(_), _) if was_begun => blocked(planner),
+        (Party::Live(live), _) if may_be_bound_to_it(planner, live) => blocked(planner),
         (Party::Live(live), _) if !has_noticed(live) => Step::Idle,
         (Party::Gone, None) if was_begun => {
-            record_release(database, tenant, pass.policy_of_release(), None, pass.now)
+            record_release(database, tenant, planner.policy_of_release(), None, planner.now)
         }
-        (Party::Gone, Some(release)) => let_go(pass, release.policy.as_deref()),
-        (Party::Live(_) | Party::Going(_) | Party::Gone, _) => let_go(pass, None),
+        (Party::Gone, Some(release)) => finalize(planner, release.policy.as_deref()),
+        (Party::Live(_) | Party::Deleting(_) | Party::Gone, _) => finalize(planner, None),
     }
 }
 
 /// A Tenant has the Database, or may have it.
-fn blocked(pass: &Pass<'_>) -> Step {
-    let mut tenants: Vec<TenantRef> = pass.graph.referrers(pass.database).map(Tenant::identity).collect();
+fn blocked(planner: &Planner<'_>) -> Step {
+    let mut tenants: Vec<TenantRef> =
+        planner.graph.referrers(planner.database).map(Tenant::identity).collect();
     if tenants.is_empty() {
-        tenants.extend(pass.database.tenant_ref.clone());
+        tenants.extend(planner.database.tenant_ref.clone());
     }
-    pass.stay(
+    planner.stay(
         DatabasePhase::Deleting,
         Ready::no(DatabaseReason::DeletionBlocked, texts::deletion_blocked(&tenants)),
     )
@@ -62,24 +63,24 @@ fn blocked(pass: &Pass<'_>) -> Step {
 
 /// Whether the Tenant that the Database carries is bound to it, or may be: by its own record, or where that was emptied. A Tenant
 /// that says Pending may have lost the race for the Database's names; who holds them has not.
-fn has_it(pass: &Pass<'_>, tenant: &Tenant) -> bool {
+fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
-        return tenant.records(pass.database);
+        return tenant.records(planner.database);
     }
     let was_managed = tenant.metadata.has_finalizer(names::TENANT_FINALIZER);
     if was_managed && tenant.phase() == Some(TenantPhase::Pending) {
-        return pass.graph.leases_of(pass.database).count() >= CLAIMS;
+        return planner.graph.leases_of(planner.database).count() >= CLAIMS;
     }
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant has written down that the Database is going, or is not binding this one at all. A completion of the
+/// Whether the Tenant has written down that the Database is being deleted, or is not binding this one at all. A completion of the
 /// binding that is under way is guarded by the Tenant's resourceVersion and fails from then on: so a Tenant never completes
 /// a binding to a Database that was let go of.
 ///
-/// The Tenant's word is all there is. A Database that is deleted when its Tenant's pass was killed right before the completion has
+/// The Tenant's word is all there is. A Database that is deleted when its Tenant's reconcile was killed right before the completion has
 /// to go; there the finalizers, the claims and the Database's own record are as they are after it. So a Tenant that was
-/// bound and whose status was forged to Binding loses the object of a Database that is being deleted, and is bound anew.
+/// bound and whose status was forged to Binding loses the object of a Database that is being deleted, and is bound again.
 /// Nothing on a server goes that way: once work outside Kubernetes was begun, only the Tenant's end lets the Database go.
 fn has_noticed(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
@@ -89,8 +90,8 @@ fn has_noticed(tenant: &Tenant) -> bool {
 ///
 /// What was made is dropped where the policy says so, and what was imported and seen whole too. An administrator can give up
 /// that drop for a server that will not come back.
-fn let_go(pass: &Pass<'_>, captured: Option<&str>) -> Step {
-    let database = pass.database;
+fn finalize(planner: &Planner<'_>, captured: Option<&str>) -> Step {
+    let database = planner.database;
     let (was_begun, was_seen) = (database.status.attempt.is_some(), database.status.identity.is_some());
     let is_import = database.is_import();
     let policy = captured.unwrap_or_else(|| database.reclaim_policy.as_str());
@@ -98,7 +99,7 @@ fn let_go(pass: &Pass<'_>, captured: Option<&str>) -> Step {
     let step =
         remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
     if drops && !database.is_abandoned {
-        return dropped(pass, step);
+        return dropped(planner, step);
     }
     if was_begun || is_import {
         let message = texts::retained(&database.database, &database.login_role, &database.instance);
@@ -108,12 +109,12 @@ fn let_go(pass: &Pass<'_>, captured: Option<&str>) -> Step {
 }
 
 /// Waits until nothing is left on the server; then `end`.
-fn dropped(pass: &Pass<'_>, end: Step) -> Step {
-    let database = pass.database;
-    let stay = |reason, message: String| pass.stay(DatabasePhase::Deleting, Ready::no(reason, message));
-    let way_out = |message: &str| texts::drop_waits(message, &database.metadata.name, &database.database);
-    match (&pass.context.observation, pass.instance()) {
-        _ if pass.context.crds != Crds::Installed => {
+fn dropped(planner: &Planner<'_>, end: Step) -> Step {
+    let database = planner.database;
+    let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));
+    let with_remedy = |message: &str| texts::drop_waits(message, &database.metadata.name, &database.database);
+    match (&planner.context.observation, planner.instance()) {
+        _ if planner.context.crds != Crds::Installed => {
             stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait()
         }
         (Observation::Dropped { kept_role: None }, _) => end,
@@ -124,12 +125,12 @@ fn dropped(pass: &Pass<'_>, end: Step) -> Step {
         (Observation::NotObserved, _) => {
             stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(&database.metadata.name))
         }
-        (_, Err(obstacle)) => stay(obstacle.reason, way_out(&obstacle.message)),
-        (Observation::Failed { reason, message }, _) => stay(*reason, way_out(message)),
+        (_, Err(blocker)) => stay(blocker.reason, with_remedy(&blocker.message)),
+        (Observation::Failed { reason, message }, _) => stay(*reason, with_remedy(message)),
         (Observation::Unreachable { message }, _) => {
-            stay(DatabaseReason::ServerUnreachable, way_out(message))
+            stay(DatabaseReason::ServerUnreachable, with_remedy(message))
         }
-        (Observation::NotYet, _) => stay(DatabaseReason::ServerNotObserved, way_out(texts::DROP_BEGINS)),
+        (Observation::NotYet, _) => stay(DatabaseReason::ServerNotObserved, with_remedy(texts::DROP_BEGINS)),
         _ => Step::Act(Act::Drop),
     }
 }

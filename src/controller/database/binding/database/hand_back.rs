@@ -7,7 +7,7 @@
 //! 2. `ReopenDatabase` removes `spec.tenantRef`. The release stays on record, so the Database does not become Available.
 //! 3. `EndHandBack` sets `spec.tenantRef` and removes the annotation. The Tenant then completes the binding as usual.
 
-use super::{Pass, on_record};
+use super::{Planner, on_record};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
@@ -18,8 +18,8 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{EventReason, Operation, Step, StepName, delete};
 use crate::controller::database::binding::texts;
 
-pub(super) fn plan(pass: &Pass<'_>) -> Step {
-    let database = pass.database;
+pub(super) fn plan(planner: &Planner<'_>) -> Step {
+    let database = planner.database;
     let write = |step, tenant_ref| {
         let keeps_annotation = step != StepName::EndHandBack;
         Step::write(
@@ -28,7 +28,7 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
         )
     };
     if let Some(tenant) = accepted_tenant(database) {
-        if let Some(lease) = pass.graph.restored_claim(database) {
+        if let Some(lease) = planner.graph.restored_claim(database) {
             return delete(StepName::DropStaleClaim, &lease.metadata);
         }
         if database.tenant_ref.is_some() {
@@ -37,35 +37,35 @@ pub(super) fn plan(pass: &Pass<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
-    if let Some(tenant) = waiting_tenant(pass).filter(|_| is_released(pass)) {
-        return begin(pass, &tenant.identity());
+    if let Some(tenant) = waiting_tenant(planner).filter(|_| is_released(planner)) {
+        return begin(planner, &tenant.identity());
     }
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
     // `kubectl annotate --all` also reaches the Databases that are in use.
-    if pass.has_referrers() {
+    if planner.has_referrers() {
         return ignore;
     }
     ignore.with_event(EventReason::HandBackIgnored, texts::HAND_BACK_IGNORED.to_owned())
 }
 
 /// The Tenant that the Database can be handed back to: it asks for this database and has no other.
-pub(super) fn waiting_tenant<'a>(pass: &Pass<'a>) -> Option<&'a Tenant> {
-    pass.graph.tenant_of(pass.database).filter(|tenant| {
-        pass.database.is_kept_for(tenant)
+pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
+    planner.graph.tenant_of(planner.database).filter(|tenant| {
+        planner.database.is_kept_for(tenant)
             && !tenant.metadata.is_deleting
             && tenant.fault.is_none()
-            && tenant.recorded_database().is_none_or(|name| name == pass.database.metadata.name)
-            && pass.graph.carrying(&tenant.metadata.uid).next().is_none()
+            && tenant.recorded_database().is_none_or(|name| name == planner.database.metadata.name)
+            && planner.graph.carrying(&tenant.metadata.uid).next().is_none()
     })
 }
 
 /// Whether the controller has released this very object. A status can come from a backup, but claims with the object's UID
 /// cannot, and none is taken while the annotation is there. So an annotation that the object was created with has no effect.
-fn is_released(pass: &Pass<'_>) -> bool {
-    let (database, claims) = (pass.database, pass.graph.database_claims(pass.database));
+fn is_released(planner: &Planner<'_>) -> bool {
+    let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)
         && database.tenant_ref.as_ref().is_some_and(|former| database.release_of(&former.uid).is_some())
-        && !pass.has_referrers()
+        && !planner.has_referrers()
         && claims.is_some_and(|claims| claims.iter().all(|claim| claim.standing == Standing::Held))
 }
 
@@ -78,16 +78,17 @@ fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     is_under_way.then_some(new)
 }
 
-fn begin(pass: &Pass<'_>, tenant: &TenantRef) -> Step {
-    let database = pass.database;
+fn begin(planner: &Planner<'_>, tenant: &TenantRef) -> Step {
+    let database = planner.database;
     let mut fields =
         PostgreSQLDatabaseStatus { hand_back_pending: Some(true), ..on_record(database, tenant) };
     // A restored Instance has a new UID. It needs no confirmation of its own if it has found the server on record.
-    if let Some((instance, identity)) = pass.graph.instance(&database.instance).zip(fields.identity.as_ref())
+    if let Some((instance, identity)) =
+        planner.graph.instance(&database.instance).zip(fields.identity.as_ref())
         && instance.status.system_identifier.as_ref() == Some(&identity.system_identifier)
     {
         fields.instance_uid = Some(instance.metadata.uid.clone());
     }
     let ready = Ready::no(DatabaseReason::Released, texts::handed_back(tenant));
-    database.report(StepName::BeginHandBack, DatabasePhase::Released, fields, ready, pass.now)
+    database.report(StepName::BeginHandBack, DatabasePhase::Released, fields, ready, planner.now)
 }

@@ -2,7 +2,7 @@
 //! nothing there says whose it was.
 //!
 //! While the Tenant is there, its own record keeps the Database from being given to anybody else. With the Tenant that
-//! record goes; without this, whoever took `spec.tenantRef` off would have freed the Database.
+//! record goes; without this, removing `spec.tenantRef` would have freed the Database.
 
 use jiff::Timestamp;
 
@@ -16,7 +16,7 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 
-/// `database` is the Database that the going Tenant has on record, by its UID. What is written is what the Database's own pass
+/// `database` is the Database that the going Tenant has on record, by its UID. What is written is what the Database's own reconcile
 /// shows once it has that record, so that nobody writes it twice.
 pub(crate) fn binding_left(
     database: &Database,
@@ -25,7 +25,7 @@ pub(crate) fn binding_left(
     now: Timestamp,
 ) -> Option<Step> {
     // One that is being deleted is bound to nobody any more.
-    if database.metadata.is_deleting || says_whose_it_is(database, tenant) {
+    if database.metadata.is_deleting || records_a_tenant(database, tenant) {
         return None;
     }
     let phase = match &database.tenant_ref {
@@ -40,8 +40,8 @@ pub(crate) fn binding_left(
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))
 }
 
-/// Whether a Tenant is on record as having the Database, whoever it is, or this one as having been released from it.
-fn says_whose_it_is(database: &Database, tenant: &TenantRef) -> bool {
+/// Whether any Tenant is on record as having the Database, or this one as having been released from it.
+fn records_a_tenant(database: &Database, tenant: &TenantRef) -> bool {
     let status = &database.status;
     let mut releases = [&status.release, &status.last_release].into_iter().flatten();
     database.recorded_tenant().is_some()

@@ -1,7 +1,7 @@
 //! The plan for a Database.
 //!
-//! Who decides what: `deleting` a Database that is being deleted; `bound` one with a `spec.tenantRef`; `unbound` one
-//! without. `hand_back` goes before the last two. `left` is what a Tenant's pass writes here before that Tenant goes.
+//! The modules: `deleting` a Database that is being deleted; `bound` one with a `spec.tenantRef`; `unbound` one
+//! without. `hand_back` goes before the last two. `left` is what a Tenant's reconcile writes here before that Tenant goes.
 
 mod bound;
 mod deleting;
@@ -31,12 +31,12 @@ pub(super) use left::binding_left;
 
 /// The one step for a Database.
 pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
-    let pass = Pass { database, graph, context, now };
+    let planner = Planner { database, graph, context, now };
     let step = match (&database.tenant_ref, database.metadata.is_deleting) {
-        (_, true) => Ok(deleting::plan(&pass)),
-        _ if database.wants_hand_back => Ok(hand_back::plan(&pass)),
-        (Some(tenant), false) => bound::plan(&pass, tenant),
-        (None, false) => unbound::plan(&pass),
+        (_, true) => Ok(deleting::plan(&planner)),
+        _ if database.wants_hand_back => Ok(hand_back::plan(&planner)),
+        (Some(tenant), false) => bound::plan(&planner, tenant),
+        (None, false) => unbound::plan(&planner),
     };
     step.unwrap_or_else(|instead| instead)
 }
@@ -46,25 +46,25 @@ enum Party<'a> {
     /// It exists and is not being deleted.
     Live(&'a Tenant),
     /// It is being deleted.
-    Going(&'a Tenant),
+    Deleting(&'a Tenant),
     /// There is none, or one with another UID.
     Gone,
 }
 
 /// What the parts share.
-struct Pass<'a> {
+struct Planner<'a> {
     database: &'a Database,
     graph: &'a Graph,
     context: &'a Context,
     now: Timestamp,
 }
 
-impl<'a> Pass<'a> {
+impl<'a> Planner<'a> {
     /// The Tenant with this UID at the place where it was looked for.
     fn party(&self, uid: &str) -> Party<'a> {
         match self.graph.tenant_of(self.database) {
             Some(tenant) if tenant.metadata.uid != uid => Party::Gone,
-            Some(tenant) if tenant.metadata.is_deleting => Party::Going(tenant),
+            Some(tenant) if tenant.metadata.is_deleting => Party::Deleting(tenant),
             Some(tenant) => Party::Live(tenant),
             None => Party::Gone,
         }
@@ -104,11 +104,16 @@ impl<'a> Pass<'a> {
             texts::instance_made_anew(&database.metadata.name, &database.instance, uid)
         } else if self.was_verified()
             || database.confirmed_instance.as_ref() == Some(uid)
-            || self.strange_claims().is_empty()
+            || self.unexpected_claims().is_empty()
         {
             return Ok(instance);
         } else {
-            texts::strange_claims(&database.metadata.name, &database.instance, uid, self.strange_claims())
+            texts::unexpected_claims(
+                &database.metadata.name,
+                &database.instance,
+                uid,
+                self.unexpected_claims(),
+            )
         };
         Err(Ready::no(DatabaseReason::InstanceIdentityChanged, message))
     }
@@ -118,7 +123,7 @@ impl<'a> Pass<'a> {
     }
 
     /// The claims that name this Database as their holder and are not on its names on the Instance as it is now.
-    fn strange_claims(&self) -> Vec<&'a str> {
+    fn unexpected_claims(&self) -> Vec<&'a str> {
         let claims = self.graph.database_claims(self.database);
         let is_needed = |lease: &str| claims.iter().flatten().any(|claim| claim.lease == lease);
         self.graph.leases_of(self.database).filter(|lease| !is_needed(lease)).collect()
@@ -129,7 +134,7 @@ impl<'a> Pass<'a> {
         self.database.status.instance_uid.as_deref().is_some_and(|uid| !uid.is_empty())
     }
 
-    /// Takes the claims one by one. On an Instance that was made anew they are taken too: nobody else is to get the names
+    /// Takes the claims one by one. On an Instance that was recreated they are taken too: nobody else is to get the names
     /// there while it is not decided whether it is the same server.
     ///
     /// Gives what is in the way, if anything: a Conflict with who has a claim, or the want of an Instance that can be trusted.
@@ -139,14 +144,14 @@ impl<'a> Pass<'a> {
             return Ok(Some(self.no_instance()));
         };
         match (hold(&claims, self.database), self.instance().err()) {
-            (_, Some(obstacle)) if instance.is_another_server() => Ok(Some(obstacle)),
-            // The pass of a Tenant that binds takes the claims, and wakes this one with its next word.
+            (_, Some(blocker)) if instance.is_another_server() => Ok(Some(blocker)),
+            // The reconcile of a Tenant that binds takes the claims, and enqueues this one with its next word.
             (Err(_), _) if self.is_being_bound() => Err(Step::Idle),
             (Err(step), _) => Err(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
                 None => step,
             }),
-            (_, Some(obstacle)) => Ok(Some(obstacle)),
+            (_, Some(blocker)) => Ok(Some(blocker)),
             (Ok(None), None) => Ok(None),
             (Ok(Some((claim, holder))), None) => {
                 Ok(Some(Ready::no(DatabaseReason::Conflict, texts::claim_lost(claim, holder))))
@@ -173,8 +178,8 @@ impl<'a> Pass<'a> {
         Ready::no(DatabaseReason::Conflict, texts::records_of_database(self.database, self.graph))
     }
 
-    /// The status with what was proven of the database on its server.
-    fn proven(&self, fields: PostgreSQLDatabaseStatus) -> PostgreSQLDatabaseStatus {
+    /// The status with what was verified of the database on its server.
+    fn with_verification(&self, fields: PostgreSQLDatabaseStatus) -> PostgreSQLDatabaseStatus {
         match &self.context.observation {
             Observation::Verified { proof, .. } => PostgreSQLDatabaseStatus {
                 identity: proof.identity.clone().or(fields.identity),
@@ -226,7 +231,7 @@ impl<'a> Pass<'a> {
         format!("{message} Note: {note}.")
     }
 
-    /// What was proven stays so while the server is away. Only a rotation that has to wait is news.
+    /// What was verified stays so while the server is unreachable. Only a rotation that has to wait is news.
     fn stands(&self, phase: DatabasePhase, reason: DatabaseReason, message: &str) -> Step {
         if self.wants_rotation() {
             self.stay(phase, Ready::yes(reason, self.with_rotation(message)))
@@ -241,7 +246,7 @@ impl<'a> Pass<'a> {
     }
 }
 
-/// The phase on record where it says that the Database is taken, else this one: a phase that somebody wrote must not show
+/// The phase on record where it says that the Database is taken, else this one: a phase that a user wrote must not show
 /// a Database as free.
 fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     match database.phase() {
@@ -259,7 +264,7 @@ fn contested_phase(database: &Database) -> DatabasePhase {
     }
 }
 
-/// Records a release, with the phase and the condition that the Database's own pass would give it, so that nobody writes them
+/// Records a release, with the phase and the condition that the Database's own reconcile would give it, so that nobody writes them
 /// twice. `completed`: whether the Tenant's status named this very Database, where that is known.
 pub(super) fn record_release(
     database: &Database,
@@ -283,7 +288,7 @@ pub(super) fn record_release(
     database.report(StepName::RecordRelease, phase, fields, ready, now)
 }
 
-/// What a Database shows while its Tenant is going and the release is recorded.
+/// What a Database shows while its Tenant is being deleted and the release is recorded.
 fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<DatabaseReason>) {
     let phase =
         if database.metadata.is_deleting { DatabasePhase::Deleting } else { DatabasePhase::Releasing };

@@ -1,10 +1,10 @@
 //! A Tenant whose identity one Database carries, and that has not recorded the Database yet: everything up to
 //! `status.databaseRef`.
 //!
-//! Whoever finds his own UID on the Database does not ask whether it is Available: it is his.
+//! If `spec.tenantRef` has this Tenant's UID, the Available check is skipped.
 
 use super::unbound::{begin, has_fixed};
-use super::{Pass, differences};
+use super::{Planner, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::TenantPhase;
@@ -18,62 +18,62 @@ use crate::controller::database::binding::step::{EventReason, Step, StepName, ad
 use crate::controller::database::binding::texts;
 
 /// `Err` holds what to do instead of going on; the end is that the binding is complete.
-pub(super) fn plan(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
-    let (tenant, metadata) = (pass.tenant, &database.metadata);
+pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Result<Step, Step> {
+    let (tenant, metadata) = (planner.tenant, &database.metadata);
     let fields = differences(tenant, database);
     if metadata.is_deleting {
-        return Err(deleting(pass, database, fields.is_empty()));
+        return Err(deleting(planner, database, fields.is_empty()));
     }
     if !fields.is_empty() {
-        return Err(pass.pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)));
+        return Err(planner.pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)));
     }
-    if pass.graph.contradicts(database, tenant) {
-        return Err(pass.contradiction(None));
+    if planner.graph.contradicts(database, tenant) {
+        return Err(planner.contradiction(None));
     }
     if database.status.release.is_some() {
         // The release is left from a hand-back, or is false. The Database's reconcile removes it.
         return Err(Step::Idle);
     }
-    refusals(pass)?;
-    pass.protected()?;
+    refusals(planner)?;
+    planner.protected()?;
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
     // A record that was emptied is put back at once: through Binding it would look like a binding that never was complete.
-    let was_bound = was_bound(pass, database);
-    if !was_bound && !has_fixed(pass, name, login_role) {
-        // Whoever would only have to go back does not begin. What is to go does so after Binding was written, which shows that
+    let was_bound = was_bound(planner, database);
+    if !was_bound && !has_fixed(planner, name, login_role) {
+        // A Tenant that would lose a claim does not begin. An unused Database is deleted after Binding was written, which shows that
         // the Tenant is still as it was read.
-        return Err(match pass.taken_claim() {
-            Some(claim) if !stands_for_nothing(pass, database) => pass.name_is_taken(claim),
-            _ => begin(pass, &metadata.name, name, login_role),
+        return Err(match planner.taken_claim() {
+            Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
+            _ => begin(planner, &metadata.name, name, login_role),
         });
     }
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Err(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
     }
-    trusted_instance(pass, database, if was_bound { TenantPhase::Bound } else { TenantPhase::Binding })?;
-    claims(pass, database, was_bound)?;
-    Ok(complete(pass, database))
+    trusted_instance(planner, database, if was_bound { TenantPhase::Bound } else { TenantPhase::Binding })?;
+    claims(planner, database, was_bound)?;
+    Ok(complete(planner, database))
 }
 
 /// Whether the Tenant was bound to the Database before its own record was emptied: by its phase; where the whole status is gone,
 /// by the Database's record; and where that is gone too, by what no status holds, our finalizer and both claims. None of it is
 /// proof, and it only keeps things as they are.
-fn was_bound(pass: &Pass<'_>, database: &Database) -> bool {
-    let tenant = pass.tenant;
+fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
+    let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
     tenant.may_be_bound()
         && (tenant.phase().is_some()
             || record.is_some_and(|record| record.uid == tenant.metadata.uid)
-            || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && pass.holds_claims()))
+            || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && planner.holds_claims()))
 }
 
-/// A write of this pass that was refused: the binding stays where it is.
-fn refusals(pass: &Pass<'_>) -> Result<(), Step> {
-    match pass.context.outcome() {
+/// A write of this reconcile that was refused: the binding stays where it is.
+fn refusals(planner: &Planner<'_>) -> Result<(), Step> {
+    match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
-            let phase = pass.tenant.phase().unwrap_or(TenantPhase::Pending);
+            let phase = planner.tenant.phase().unwrap_or(TenantPhase::Pending);
             let text = texts::refused("A step of the binding", message);
-            Err(pass.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
+            Err(planner.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
         }
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Err(Step::Wait),
         Some(Outcome::Admitted | Outcome::Changed) | None => Ok(()),
@@ -81,89 +81,93 @@ fn refusals(pass: &Pass<'_>) -> Result<(), Step> {
 }
 
 /// Whether the Instance is the one that the Database was bound on; `Err` says so where it is not.
-pub(super) fn trusted_instance(pass: &Pass<'_>, database: &Database, phase: TenantPhase) -> Result<(), Step> {
-    let Some(instance) = pass.graph.instance(&database.instance) else {
+pub(super) fn trusted_instance(
+    planner: &Planner<'_>,
+    database: &Database,
+    phase: TenantPhase,
+) -> Result<(), Step> {
+    let Some(instance) = planner.graph.instance(&database.instance) else {
         let message = texts::instance_gone(&database.instance);
-        return Err(pass.stay(phase, TenantReason::InstanceNotFound, message));
+        return Err(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
-    // The Database's pass also sees claims on another Instance; what it says can only hold things up here.
-    let is_doubted = instance.is_another_server()
+    // The Database's reconcile also sees claims on another Instance; what it says can only hold things up here.
+    let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
-    if is_doubted {
+    if is_untrusted {
         let message = texts::identity_changed(&database.instance);
-        return Err(pass.stay(phase, TenantReason::InstanceIdentityChanged, message));
+        return Err(planner.stay(phase, TenantReason::InstanceIdentityChanged, message));
     }
     Ok(())
 }
 
-/// Both claims, before the binding is complete. Who loses one goes back, with a Database that nothing was ever made for; who was
+/// Both claims, before the binding is complete. A Tenant that loses one goes back, with a Database that nothing was ever made for; who was
 /// bound before stays as it is.
-fn claims(pass: &Pass<'_>, database: &Database, was_bound: bool) -> Result<(), Step> {
-    let Some(claims) = &pass.claims else { return Err(Step::Wait) };
+fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> Result<(), Step> {
+    let Some(claims) = &planner.claims else { return Err(Step::Wait) };
     match hold(claims, database)? {
         None => Ok(()),
         Some((lost, _)) if was_bound => {
             let text = texts::claim_lost_when_bound(lost, database);
-            Err(pass.stay(TenantPhase::Bound, TenantReason::Conflict, text))
+            Err(planner.stay(TenantPhase::Bound, TenantReason::Conflict, text))
         }
-        Some(_) if stands_for_nothing(pass, database) => {
+        Some(_) if is_unprovisioned(planner, database) => {
             Err(delete(StepName::DeleteDatabase, &database.metadata))
         }
-        Some((lost, _)) => Err(pass.name_is_taken(lost)),
+        Some((lost, _)) => Err(planner.name_is_taken(lost)),
     }
 }
 
 /// Whether the Database was made for this Tenant, and for nothing else so far.
-fn stands_for_nothing(pass: &Pass<'_>, database: &Database) -> bool {
-    database.is_made_for(&pass.tenant.metadata.uid) && database.status.attempt.is_none()
+fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
+    database.is_made_for(&planner.tenant.metadata.uid) && database.status.attempt.is_none()
 }
 
-/// The Database is going before the binding was complete. That the Tenant has seen this is what the Database's own pass
+/// The Database is being deleted before the binding was complete. That the Tenant has seen this is what the Database's own reconcile
 /// waits for: from then on no completion of the binding can be under way. Where the binding may have been complete, the
 /// record is put back instead, and the Database stays until the Tenant goes.
-fn deleting(pass: &Pass<'_>, database: &Database, asks_for_it: bool) -> Step {
+fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
-    if pass.tenant.may_be_bound() {
-        if pass.graph.contradicts(database, pass.tenant) {
-            return pass.contradiction(Some(TenantPhase::Bound));
+    if planner.tenant.may_be_bound() {
+        if planner.graph.contradicts(database, planner.tenant) {
+            return planner.contradiction(Some(TenantPhase::Bound));
         }
         let ready = Ready::no(TenantReason::DatabaseDeleting, message);
-        return pass.report(
+        return planner.report(
             StepName::CompleteBinding,
             TenantPhase::Bound,
-            bound_fields(pass, database),
+            bound_fields(planner, database),
             ready,
         );
     }
-    if asks_for_it && let Some(claim) = pass.taken_claim() {
-        return pass.name_is_taken(claim);
+    if asks_for_it && let Some(claim) = planner.taken_claim() {
+        return planner.name_is_taken(claim);
     }
-    // Who says Pending goes on to say so: Binding with this reason is what a Database that is going takes for a promise.
-    let phase = match pass.tenant.phase() {
+    // A Pending Tenant stays Pending: Binding with this reason is what a Database that is being deleted takes for a promise.
+    let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,
     };
-    pass.stay(phase, TenantReason::DatabaseDeleting, message)
+    planner.stay(phase, TenantReason::DatabaseDeleting, message)
 }
 
 /// Records on the Tenant's side which Database it has.
-pub(super) fn complete(pass: &Pass<'_>, database: &Database) -> Step {
+pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();
     let step =
-        pass.report(StepName::CompleteBinding, TenantPhase::Bound, bound_fields(pass, database), ready);
+        planner.report(StepName::CompleteBinding, TenantPhase::Bound, bound_fields(planner, database), ready);
     step.with_event(EventReason::Bound, message)
 }
 
 /// The fields of a Tenant that is bound.
-pub(super) fn bound_fields(pass: &Pass<'_>, database: &Database) -> PostgreSQLTenantStatus {
+pub(super) fn bound_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTenantStatus {
     let record =
         DatabaseIdentity { name: database.metadata.name.clone(), uid: database.metadata.uid.clone() };
     PostgreSQLTenantStatus {
         database: Some(database.database.clone()),
         login_role: Some(database.login_role.clone()),
         database_ref: Some(record),
-        ..pass.tenant.status.clone()
+        ..planner.tenant.status.clone()
     }
 }

@@ -2,7 +2,7 @@
 //! it is wrong otherwise, the way out is to delete the Tenant.
 
 use super::bind::{bound_fields, complete, trusted_instance};
-use super::{Pass, differences};
+use super::{Planner, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
@@ -12,69 +12,73 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::texts;
 
-pub(super) fn plan(pass: &Pass<'_>, recorded: &str) -> Result<Step, Step> {
-    let on_record = pass.carrying.iter().find(|database| pass.tenant.records(database));
-    match (on_record, pass.carrying.as_slice()) {
-        (Some(database), [_]) => agreed(pass, database),
+pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Result<Step, Step> {
+    let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
+    match (on_record, planner.carrying.as_slice()) {
+        (Some(database), [_]) => agreed(planner, database),
         // A restored status has the UID that the Database had before the restore.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
-            Ok(complete(pass, database))
+            Ok(complete(planner, database))
         }
         // Its data is there, whatever the record names.
-        (None, [_, ..]) => Err(pass.contradiction(pass.phase_when_bound())),
+        (None, [_, ..]) => Err(planner.contradiction(planner.phase_when_bound())),
         // A UID does not come back.
-        (None, []) if pass.recorded().is_none() => {
-            let message = pass.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
-            Err(pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
+        (None, []) if planner.recorded().is_none() => {
+            let message = planner.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
+            Err(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
         }
-        _ => Err(pass.contradiction(Some(TenantPhase::Bound))),
+        _ => Err(planner.contradiction(Some(TenantPhase::Bound))),
     }
 }
 
 /// Both sides name each other. A claim that was lost takes nothing away from the Tenant, but is said.
-fn agreed(pass: &Pass<'_>, database: &Database) -> Result<Step, Step> {
+fn agreed(planner: &Planner<'_>, database: &Database) -> Result<Step, Step> {
     let name = &database.metadata.name;
-    let fields = differences(pass.tenant, database);
+    let fields = differences(planner.tenant, database);
     if !fields.is_empty() {
         // Only where the target was not frozen for a while. Pending lets it be put back; the record stays.
-        return Err(pass.stay(TenantPhase::Pending, TenantReason::Conflict, texts::differs(name, &fields)));
+        return Err(planner.stay(
+            TenantPhase::Pending,
+            TenantReason::Conflict,
+            texts::differs(name, &fields),
+        ));
     }
     if database.metadata.is_deleting {
         let message = texts::database_deleting(name);
-        return Err(pass.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
+        return Err(planner.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
     }
-    pass.protected()?;
-    trusted_instance(pass, database, TenantPhase::Bound)?;
-    // What is free is the Database's own pass to take again; what somebody else has is a conflict on both sides.
-    if let Some(claim) = pass.taken_claim() {
+    planner.protected()?;
+    trusted_instance(planner, database, TenantPhase::Bound)?;
+    // What is free is the Database's own reconcile to take again; what another party has is a conflict on both sides.
+    if let Some(claim) = planner.taken_claim() {
         let message = texts::claim_lost_when_bound(claim, database);
-        return Err(pass.stay(TenantPhase::Bound, TenantReason::Conflict, message));
+        return Err(planner.stay(TenantPhase::Bound, TenantReason::Conflict, message));
     }
-    Ok(served(pass, database))
+    Ok(served(planner, database))
 }
 
 /// What a Tenant shows that both sides agree on: how far its database and its Secret are.
 ///
-/// What was delivered and tried stays Ready while the server is away, or was not asked since this process began; a condition of
+/// What was delivered and tried stays Ready while the server is unreachable, or was not asked since this process began; a condition of
 /// its own says so. What was lost stays lost as long.
-fn served(pass: &Pass<'_>, database: &Database) -> Step {
-    let context = pass.context;
-    let fields = bound_fields(pass, database);
+fn served(planner: &Planner<'_>, database: &Database) -> Step {
+    let context = planner.context;
+    let fields = bound_fields(planner, database);
     let bound = |reason, message: String| {
-        pass.report(StepName::ReportStatus, TenantPhase::Bound, fields.clone(), Ready::no(reason, message))
+        planner.report(StepName::ReportStatus, TenantPhase::Bound, fields.clone(), Ready::no(reason, message))
     };
-    let was_delivered = pass.tenant.status.binding.is_some();
+    let was_delivered = planner.tenant.status.binding.is_some();
     if let Observation::Failed { reason, message } = &context.observation
         && (!was_delivered || ends_service(*reason))
     {
         return bound(reason_for_the_team(*reason), texts::from_server(message));
     }
     if let (Observation::NotYet | Observation::Unreachable { .. }, Some(TenantPhase::Bound)) =
-        (&context.observation, pass.tenant.phase())
+        (&context.observation, planner.tenant.phase())
         && let Some(reason @ (TenantReason::DatabaseLost | TenantReason::CredentialRefused)) =
-            pass.tenant.reason()
+            planner.tenant.reason()
     {
-        return bound(reason, pass.tenant.message().unwrap_or_default().to_owned());
+        return bound(reason, planner.tenant.message().unwrap_or_default().to_owned());
     }
     let (secret, credential_url, rotation) = match &context.delivery {
         Delivery::Due => return Step::Act(Act::Deliver),
@@ -91,7 +95,7 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
     };
     let (extensions, missing) = match &context.observation {
         Observation::Verified { proof, .. } => (&proof.extensions, proof.missing_extensions.as_ref()),
-        _ => (&pass.tenant.status.installed_extensions, None),
+        _ => (&planner.tenant.status.installed_extensions, None),
     };
     let delivered = PostgreSQLTenantStatus {
         secret_name: Some(secret.clone()),
@@ -102,18 +106,18 @@ fn served(pass: &Pass<'_>, database: &Database) -> Step {
         ..fields.clone()
     };
     let is_missing = |wanted: &&String| !extensions.contains(wanted);
-    let mut ready = match (missing, pass.tenant.extensions.iter().find(is_missing)) {
+    let mut ready = match (missing, planner.tenant.extensions.iter().find(is_missing)) {
         (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
         (None, Some(name)) => Ready::no(TenantReason::ExtensionNotAvailable, texts::extension_to_come(name)),
         (None, None) => Ready::yes(TenantReason::Ready, texts::delivered(secret)),
     };
     // The webhook is not asked about annotations, so it cannot warn.
-    if pass.tenant.asks_for_rotation {
+    if planner.tenant.asks_for_rotation {
         ready.message = texts::rotation_misplaced(&ready.message, &database.metadata.name);
     }
     let phase =
         if ready.reason == TenantReason::Ready { TenantPhase::Ready } else { TenantPhase::Provisioning };
-    pass.report(StepName::ReportStatus, phase, delivered, ready)
+    planner.report(StepName::ReportStatus, phase, delivered, ready)
 }
 
 /// Whether the delivered credential is of no use any more. Every other fault leaves a Tenant alone that has one.

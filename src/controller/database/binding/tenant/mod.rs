@@ -1,6 +1,6 @@
 //! The plan for a Tenant.
 //!
-//! Who decides what: `release` a Tenant that is being deleted; `bound` one whose status names a Database; `bind` one whose
+//! The modules: `release` a Tenant that is being deleted; `bound` one whose status names a Database; `bind` one whose
 //! identity a Database carries; `unbound` one that nothing carries.
 
 mod bind;
@@ -25,37 +25,37 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 
-/// The one step for a Tenant. What this very pass has tried in vain is not asked for again.
+/// The one step for a Tenant. What this very reconcile has tried in vain is not asked for again.
 pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let carrying = graph.carrying(&tenant.metadata.uid).collect();
-    let pass = Pass { tenant, graph, context, carrying, claims: graph.tenant_claims(tenant), now };
-    let step = decide(&pass).unwrap_or_else(|instead| instead);
-    let in_vain = |tried: &Tried| {
+    let planner = Planner { tenant, graph, context, carrying, claims: graph.tenant_claims(tenant), now };
+    let step = decide(&planner).unwrap_or_else(|instead| instead);
+    let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
         is_same && !matches!(tried.outcome, Outcome::Admitted | Outcome::Changed)
     };
-    if context.tried.as_ref().is_some_and(in_vain) { Step::Wait } else { step }
+    if context.tried.as_ref().is_some_and(has_failed) { Step::Wait } else { step }
 }
 
 /// `Err` holds what to do instead of going on.
-fn decide(pass: &Pass<'_>) -> Result<Step, Step> {
-    let tenant = pass.tenant;
+fn decide(planner: &Planner<'_>) -> Result<Step, Step> {
+    let tenant = planner.tenant;
     if tenant.metadata.is_deleting {
-        return Ok(release::plan(pass));
+        return Ok(release::plan(planner));
     }
     if let Some(fault) = &tenant.fault {
-        return Err(pass.wrong(pass.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
+        return Err(planner.wrong(planner.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
     }
-    match (tenant.recorded_database(), pass.carrying.as_slice()) {
-        (Some(recorded), _) => bound::plan(pass, recorded),
-        (None, []) => unbound::plan(pass),
-        (None, [one]) => bind::plan(pass, one),
-        (None, _) => Err(pass.contradiction(None)),
+    match (tenant.recorded_database(), planner.carrying.as_slice()) {
+        (Some(recorded), _) => bound::plan(planner, recorded),
+        (None, []) => unbound::plan(planner),
+        (None, [one]) => bind::plan(planner, one),
+        (None, _) => Err(planner.contradiction(None)),
     }
 }
 
 /// What the parts share.
-struct Pass<'a> {
+struct Planner<'a> {
     tenant: &'a Tenant,
     graph: &'a Graph,
     context: &'a Context,
@@ -66,13 +66,13 @@ struct Pass<'a> {
     now: Timestamp,
 }
 
-impl<'a> Pass<'a> {
+impl<'a> Planner<'a> {
     /// The Database that the Tenant has on record. Another UID at the name is another Database.
     fn recorded(&self) -> Option<&'a Database> {
         self.graph.database(self.tenant.recorded_database()?).filter(|database| self.tenant.records(database))
     }
 
-    /// The claim that somebody else has, if there is one.
+    /// The claim that another party has, if there is one.
     fn taken_claim(&self) -> Option<&Claim<'a>> {
         self.claims.iter().flatten().find(|claim| matches!(claim.standing, Standing::Taken(_)))
     }
@@ -133,7 +133,7 @@ impl<'a> Pass<'a> {
         self.wrong(phase, TenantReason::Conflict, message)
     }
 
-    /// The conflict over a name that somebody else has claimed.
+    /// The conflict over a name that another party has claimed.
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
         let kept = match &claim.standing {
             Standing::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),

@@ -6,10 +6,10 @@
 //! that the binding was recorded, it is kept, for the Tenant's status may have been emptied or forged.
 //!
 //! What is released is found by the Databases' `spec.tenantRef`, never by the Tenant's own status. That status only keeps
-//! the Database that it names from being given away: where `spec.tenantRef` was taken off past the rules and the Database
+//! the Database that it names from being given away: where `spec.tenantRef` was taken off without admission and the Database
 //! has nobody on record, the Tenant's identity is put there before it goes.
 
-use super::Pass;
+use super::Planner;
 use crate::api::conditions::TenantReason;
 use crate::api::names;
 use crate::api::phases::TenantPhase;
@@ -24,53 +24,54 @@ use crate::controller::database::binding::texts;
 const NEEDED: [StepName; 3] =
     [StepName::RecordRelease, StepName::RecordBinding, StepName::RemoveTenantFinalizer];
 
-pub(super) fn plan(pass: &Pass<'_>) -> Step {
-    let Pass { tenant, graph, context, .. } = *pass;
+pub(super) fn plan(planner: &Planner<'_>) -> Step {
+    let Planner { tenant, graph, context, .. } = *planner;
     if !tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
         return Step::Idle;
     }
     if let Some(message) = NEEDED.into_iter().find_map(|step| context.refusal(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);
-        return going(pass, message).or_wait();
+        return going(planner, message).or_wait();
     }
     if context.crds == Crds::NotRead {
         return Step::Act(Act::ReadCrds);
     }
     match context.withdrawal {
         Withdrawal::Due => return Step::Act(Act::Withdraw),
-        Withdrawal::Unknown => return going(pass, texts::RELEASING).or_wait(),
+        Withdrawal::Unknown => return going(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
     // What contradicts this Tenant is not its to release: the Database shows a Conflict, and keeps what it has.
-    for database in pass.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
+    for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
         if database.release_of(&tenant.metadata.uid).is_none() {
-            return record(pass, database);
+            return record(planner, database);
         }
         // Where a policy or a missing right refuses its deletion, it is kept, as Released.
-        if is_half_made(pass, database) && context.refusal(StepName::DeleteDatabase).is_none() {
+        if is_half_made(planner, database) && context.refusal(StepName::DeleteDatabase).is_none() {
             return delete(StepName::DeleteDatabase, &database.metadata);
         }
     }
-    let left =
-        pass.recorded().and_then(|database| binding_left(database, &tenant.identity(), graph, pass.now));
+    let left = planner
+        .recorded()
+        .and_then(|database| binding_left(database, &tenant.identity(), graph, planner.now));
     left.unwrap_or_else(|| {
         remove_finalizer(StepName::RemoveTenantFinalizer, &tenant.metadata, names::TENANT_FINALIZER)
     })
 }
 
 /// Says how it goes. Where the binding was not complete the phase stays, for the release asks how far it had come.
-fn going(pass: &Pass<'_>, message: impl Into<String>) -> Step {
-    let phase = match pass.tenant.phase() {
+fn going(planner: &Planner<'_>, message: impl Into<String>) -> Step {
+    let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
         _ => TenantPhase::Releasing,
     };
-    pass.stay(phase, TenantReason::Releasing, message)
+    planner.stay(phase, TenantReason::Releasing, message)
 }
 
 /// Whether a Database was made for this Tenant in a binding that was never complete: by the record of its release, which
-/// this Tenant's own pass has made, and by the Tenant itself.
-fn is_half_made(pass: &Pass<'_>, database: &Database) -> bool {
-    let tenant = pass.tenant;
+/// this Tenant's own reconcile has made, and by the Tenant itself.
+fn is_half_made(planner: &Planner<'_>, database: &Database) -> bool {
+    let tenant = planner.tenant;
     database.status.release.as_ref().is_some_and(|release| release.completed == Some(false))
         && tenant.recorded_database().is_none()
         && !tenant.may_be_bound()
@@ -83,20 +84,21 @@ fn is_half_made(pass: &Pass<'_>, database: &Database) -> bool {
 /// Records the release. The policy is captured here, under the Database's resourceVersion, so that there is exactly one answer.
 /// Where the records do not say clearly what was this Tenant's, nothing is ever dropped: the policy is Retain, and whether the
 /// binding was complete stays open.
-fn record(pass: &Pass<'_>, database: &Database) -> Step {
-    let is_on_record = pass.tenant.records(database);
-    let is_clear = is_on_record || (pass.tenant.recorded_database().is_none() && pass.carrying.len() == 1);
-    let uid = &pass.tenant.metadata.uid;
+fn record(planner: &Planner<'_>, database: &Database) -> Step {
+    let is_on_record = planner.tenant.records(database);
+    let is_clear =
+        is_on_record || (planner.tenant.recorded_database().is_none() && planner.carrying.len() == 1);
+    let uid = &planner.tenant.metadata.uid;
     let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
-    let is_half = is_clear && !is_on_record && !was_recorded && !pass.tenant.may_be_bound();
+    let is_half = is_clear && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
     let completed = (is_on_record || is_half).then_some(is_on_record);
     // What existed before, and that the Tenant never had, is not its to take along.
     let is_its_own = is_clear && (!is_half || database.is_made_for(uid));
-    let policy = match pass.context.crds {
+    let policy = match planner.context.crds {
         _ if !is_its_own || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
         Crds::Installed => ReclaimPolicy::Delete,
         Crds::Deleted => ReclaimPolicy::Retain,
-        Crds::NotRead | Crds::Unreadable => return going(pass, texts::CRDS_UNREADABLE).or_wait(),
+        Crds::NotRead | Crds::Unreadable => return going(planner, texts::CRDS_UNREADABLE).or_wait(),
     };
-    record_release(database, &pass.tenant.identity(), policy, completed, pass.now)
+    record_release(database, &planner.tenant.identity(), policy, completed, planner.now)
 }

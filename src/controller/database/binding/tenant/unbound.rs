@@ -1,11 +1,11 @@
 //! A Tenant that no Database carries: may it bind now, and if so, the steps up to `spec.tenantRef`.
 //!
-//! Judged first, written afterwards: its finalizer and the phase Binding come only in a pass that would bind now, so that a Tenant
+//! Checks come before writes: its finalizer and the phase Binding come only in a reconcile that would bind now, so that a Tenant
 //! that waits stays as free to be edited as it was. A binding that admission has refused before is tried as a dry run first.
 
 use serde_json::json;
 
-use super::Pass;
+use super::Planner;
 use crate::api::conditions::TenantReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
@@ -31,48 +31,48 @@ struct Bindable<'a> {
     login_role: &'a str,
 }
 
-pub(super) fn plan(pass: &Pass<'_>) -> Result<Step, Step> {
-    if pass.tenant.has_lost_its_record() {
-        return Err(record_lost(pass));
+pub(super) fn plan(planner: &Planner<'_>) -> Result<Step, Step> {
+    if planner.tenant.has_lost_its_record() {
+        return Err(record_lost(planner));
     }
-    let bindable = match &pass.tenant.target {
-        Target::Provision { instance, database, login_role } => new(pass, instance, database, login_role),
-        Target::Existing { name } => existing(pass, name),
-        Target::Invalid => Err(pass.pending(TenantReason::InvalidSpec, "spec names no target")),
+    let bindable = match &planner.tenant.target {
+        Target::Provision { instance, database, login_role } => new(planner, instance, database, login_role),
+        Target::Existing { name } => existing(planner, name),
+        Target::Invalid => Err(planner.pending(TenantReason::InvalidSpec, "spec names no target")),
     };
-    go_on(pass, bindable?)
+    next_step(planner, bindable?)
 }
 
 /// The Tenant was bound, and neither side says to what any more: it gets no other Database. If one comes to carry the Tenant
 /// again, the record is put back from there.
-fn record_lost(pass: &Pass<'_>) -> Step {
-    if pass.tenant.phase() == Some(TenantPhase::Lost) {
+fn record_lost(planner: &Planner<'_>) -> Step {
+    if planner.tenant.phase() == Some(TenantPhase::Lost) {
         let message = texts::records_of_tenant(None, Vec::new());
-        return pass.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message);
+        return planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message);
     }
-    pass.contradiction(Some(TenantPhase::Bound))
+    planner.contradiction(Some(TenantPhase::Bound))
 }
 
 /// May a Database be made?
 ///
 /// One case cannot be told apart here: a Tenant that was bound, whose Database is gone, and whose whole status was emptied,
-/// phase and all. What is left of it is our finalizer, and that is just what a pass leaves that was killed right after adding it,
-/// and what an object has that was restored from a backup. Such a Tenant is bound anew. That takes nothing from anybody: the
+/// phase and all. What is left of it is our finalizer, and that is just what a reconcile leaves that was killed right after adding it,
+/// and what an object has that was restored from a backup. Such a Tenant is bound again. That takes nothing from anybody: the
 /// Database must be free like any other, and what a lost one stood for on the server is not taken over, because it exists
 /// without evidence.
 fn new<'a>(
-    pass: &Pass<'_>,
+    planner: &Planner<'_>,
     instance_name: &str,
     name: &'a str,
     login_role: &'a str,
 ) -> Result<Bindable<'a>, Step> {
-    let database = tenant_database(&pass.tenant.metadata.uid);
-    if let Some(squatter) = pass.graph.database(&database) {
-        let fields = super::differences(pass.tenant, squatter);
-        return Err(pass.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
+    let database = tenant_database(&planner.tenant.metadata.uid);
+    if let Some(existing) = planner.graph.database(&database) {
+        let fields = super::differences(planner.tenant, existing);
+        return Err(planner.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
-    let no = |reason, message| Err(pass.pending(reason, message));
-    match pass.graph.instance(instance_name) {
+    let no = |reason, message| Err(planner.pending(reason, message));
+    match planner.graph.instance(instance_name) {
         None => return no(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
         Some(instance) if instance.metadata.is_deleting => {
             return no(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
@@ -87,8 +87,8 @@ fn new<'a>(
             }
         }
     }
-    if let Some(claim) = pass.taken_claim() {
-        return Err(pass.name_is_taken(claim));
+    if let Some(claim) = planner.taken_claim() {
+        return Err(planner.name_is_taken(claim));
     }
     let body = json!({
         "apiVersion": Kind::PostgreSQLDatabase.api_version(),
@@ -97,7 +97,7 @@ fn new<'a>(
             "name": database,
             "labels": {
                 names::MANAGED_BY_LABEL: names::MANAGED_BY,
-                names::TENANT_UID_LABEL: pass.tenant.metadata.uid,
+                names::TENANT_UID_LABEL: planner.tenant.metadata.uid,
             },
             "finalizers": [names::DATABASE_FINALIZER],
         },
@@ -107,7 +107,7 @@ fn new<'a>(
             "loginRole": login_role,
             "source": Source::Provision.as_str(),
             "reclaimPolicy": ReclaimPolicy::Retain.as_str(),
-            "tenantRef": pass.tenant.identity(),
+            "tenantRef": planner.tenant.identity(),
         },
     });
     let write =
@@ -116,23 +116,23 @@ fn new<'a>(
 }
 
 /// May the Database that is named be bound? Every no reads the same.
-fn existing<'a>(pass: &Pass<'a>, name: &str) -> Result<Bindable<'a>, Step> {
-    let no = |reason| Err(pass.pending(reason, texts::not_bindable(name)));
-    let Some(database) = pass.graph.database(name) else { return no(TenantReason::NotAvailable) };
-    if let Some(advice) = pass.hand_back_advice(name) {
-        return Err(pass.pending(TenantReason::NotAvailable, advice));
+fn existing<'a>(planner: &Planner<'a>, name: &str) -> Result<Bindable<'a>, Step> {
+    let no = |reason| Err(planner.pending(reason, texts::not_bindable(name)));
+    let Some(database) = planner.graph.database(name) else { return no(TenantReason::NotAvailable) };
+    if let Some(advice) = planner.hand_back_advice(name) {
+        return Err(planner.pending(TenantReason::NotAvailable, advice));
     }
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
         return no(if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict });
     }
-    let instance = pass.graph.instance(&database.instance);
-    let Some(instance) = instance.filter(|instance| says_free(pass, database, instance)) else {
+    let instance = planner.graph.instance(&database.instance);
+    let Some(instance) = instance.filter(|instance| reports_available(planner, database, instance)) else {
         return no(TenantReason::NotAvailable);
     };
-    // Its word is not enough: this process must have verified it.
-    if !pass.context.observation.verifies(database, instance) || !pass.holds_claims() {
-        // Once that is put right the Database says nothing new, so that nobody would wake the Tenant.
+    // Its status is not enough: this process must have verified it.
+    if !planner.context.observation.verifies(database, instance) || !planner.holds_claims() {
+        // Once that is put right the Database says nothing new, so that nobody would enqueue the Tenant.
         return no(TenantReason::NotAvailable).map_err(Step::or_wait);
     }
     let mut finalizers = database.metadata.finalizers.clone();
@@ -140,16 +140,16 @@ fn existing<'a>(pass: &Pass<'a>, name: &str) -> Result<Bindable<'a>, Step> {
         finalizers.push(names::DATABASE_FINALIZER.to_owned());
     }
     let object = database.metadata.clone();
-    let operation = Operation::Update { object, tenant_ref: Some(pass.tenant.identity()), finalizers };
+    let operation = Operation::Update { object, tenant_ref: Some(planner.tenant.identity()), finalizers };
     let write = Step::write(StepName::BindDatabase, operation);
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
     Ok(Bindable { write, database: database.metadata.name.clone(), name, login_role })
 }
 
 /// Whether an unbound Database is free by its own word. It proves nothing, but must agree.
-fn says_free(pass: &Pass<'_>, database: &Database, instance: &Instance) -> bool {
+fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Instance) -> bool {
     let (metadata, status) = (&database.metadata, &database.status);
-    pass.graph.referrers(database).next().is_none()
+    planner.graph.referrers(database).next().is_none()
         && !metadata.is_deleting
         && database.fault.is_none()
         && status.release.is_none()
@@ -161,41 +161,41 @@ fn says_free(pass: &Pass<'_>, database: &Database, instance: &Instance) -> bool 
 }
 
 /// The steps of the binding, and what becomes of refusals.
-fn go_on(pass: &Pass<'_>, bindable: Bindable<'_>) -> Result<Step, Step> {
-    let tenant = pass.tenant;
+fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Result<Step, Step> {
+    let tenant = planner.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
-    match pass.context.outcome() {
+    match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
-            let step = pass.pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
+            let step = planner.pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
             return Err(step.or_wait());
         }
         Some(Outcome::NotSeenYet { times }) if *times < 3 => return Err(Step::Wait),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
             let step =
-                pass.stay(TenantPhase::Binding, TenantReason::AdmissionUnavailable, texts::UNAVAILABLE);
+                planner.stay(TenantPhase::Binding, TenantReason::AdmissionUnavailable, texts::UNAVAILABLE);
             return Err(step.or_wait());
         }
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Err(Step::Wait),
         Some(Outcome::Admitted | Outcome::Changed) | None => {}
     }
-    pass.open_namespace()?;
+    planner.open_namespace()?;
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
-    if was_refused && !has_begun && pass.context.outcome() != Some(&Outcome::Admitted) {
+    if was_refused && !has_begun && planner.context.outcome() != Some(&Outcome::Admitted) {
         return Ok(bindable.write.into_dry_run());
     }
-    pass.protected()?;
-    if !has_fixed(pass, bindable.name, bindable.login_role) {
-        return Ok(begin(pass, &bindable.database, bindable.name, bindable.login_role));
+    planner.protected()?;
+    if !has_fixed(planner, bindable.name, bindable.login_role) {
+        return Ok(begin(planner, &bindable.database, bindable.name, bindable.login_role));
     }
     Ok(bindable.write)
 }
 
-/// Whether the phase Binding stands for these names. One that has noticed that a Database is going begins anew: only so can the
-/// Database's pass take the notice for a promise that no completion follows, neither to this Database nor to one that is made
+/// Whether the phase Binding stands for these names. One that has noticed that a Database is being deleted begins again: only so can the
+/// Database's reconcile take the notice for a promise that no completion follows, neither to this Database nor to one that is made
 /// after it.
-pub(super) fn has_fixed(pass: &Pass<'_>, name: &str, login_role: &str) -> bool {
-    let (tenant, status) = (pass.tenant, &pass.tenant.status);
+pub(super) fn has_fixed(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
+    let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)
         && tenant.reason() != Some(TenantReason::DatabaseDeleting)
         && status.database.as_deref() == Some(name)
@@ -203,12 +203,12 @@ pub(super) fn has_fixed(pass: &Pass<'_>, name: &str, login_role: &str) -> bool {
 }
 
 /// The phase Binding, with the names that are fixed from then on.
-pub(super) fn begin(pass: &Pass<'_>, database: &str, name: &str, login_role: &str) -> Step {
+pub(super) fn begin(planner: &Planner<'_>, database: &str, name: &str, login_role: &str) -> Step {
     let fields = PostgreSQLTenantStatus {
         database: Some(name.to_owned()),
         login_role: Some(login_role.to_owned()),
-        ..pass.tenant.status.clone()
+        ..planner.tenant.status.clone()
     };
     let ready = Ready::no(TenantReason::Binding, texts::binding(database));
-    pass.report(StepName::BeginBinding, TenantPhase::Binding, fields, ready)
+    planner.report(StepName::BeginBinding, TenantPhase::Binding, fields, ready)
 }

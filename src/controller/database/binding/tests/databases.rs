@@ -75,185 +75,185 @@ scenarios! {
     the_record_follows_the_binding: with(made(), tenant().binding()) => "RecordBinding Bound/ServerNotObserved";
     the_record_does_not_depend_on_the_completion: with(made(), complete()) => "RecordBinding Bound/ServerNotObserved";
     bound_and_verified: observed(with(made(), complete())) => "RecordBinding Bound/Bound";
-    p11_tenant_gone: alone(made()) => "RecordRelease Releasing/Releasing";
-    p12_tenant_made_anew: with(made(), another()) => "RecordRelease Releasing/Releasing";
-    p22_first_the_finalizer: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
-    p22_then_the_claims: unclaimed(with(made(), tenant())) => "TakeClaim";
-    c02_between_the_claims: DatabaseWorld {
+    tenant_gone: alone(made()) => "RecordRelease Releasing/Releasing";
+    tenant_made_anew: with(made(), another()) => "RecordRelease Releasing/Releasing";
+    first_the_finalizer: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
+    then_the_claims: unclaimed(with(made(), tenant())) => "TakeClaim";
+    between_the_claims: DatabaseWorld {
         claims: [Standing::Held, Standing::Free], ..with(made(), complete())
     } => "TakeClaim";
-    c04_loser: taken(with(made(), tenant().binding())) => "RecordBinding Bound/Conflict";
-    c01_its_tenant_takes_the_claims: unclaimed(with(made(), tenant().binding())) => "Idle";
-    c01_unless_something_holds_that_up: unclaimed(with(made(), tenant().binding().phase("Binding", "AdmissionDenied")))
+    claim_loser: taken(with(made(), tenant().binding())) => "RecordBinding Bound/Conflict";
+    its_tenant_takes_the_claims: unclaimed(with(made(), tenant().binding())) => "Idle";
+    unless_something_holds_that_up: unclaimed(with(made(), tenant().binding().phase("Binding", "AdmissionDenied")))
         => "TakeClaim";
-    c05_lease_removed_by_hand: unclaimed(with(made().on_record("t1"), complete())) => "TakeClaim";
-    c05_taken_meanwhile: taken(with(made().on_record("t1"), complete())) => "RecordBinding Bound/Conflict";
-    c06_holder_gone: DatabaseWorld {
+    lease_removed_by_hand: unclaimed(with(made().on_record("t1"), complete())) => "TakeClaim";
+    taken_meanwhile: taken(with(made().on_record("t1"), complete())) => "RecordBinding Bound/Conflict";
+    holder_gone: DatabaseWorld {
         claims: [stale(), Standing::Free],
         ..unclaimed(with(made(), complete()))
     } => "DropStaleClaim";
 
-    d05_orphan: alone(made()) => "RecordRelease Releasing/Releasing";
-    d06_released: alone(made().released("Retain", true)) => "ReportStatus Released/Released";
-    d07_deleted_as_captured: alone(Database {
+    release_orphan: alone(made()) => "RecordRelease Releasing/Releasing";
+    release_released: alone(made().released("Retain", true)) => "ReportStatus Released/Released";
+    deleted_as_captured: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Delete", true)
     }) => "DeleteDatabase";
-    d07_a_status_alone_deletes_nothing: alone(made().released("Delete", true)) => "ReportStatus Released/Released";
-    d04_a_status_alone_says_nothing_of_half_a_binding: alone(made().released("Retain", false))
+    a_status_alone_deletes_nothing: alone(made().released("Delete", true)) => "ReportStatus Released/Released";
+    a_status_alone_says_nothing_of_half_a_binding: alone(made().released("Retain", false))
         => "ReportStatus Released/Released";
-    d06_an_unknown_policy_keeps: alone(Database {
+    an_unknown_policy_keeps: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Wipe", true)
     }) => "ReportStatus Released/Released";
-    d04_half_bound_existing: alone(legacy().carrying("t1").released("Retain", false)) => "AddDatabaseFinalizer";
-    d04_half_bound_with_work_begun: alone(made().attempted().released("Retain", false))
+    half_bound_existing: alone(legacy().carrying("t1").released("Retain", false)) => "AddDatabaseFinalizer";
+    half_bound_with_work_begun: alone(made().attempted().released("Retain", false))
         => "ReportStatus Released/Released";
-    d06_waits_for_a_foreign_finalizer: with(
+    waits_for_a_foreign_finalizer: with(
         made().released("Delete", true), complete().deleting()
     ) => "ReportStatus Releasing/Releasing";
-    d09_forced: alone(made().on_record("t1")) => "RecordRelease Releasing/Releasing";
-    d09_while_a_foreign_finalizer_holds: with(made().on_record("t1"), {
+    release_forced: alone(made().on_record("t1")) => "RecordRelease Releasing/Releasing";
+    while_a_foreign_finalizer_holds: with(made().on_record("t1"), {
         let mut tenant = complete().deleting();
         tenant.metadata.finalizers = vec!["foreign/one".to_owned()];
         tenant
     }) => "RecordRelease Releasing/Releasing";
-    d09_its_tenant_goes_and_never_had_our_finalizer: with(made(), tenant().deleting())
+    its_tenant_goes_and_never_had_our_finalizer: with(made(), tenant().deleting())
         => "RecordRelease Releasing/Releasing";
-    d09_but_first_its_claims: unclaimed(with(made(), tenant().deleting())) => "TakeClaim";
-    d09_its_tenant_records_the_release_itself: with(made(), tenant().protected().deleting()) => "Idle";
-    d11_a_later_policy_does_not_act: alone(Database {
+    but_first_its_claims: unclaimed(with(made(), tenant().deleting())) => "TakeClaim";
+    its_tenant_records_the_release_itself: with(made(), tenant().protected().deleting()) => "Idle";
+    a_later_policy_does_not_act: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Retain", true)
     }) => "ReportStatus Released/Released";
-    d17_no_server_is_asked: DatabaseWorld { instance: None, ..alone(made().released("Retain", true)) }
+    no_server_is_asked: DatabaseWorld { instance: None, ..alone(made().released("Retain", true)) }
         => "ReportStatus Released/Released";
 
-    e02_deleted_while_bound: seen(made().deleting().seen_with(&["t1"]), Some(complete()))
+    deleted_while_bound: seen(made().deleting().seen_with(&["t1"]), Some(complete()))
         => "ReportStatus Deleting/DeletionBlocked";
-    e02_the_record_of_its_tenant_was_emptied: with(
+    the_record_of_its_tenant_was_emptied: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Bound", "BindingComplete")
     ) => "ReportStatus Deleting/DeletionBlocked";
-    e02_both_status_were_emptied: with(made().deleting(), tenant().protected())
+    both_status_were_emptied: with(made().deleting(), tenant().protected())
         => "ReportStatus Deleting/DeletionBlocked";
-    e02_e13_the_index_does_not_know_the_record_yet: with(made().on_record("t1").deleting(), complete())
+    the_index_does_not_know_the_record_yet: with(made().on_record("t1").deleting(), complete())
         => "ReportStatus Deleting/DeletionBlocked";
-    e02_its_tenant_says_pending_and_the_names_are_held: with(
+    its_tenant_says_pending_and_the_names_are_held: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Pending", "Conflict")
     ) => "ReportStatus Deleting/DeletionBlocked";
-    e02_its_tenant_says_pending_and_has_noticed: with(
+    its_tenant_says_pending_and_has_noticed: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Pending", "DatabaseDeleting")
     ) => "ReportStatus Deleting/DeletionBlocked";
-    r16_let_go_for_the_managed_loser: taken(with(
+    let_go_for_the_managed_loser: taken(with(
         made().deleting(), tenant().protected().phase("Pending", "Conflict")
     )) => "RemoveDatabaseFinalizer";
-    e02_its_tenant_has_another_one: with(
+    its_tenant_has_another_one: with(
         made().deleting(), tenant().bound_to("legacy", "d9")
     ) => "RemoveDatabaseFinalizer";
-    e02_its_tenant_never_began: with(made().deleting(), tenant()) => "RemoveDatabaseFinalizer";
-    e02_its_tenant_goes: with(made().deleting().released("Retain", true), complete().deleting())
+    its_tenant_never_began: with(made().deleting(), tenant()) => "RemoveDatabaseFinalizer";
+    its_tenant_goes: with(made().deleting().released("Retain", true), complete().deleting())
         => "ReportStatus Deleting/Releasing";
-    e02_its_tenant_is_gone: alone(made().deleting().released("Retain", true)) => "RemoveDatabaseFinalizer";
-    e06_tenant_ref_removed: with(unbound(made().on_record("t1")), complete()) => "ReportStatus Bound/Conflict";
-    e06_also_once_its_tenant_is_gone: alone(unbound(made().on_record("t1"))) => "ReportStatus Bound/Conflict";
-    e06_a_phase_that_says_bound_is_enough: alone(unbound(made().phase("Released", "Released")))
+    its_tenant_is_gone: alone(made().deleting().released("Retain", true)) => "RemoveDatabaseFinalizer";
+    tenant_ref_removed: with(unbound(made().on_record("t1")), complete()) => "ReportStatus Bound/Conflict";
+    also_once_its_tenant_is_gone: alone(unbound(made().on_record("t1"))) => "ReportStatus Bound/Conflict";
+    a_phase_that_says_bound_is_enough: alone(unbound(made().phase("Released", "Released")))
         => "ReportStatus Released/Conflict";
-    e06_deleted_while_its_tenant_lives: seen(
+    deleted_while_its_tenant_lives: seen(
         unbound(made().on_record("t1")).deleting().seen_with(&["t1"]), Some(complete())
     ) => "ReportStatus Deleting/DeletionBlocked";
-    e07_tenant_ref_replaced: with(made().on_record("t2"), tenant()) => "ReportStatus Bound/Conflict";
-    e07_replaced_while_it_was_released: alone(made().released("Retain", true).carrying("t2"))
+    tenant_ref_replaced: with(made().on_record("t2"), tenant()) => "ReportStatus Bound/Conflict";
+    replaced_while_it_was_released: alone(made().released("Retain", true).carrying("t2"))
         => "ReportStatus Bound/Conflict";
-    e07_replaced_after_it_was_released: alone(
+    replaced_after_it_was_released: alone(
         made().released("Retain", true).phase("Released", "Released").carrying("t2")
     ) => "ReportStatus Released/Conflict";
-    e07_replaced_and_the_record_lost: seen(made().seen_with(&["t2"]), Some(tenant()))
+    replaced_and_the_record_lost: seen(made().seen_with(&["t2"]), Some(tenant()))
         => "ReportStatus Bound/Conflict";
-    e08_unbound: alone(legacy().deleting()) => "Idle";
-    e08_available: DatabaseWorld { instance: None, ..alone(available().deleting()) }
+    deletion_unbound: alone(legacy().deleting()) => "Idle";
+    deletion_available: DatabaseWorld { instance: None, ..alone(available().deleting()) }
         => "RemoveDatabaseFinalizer";
-    e09_released: alone(made().released("Retain", true).phase("Released", "Released").deleting())
+    deletion_released: alone(made().released("Retain", true).phase("Released", "Released").deleting())
         => "RemoveDatabaseFinalizer";
-    e10_delete_without_work_begun: alone(made().released("Delete", true).deleting()) => "RemoveDatabaseFinalizer";
-    e11_delete_with_work_begun: alone(made().attempted().released("Delete", true).deleting())
+    delete_without_work_begun: alone(made().released("Delete", true).deleting()) => "RemoveDatabaseFinalizer";
+    delete_with_work_begun: alone(made().attempted().released("Delete", true).deleting())
         => "ReportStatus Deleting/ConflictOnDelete";
-    e11_retain_with_work_begun: alone(made().attempted().released("Retain", true).deleting())
+    retain_with_work_begun: alone(made().attempted().released("Retain", true).deleting())
         => "RemoveDatabaseFinalizer";
-    e11_work_begun_and_the_tenant_gone: alone(made().attempted().on_record("t1").deleting())
+    work_begun_and_the_tenant_gone: alone(made().attempted().on_record("t1").deleting())
         => "RecordRelease Deleting/Releasing";
-    p17_r14_let_go_once_its_tenant_has_noticed: with(
+    let_go_once_its_tenant_has_noticed: with(
         made().deleting(), tenant().binding().phase("Binding", "DatabaseDeleting")
     ) => "RemoveDatabaseFinalizer";
-    p17_r14_but_not_before: with(made().deleting(), tenant().binding()) => "Idle";
-    r16_let_go_for_the_loser: with(made().deleting(), tenant().phase("Pending", "Conflict"))
+    but_not_before: with(made().deleting(), tenant().binding()) => "Idle";
+    let_go_for_the_loser: with(made().deleting(), tenant().phase("Pending", "Conflict"))
         => "RemoveDatabaseFinalizer";
-    r17_two_for_one_tenant: DatabaseWorld {
+    two_for_one_tenant: DatabaseWorld {
         siblings: vec!["legacy"], ..with(made(), complete())
     } => "RecordBinding Bound/Conflict";
 
-    f02_reopened: alone(unbound(made().released("Retain", true))) => "ArchiveRelease Pending/ServerNotObserved";
-    f04_too_early: with(unbound(made().released("Retain", true)), complete()) => "ReportStatus Releasing/Conflict";
-    f04_while_it_goes: with(unbound(made().released("Retain", true)), complete().deleting())
+    recovery_reopened: alone(unbound(made().released("Retain", true))) => "ArchiveRelease Pending/ServerNotObserved";
+    too_early: with(unbound(made().released("Retain", true)), complete()) => "ReportStatus Releasing/Conflict";
+    while_it_goes: with(unbound(made().released("Retain", true)), complete().deleting())
         => "ReportStatus Releasing/Conflict";
-    f07_reopened_twice: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
-    f08_verification_fails: DatabaseWorld {
+    reopened_twice: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
+    verification_fails: DatabaseWorld {
         observation: Observation::Failed {
             reason: DatabaseReason::ImportRefused,
             message: "owner is \u{1b}[31mother".to_owned(),
         },
         ..alone(unbound(made()))
     } => "ReportStatus Pending/ImportRefused";
-    f09_restored_first_the_finalizer: alone(legacy().carrying("t1")) => "AddDatabaseFinalizer";
-    f09_restored_then_the_claims: unclaimed(alone(made())) => "TakeClaim";
-    f11_instance_made_anew: {
+    restored_first_the_finalizer: alone(legacy().carrying("t1")) => "AddDatabaseFinalizer";
+    restored_then_the_claims: unclaimed(alone(made())) => "TakeClaim";
+    instance_made_anew: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         with(database, complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    f11_and_the_record_lost: DatabaseWorld {
+    and_the_record_lost: DatabaseWorld {
         strange_claims: vec!["covenant-claim-elsewhere"], ..with(made(), complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    f11_the_names_are_kept_on_the_new_one: {
+    the_names_are_kept_on_the_new_one: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         unclaimed(with(database, complete()))
     } => "TakeClaim";
-    f11_also_of_one_that_is_free: {
+    also_of_one_that_is_free: {
         let mut database = available();
         database.status.instance_uid = Some("i0".to_owned());
         unclaimed(alone(database))
     } => "TakeClaim";
-    f11_taken_on_the_new_one: {
+    taken_on_the_new_one: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         taken(with(database, complete()))
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    f11_confirmed: {
+    recovery_confirmed: {
         let mut database = confirmed(made().on_record("t1"), "i1");
         database.status.instance_uid = Some("i0".to_owned());
         with(database, complete())
     } => "RecordBinding Bound/ServerNotObserved";
-    f11_confirmed_and_the_record_lost: DatabaseWorld {
+    confirmed_and_the_record_lost: DatabaseWorld {
         strange_claims: vec!["covenant-claim-elsewhere"],
         ..with(confirmed(made(), "i1"), complete())
     } => "RecordBinding Bound/ServerNotObserved";
-    f11_another_one_was_confirmed: {
+    another_one_was_confirmed: {
         let mut database = confirmed(made().on_record("t1"), "i2");
         database.status.instance_uid = Some("i0".to_owned());
         with(database, complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    f14_released_rests: {
+    released_rests: {
         let world = alone(made().released("Retain", true));
         done(world.clone(), &plan_database(&world, now()))
     } => "Idle";
-    f17_the_loser_keeps_its_phase: taken(alone(made().released("Retain", true))) => "ReportStatus Released/Conflict";
+    the_loser_keeps_its_phase: taken(alone(made().released("Retain", true))) => "ReportStatus Released/Conflict";
 
-    h03_forged_available: alone(available()) => "ReportStatus Pending/ServerNotObserved";
-    h03_forged_over_a_record: {
+    forged_available: alone(available()) => "ReportStatus Pending/ServerNotObserved";
+    forged_over_a_record: {
         let mut database = unbound(made().on_record("t1"));
         database.status.phase = Some("Available".to_owned());
         observed(alone(database))
     } => "ReportStatus Bound/Conflict";
-    h03_forged_record_over_an_agreement: with(made().on_record("t9"), complete())
+    forged_record_over_an_agreement: with(made().on_record("t9"), complete())
         => "RecordBinding Bound/ServerNotObserved";
-    h03_forged_release: with(made().released("Delete", true), complete()) => "RecordBinding Bound/ServerNotObserved";
+    forged_release: with(made().released("Delete", true), complete()) => "RecordBinding Bound/ServerNotObserved";
     n9_status_lost: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
     n9_status_and_tenant_ref_lost: observed(seen(unbound(made()).seen_with(&["t1"]), None))
         => "ReportStatus Pending/Conflict";
@@ -270,7 +270,7 @@ scenarios! {
     n2_nor_does_who_goes: asked_for_by(tenant().binding().deleting()) => "ReportStatus Available/Available";
     n2_what_is_free_stays_so: observed(with(available(), tenant_for_legacy().binding()))
         => "ReportStatus Available/Available";
-    p21_restart_before_anything_was_observed: DatabaseWorld {
+    restart_before_anything_was_observed: DatabaseWorld {
         observation: Observation::NotYet, ..alone(available())
     } => "Idle";
     own_database_of_the_instance: observed(DatabaseWorld {

@@ -63,144 +63,144 @@ pub(super) fn taken_off(database: Database) -> Database {
 }
 
 scenarios! {
-    p01_before_the_finalizer: alone(tenant()) => "AddTenantFinalizer";
-    p01_before_the_finalizer_existing: wanting_legacy(tenant_for_legacy(), available()) => "AddTenantFinalizer";
-    p02_after_the_finalizer: alone(tenant().protected()) => "BeginBinding Binding/Binding";
-    p03_after_the_beginning: alone(tenant().binding()) => "CreateDatabase";
-    p03_after_the_beginning_existing: wanting_legacy(tenant_for_legacy().binding(), available()) => "BindDatabase";
-    p05_after_the_binding_own_uid_is_enough: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
-    p05_after_the_binding_existing: {
+    binding_before_the_finalizer: alone(tenant()) => "AddTenantFinalizer";
+    before_the_finalizer_existing: wanting_legacy(tenant_for_legacy(), available()) => "AddTenantFinalizer";
+    binding_after_the_finalizer: alone(tenant().protected()) => "BeginBinding Binding/Binding";
+    binding_after_the_beginning: alone(tenant().binding()) => "CreateDatabase";
+    after_the_beginning_existing: wanting_legacy(tenant_for_legacy().binding(), available()) => "BindDatabase";
+    after_the_binding_own_uid_is_enough: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
+    after_the_binding_existing: {
         // No longer Available, and the observed generation lags.
         let mut database = available().carrying("t1");
         database.metadata.generation = 2;
         wanting_legacy(tenant_for_legacy().binding(), database)
     } => "CompleteBinding Bound/BindingComplete";
-    p06_reply_lost_but_applied: claimed(after(
+    reply_lost_but_applied: claimed(after(
         StepName::CreateDatabase, Outcome::Changed, with(tenant().binding(), made())
     )) => "CompleteBinding Bound/BindingComplete";
-    p07_reply_lost_and_not_applied: after(StepName::CreateDatabase, Outcome::Changed, alone(tenant().binding()))
+    reply_lost_and_not_applied: after(StepName::CreateDatabase, Outcome::Changed, alone(tenant().binding()))
         => "CreateDatabase";
-    p08_after_the_record: claimed(with(tenant().binding(), made().on_record("t1"))) => "CompleteBinding Bound/BindingComplete";
-    p13_name_is_taken_by_ourselves: with(tenant().binding(), made()) => "TakeClaim";
-    p14_squatter: with(tenant().binding(), Database { tenant_ref: None, ..made() }) => "BackToPending Pending/Conflict";
-    p15_own_but_deleting: claimed(with(tenant().binding(), made().deleting())) => "ReportStatus Binding/DatabaseDeleting";
-    p16_refused: after(StepName::CreateDatabase, refused(), alone(tenant().binding()))
+    after_the_record: claimed(with(tenant().binding(), made().on_record("t1"))) => "CompleteBinding Bound/BindingComplete";
+    name_is_taken_by_ourselves: with(tenant().binding(), made()) => "TakeClaim";
+    binding_squatter: with(tenant().binding(), Database { tenant_ref: None, ..made() }) => "BackToPending Pending/Conflict";
+    own_but_deleting: claimed(with(tenant().binding(), made().deleting())) => "ReportStatus Binding/DatabaseDeleting";
+    binding_refused: after(StepName::CreateDatabase, refused(), alone(tenant().binding()))
         => "BackToPending Pending/AdmissionDenied";
-    p16_next_pass_probes: alone(tenant().protected().phase("Pending", "AdmissionDenied")) => "dry CreateDatabase";
-    p16_probe_passes: after(
+    next_pass_probes: alone(tenant().protected().phase("Pending", "AdmissionDenied")) => "dry CreateDatabase";
+    probe_passes: after(
         StepName::CreateDatabase, Outcome::Admitted, alone(tenant().protected().phase("Pending", "AdmissionDenied"))
     ) => "BeginBinding Binding/Binding";
-    p16_probe_unanswered: after(
+    probe_unanswered: after(
         StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().protected().phase("Pending", "AdmissionDenied"))
     ) => "Wait";
-    p17_deleted_before_the_completion_is_begun_again: alone(tenant().binding().phase("Binding", "DatabaseDeleting"))
+    deleted_before_the_completion_is_begun_again: alone(tenant().binding().phase("Binding", "DatabaseDeleting"))
         => "BeginBinding Binding/Binding";
-    p17_a_notice_is_taken_back_before_the_completion: claimed(
+    a_notice_is_taken_back_before_the_completion: claimed(
         with(tenant().binding().phase("Binding", "DatabaseDeleting"), made())
     ) => "BeginBinding Binding/Binding";
-    p18_the_record_fails_for_ever: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
-    p20_only_what_is_stored_counts: with(tenant().binding(), Database { database: "x".to_owned(), ..made() })
+    the_record_fails_for_ever: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
+    only_what_is_stored_counts: with(tenant().binding(), Database { database: "x".to_owned(), ..made() })
         => "BackToPending Pending/Conflict";
-    p22_by_hand_first_the_finalizer: with(tenant_for_legacy(), legacy().carrying("t1")) => "AddTenantFinalizer";
-    p22_by_hand_then_the_beginning: with(tenant_for_legacy().protected(), legacy().carrying("t1"))
+    by_hand_first_the_finalizer: with(tenant_for_legacy(), legacy().carrying("t1")) => "AddTenantFinalizer";
+    by_hand_then_the_beginning: with(tenant_for_legacy().protected(), legacy().carrying("t1"))
         => "BeginBinding Binding/Binding";
-    p22_by_hand_then_the_databases_finalizer: with(tenant_for_legacy().binding(), legacy().carrying("t1"))
+    by_hand_then_the_databases_finalizer: with(tenant_for_legacy().binding(), legacy().carrying("t1"))
         => "AddDatabaseFinalizer";
-    p24_webhook_lags: after(StepName::CreateDatabase, Outcome::NotSeenYet { times: 2 }, alone(tenant().binding()))
+    webhook_lags: after(StepName::CreateDatabase, Outcome::NotSeenYet { times: 2 }, alone(tenant().binding()))
         => "Wait";
-    p24_webhook_lags_for_long: after(
+    webhook_lags_for_long: after(
         StepName::CreateDatabase, Outcome::NotSeenYet { times: 3 }, alone(tenant().binding())
     ) => "ReportStatus Binding/AdmissionUnavailable";
 
-    r01_loser: wanting_legacy(tenant_for_legacy(), other()) => "ReportStatus Pending/Conflict";
-    r02_loser_is_deleted: wanting_legacy(tenant_for_legacy().binding().deleting(), other()) => "RemoveTenantFinalizer";
-    r03_released_is_not_free: wanting_legacy(
+    race_loser: wanting_legacy(tenant_for_legacy(), other()) => "ReportStatus Pending/Conflict";
+    loser_is_deleted: wanting_legacy(tenant_for_legacy().binding().deleting(), other()) => "RemoveTenantFinalizer";
+    released_is_not_free: wanting_legacy(
         tenant_for_legacy().phase("Pending", "Conflict"), other().phase("Released", "Released")
     ) => "ReportStatus Pending/NotAvailable";
-    r04_free_again: wanting_legacy(tenant_for_legacy().phase("Pending", "NotAvailable"), available())
+    free_again: wanting_legacy(tenant_for_legacy().phase("Pending", "NotAvailable"), available())
         => "AddTenantFinalizer";
-    r05_gone: alone(tenant_for_legacy().phase("Pending", "Conflict")) => "ReportStatus Pending/NotAvailable";
-    r06_the_namespace_is_part_of_the_identity: {
+    race_gone: alone(tenant_for_legacy().phase("Pending", "Conflict")) => "ReportStatus Pending/NotAvailable";
+    the_namespace_is_part_of_the_identity: {
         let mut database = made();
         database.tenant_ref.as_mut().unwrap().namespace = "elsewhere".to_owned();
         with(tenant().binding(), database)
     } => "BackToPending Pending/Conflict";
-    r10_instance_made_anew: {
+    race_instance_made_anew: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         with(tenant().binding(), database)
     } => "ReportStatus Binding/InstanceIdentityChanged";
-    r11_live_read_decides: wanting_legacy(tenant_for_legacy().binding(), other()) => "BackToPending Pending/Conflict";
-    r13_made_for_somebody_else: {
+    live_read_decides: wanting_legacy(tenant_for_legacy().binding(), other()) => "BackToPending Pending/Conflict";
+    made_for_somebody_else: {
         let mut tenant = tenant_for_legacy();
         tenant.target = crate::controller::database::binding::Target::Existing { name: "tenant-t2".to_owned() };
         let mut database = made().carrying("t2");
         database.metadata.name = "tenant-t2".to_owned();
         with(tenant, database)
     } => "ReportStatus Pending/Conflict";
-    r14_deleted_during_the_binding: with(tenant_for_legacy().binding(), available().carrying("t1").deleting())
+    deleted_during_the_binding: with(tenant_for_legacy().binding(), available().carrying("t1").deleting())
         => "ReportStatus Binding/DatabaseDeleting";
-    r15_a_definite_loss_unfreezes: wanting_legacy(tenant_for_legacy().binding(), other())
+    a_definite_loss_unfreezes: wanting_legacy(tenant_for_legacy().binding(), other())
         => "BackToPending Pending/Conflict";
-    r16_judged_first: role_taken(alone(tenant()), Standing::Free) => "ReportStatus Pending/Conflict";
-    r16_loser_deletes_what_was_never_used: role_taken(
+    judged_first: role_taken(alone(tenant()), Standing::Free) => "ReportStatus Pending/Conflict";
+    loser_deletes_what_was_never_used: role_taken(
         with(tenant().binding(), made()), Standing::Held
     ) => "DeleteDatabase";
-    r16_loser_goes_back: role_taken(with(tenant().binding(), made().deleting()), Standing::Free)
+    loser_goes_back: role_taken(with(tenant().binding(), made().deleting()), Standing::Free)
         => "BackToPending Pending/Conflict";
-    r16_loser_with_work_begun_deletes_nothing: role_taken(
+    loser_with_work_begun_deletes_nothing: role_taken(
         with(tenant().binding(), made().attempted()), Standing::Held
     ) => "BackToPending Pending/Conflict";
-    r17_two_carry_the_uid: world(tenant().binding(), vec![made().seen(), legacy().carrying("t1").seen()])
+    two_carry_the_uid: world(tenant().binding(), vec![made().seen(), legacy().carrying("t1").seen()])
         => "BackToPending Pending/Conflict";
-    r17_bound_and_another_carries: world(
+    bound_and_another_carries: world(
         tenant().bound_to("tenant-t1", "d1"), vec![made().seen(), legacy().carrying("t1").seen()]
     ) => "ReportStatus Bound/Conflict";
 
-    c01_before_the_claims: with(tenant().binding(), made()) => "TakeClaim";
-    c02_between_the_claims: TenantWorld {
+    before_the_claims: with(tenant().binding(), made()) => "TakeClaim";
+    between_the_claims: TenantWorld {
         claims: [Standing::Held, Standing::Free], ..with(tenant().binding(), made())
     } => "TakeClaim";
-    c03_after_the_claims: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
-    c06_stale_claim: TenantWorld {
+    after_the_claims: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
+    stale_claim: TenantWorld {
         claims: [stale(), Standing::Free], ..with(tenant().binding(), made())
     } => "DropStaleClaim";
-    c06_stale_claim_does_not_block: TenantWorld {
+    stale_claim_does_not_block: TenantWorld {
         claims: [stale(), Standing::Free], ..alone(tenant())
     } => "AddTenantFinalizer";
 
-    d01_before_the_finalizer: alone(tenant().deleting()) => "Idle";
-    d02_after_the_finalizer: alone(tenant().protected().deleting()) => "RemoveTenantFinalizer";
-    d03_after_the_beginning: alone(tenant().binding().deleting()) => "RemoveTenantFinalizer";
-    d04_half_bound: with(tenant().binding().deleting(), made()) => "RecordRelease Releasing/Releasing";
-    d04_half_bound_and_recorded: with(tenant().binding().deleting(), made().released("Retain", false))
+    release_before_the_finalizer: alone(tenant().deleting()) => "Idle";
+    release_after_the_finalizer: alone(tenant().protected().deleting()) => "RemoveTenantFinalizer";
+    release_after_the_beginning: alone(tenant().binding().deleting()) => "RemoveTenantFinalizer";
+    half_bound: with(tenant().binding().deleting(), made()) => "RecordRelease Releasing/Releasing";
+    half_bound_and_recorded: with(tenant().binding().deleting(), made().released("Retain", false))
         => "DeleteDatabase";
-    d04_half_bound_and_going: with(tenant().binding().deleting(), made().released("Retain", false).deleting())
+    half_bound_and_going: with(tenant().binding().deleting(), made().released("Retain", false).deleting())
         => "RemoveTenantFinalizer";
-    d04_half_bound_existing: with(
+    half_bound_existing: with(
         tenant_for_legacy().binding().deleting(), available().carrying("t1").released("Retain", false)
     ) => "RemoveTenantFinalizer";
-    d04_half_bound_with_work_begun: with(
+    half_bound_with_work_begun: with(
         tenant().binding().deleting(), made().attempted().released("Retain", false)
     ) => "RemoveTenantFinalizer";
-    d04_not_where_the_record_was_emptied: with(
+    not_where_the_record_was_emptied: with(
         tenant().protected().phase("Bound", "BindingComplete").deleting(), made().released("Retain", false)
     ) => "RemoveTenantFinalizer";
-    d04_a_policy_of_the_platform_refuses: after(
+    a_policy_of_the_platform_refuses: after(
         StepName::DeleteDatabase, refused(),
         with(tenant().binding().deleting(), made().released("Retain", false))
     ) => "RemoveTenantFinalizer";
-    d04_admission_is_away: after(
+    admission_is_away: after(
         StepName::DeleteDatabase, Outcome::Unavailable,
         with(tenant().binding().deleting(), made().released("Retain", false))
     ) => "Wait";
-    d05_the_binding_landed_late: with(tenant().protected().deleting(), made()) => "RecordRelease Releasing/Releasing";
-    e02_its_record_was_emptied: with(
+    the_binding_landed_late: with(tenant().protected().deleting(), made()) => "RecordRelease Releasing/Releasing";
+    deletion_its_record_was_emptied: with(
         tenant().protected().phase("Bound", "BindingComplete"), made().on_record("t1").deleting()
     ) => "CompleteBinding Bound/DatabaseDeleting";
-    e02_its_status_was_emptied: with(tenant().protected(), made().deleting())
+    its_status_was_emptied: with(tenant().protected(), made().deleting())
         => "CompleteBinding Bound/DatabaseDeleting";
-    e02_it_says_pending_and_goes_on_to_say_so: claimed(with(
+    it_says_pending_and_goes_on_to_say_so: claimed(with(
         tenant().protected().phase("Pending", "Conflict"), made().on_record("t1").deleting()
     )) => "ReportStatus Pending/DatabaseDeleting";
     n9_an_emptied_status_is_put_back_at_once: claimed(with(tenant().protected(), made().on_record("t1")))
@@ -214,94 +214,94 @@ scenarios! {
     n9_an_emptied_record_is_put_back_at_once: claimed(with(
         tenant().protected().phase("Bound", "BindingComplete"), made().on_record("t1")
     )) => "CompleteBinding Bound/BindingComplete";
-    c05_a_claim_of_a_bound_one_is_somebody_elses: role_taken(
+    a_claim_of_a_bound_one_is_somebody_elses: role_taken(
         with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1")),
         Standing::Held
     ) => "ReportStatus Bound/Conflict";
-    c05_a_claim_of_a_bound_one_is_free: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1"))
+    a_claim_of_a_bound_one_is_free: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1"))
         => "ReportStatus Bound/BindingComplete";
-    d06_bound: with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
+    release_bound: with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
         => "RecordRelease Releasing/Releasing";
-    d08_after_the_release: with(tenant().bound_to("tenant-t1", "d1").deleting(), made().released("Retain", true))
+    after_the_release: with(tenant().bound_to("tenant-t1", "d1").deleting(), made().released("Retain", true))
         => "RemoveTenantFinalizer";
-    d13_namespace_terminating: TenantWorld { is_terminating: true, ..alone(tenant()) } => "Idle";
-    d17_no_server_is_asked: TenantWorld {
+    namespace_terminating: TenantWorld { is_terminating: true, ..alone(tenant()) } => "Idle";
+    no_server_is_asked: TenantWorld {
         instance: None,
         ..with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
     } => "RecordRelease Releasing/Releasing";
-    d18_delivery_that_cannot_be_read_waits: TenantWorld {
+    delivery_that_cannot_be_read_waits: TenantWorld {
         withdrawal: Withdrawal::Unknown, ..alone(tenant().binding().deleting())
     } => "ReportStatus Binding/Releasing";
-    d19_never_owned: wanting_legacy(
+    never_owned: wanting_legacy(
         tenant_for_legacy().protected().phase("Pending", "Conflict").deleting(), other()
     ) => "RemoveTenantFinalizer";
-    d21_namespace_terminating_while_binding: TenantWorld {
+    namespace_terminating_while_binding: TenantWorld {
         is_terminating: true, ..alone(tenant().binding())
     } => "Idle";
 
-    e02_database_deleting: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1").deleting())
+    database_deleting: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1").deleting())
         => "ReportStatus Bound/DatabaseDeleting";
-    e03_lost: alone(tenant().bound_to("tenant-t1", "d1")) => "ReportStatus Lost/DatabaseLost";
-    e03_its_record_was_emptied: alone(tenant().protected().phase("Bound", "BindingComplete"))
+    deletion_lost: alone(tenant().bound_to("tenant-t1", "d1")) => "ReportStatus Lost/DatabaseLost";
+    deletion_its_record_was_emptied_again: alone(tenant().protected().phase("Bound", "BindingComplete"))
         => "ReportStatus Bound/Conflict";
-    e03_its_record_was_emptied_by_a_later_version: alone(tenant().protected().phase("Later", "BindingComplete"))
+    its_record_was_emptied_by_a_later_version: alone(tenant().protected().phase("Later", "BindingComplete"))
         => "ReportStatus Bound/Conflict";
-    e03_its_record_was_emptied_and_its_spec_is_wrong: alone(Tenant {
+    its_record_was_emptied_and_its_spec_is_wrong: alone(Tenant {
         fault: Some("spec: bad".to_owned()), ..tenant().protected().phase("Bound", "BindingComplete")
     }) => "ReportStatus Bound/InvalidSpec";
-    e03_it_was_lost_and_its_record_was_emptied: alone(tenant().protected().phase("Lost", "DatabaseLost"))
+    it_was_lost_and_its_record_was_emptied: alone(tenant().protected().phase("Lost", "DatabaseLost"))
         => "ReportStatus Lost/DatabaseLost";
-    e03_what_comes_back_is_put_on_record: claimed(
+    what_comes_back_is_put_on_record: claimed(
         with(tenant().protected().phase("Lost", "DatabaseLost"), made().on_record("t1"))
     ) => "CompleteBinding Bound/BindingComplete";
-    e03_a_phase_that_was_never_ours_holds_nothing_up: alone(tenant().phase("Bound", "BindingComplete"))
+    a_phase_that_was_never_ours_holds_nothing_up: alone(tenant().phase("Bound", "BindingComplete"))
         => "AddTenantFinalizer";
-    e04_its_record_was_emptied: wanting_legacy(
+    deletion_its_record_was_emptied_again_again: wanting_legacy(
         tenant_for_legacy().protected().phase("Lost", "DatabaseLost"), available()
     ) => "ReportStatus Lost/DatabaseLost";
-    e04_the_name_is_not_the_database: wanting_legacy(
+    the_name_is_not_the_database: wanting_legacy(
         tenant_for_legacy().bound_to("legacy", "d0").phase("Lost", "DatabaseLost"), available()
     ) => "ReportStatus Lost/DatabaseLost";
-    e05_made_anew_between_the_binding_and_the_completion: with(tenant_for_legacy().binding(), legacy())
+    made_anew_between_the_binding_and_the_completion: with(tenant_for_legacy().binding(), legacy())
         => "BackToPending Pending/NotAvailable";
-    e06_tenant_ref_removed: with(
+    tenant_ref_removed: with(
         tenant().bound_to("tenant-t1", "d1"), Database { tenant_ref: None, ..made().on_record("t1") }
     ) => "ReportStatus Bound/Conflict";
-    e06_before_the_record_its_tenant_goes: with(going(), taken_off(made())) => "RecordBinding Bound/Conflict";
-    e06_on_record_its_tenant_goes: with(going(), taken_off(made().on_record("t1"))) => "RemoveTenantFinalizer";
-    e06_on_record_for_another: with(going(), taken_off(made().on_record("t2"))) => "RemoveTenantFinalizer";
-    e06_another_release_is_no_word_about_this_one: {
+    before_the_record_its_tenant_goes: with(going(), taken_off(made())) => "RecordBinding Bound/Conflict";
+    on_record_its_tenant_goes: with(going(), taken_off(made().on_record("t1"))) => "RemoveTenantFinalizer";
+    on_record_for_another: with(going(), taken_off(made().on_record("t2"))) => "RemoveTenantFinalizer";
+    another_release_is_no_word_about_this_one: {
         let mut database = taken_off(made().released("Retain", true));
         database.status.tenant_ref = None;
         database.status.release.as_mut().unwrap().tenant_ref.as_mut().unwrap().uid = "t0".to_owned();
         with(going(), database)
     } => "RecordBinding Releasing/Conflict";
-    e06_released_and_opened_again: {
+    released_and_opened_again: {
         let mut database = taken_off(made().released("Retain", true));
         database.status.tenant_ref = None;
         database.status.last_release = database.status.release.take();
         with(going(), database)
     } => "RemoveTenantFinalizer";
-    e06_another_database_of_that_name: with(
+    another_database_of_that_name: with(
         tenant().bound_to("tenant-t1", "d0").deleting(), taken_off(made())
     ) => "RemoveTenantFinalizer";
-    e06_the_database_goes_too: with(going(), taken_off(made()).deleting()) => "RemoveTenantFinalizer";
-    e06_named_otherwise: with(going().asking_for_legacy(), taken_off(made())) => "RecordBinding Bound/Conflict";
-    e07_replaced_before_the_record_the_old_goes: with(going(), made().carrying("t2")) => "RecordBinding Bound/Conflict";
-    e07_replaced_on_record_the_old_goes: with(going(), made().carrying("t2").on_record("t1"))
+    the_database_goes_too: with(going(), taken_off(made()).deleting()) => "RemoveTenantFinalizer";
+    named_otherwise: with(going().asking_for_legacy(), taken_off(made())) => "RecordBinding Bound/Conflict";
+    replaced_before_the_record_the_old_goes: with(going(), made().carrying("t2")) => "RecordBinding Bound/Conflict";
+    replaced_on_record_the_old_goes: with(going(), made().carrying("t2").on_record("t1"))
         => "RemoveTenantFinalizer";
-    e07_a_forged_record_does_not_outweigh_two_that_agree: world(
+    a_forged_record_does_not_outweigh_two_that_agree: world(
         going(), vec![made().carrying("t2").seen_with(&["t2"])]
     ) => "RemoveTenantFinalizer";
-    e07_tenant_ref_replaced_the_old: with(tenant().bound_to("tenant-t1", "d1"), made().carrying("t2"))
+    tenant_ref_replaced_the_old: with(tenant().bound_to("tenant-t1", "d1"), made().carrying("t2"))
         => "ReportStatus Bound/Conflict";
-    e07_tenant_ref_replaced_the_new: with(
+    tenant_ref_replaced_the_new: with(
         Tenant { target: tenant_for_legacy().target, ..tenant() }.binding(), legacy().on_record("t2").carrying("t1")
     ) => "BackToPending Pending/Conflict";
-    e07_replaced_and_the_record_lost: world(
+    replaced_and_the_record_lost: world(
         tenant_for_legacy().binding(), vec![legacy().carrying("t1").seen_with(&["t2"])]
     ) => "BackToPending Pending/Conflict";
-    e15_instance_deleting: {
+    instance_deleting: {
         let mut instance = instance();
         instance.metadata.is_deleting = true;
         TenantWorld { instance: Some(instance), ..alone(tenant()) }
@@ -311,38 +311,38 @@ scenarios! {
     instance_missing: TenantWorld { instance: None, ..alone(tenant()) }
         => "ReportStatus Pending/InstanceNotFound";
 
-    f01_released: wanting_legacy(tenant_for_legacy(), other().phase("Released", "Released"))
+    recovery_released: wanting_legacy(tenant_for_legacy(), other().phase("Released", "Released"))
         => "ReportStatus Pending/NotAvailable";
-    f02_reopened_but_not_archived: wanting_legacy(
+    reopened_but_not_archived: wanting_legacy(
         tenant_for_legacy(), Database { tenant_ref: None, ..available().released("Retain", true) }
     ) => "ReportStatus Pending/NotAvailable";
-    f09_a_restored_database_holds_the_name: role_taken(alone(tenant()), Standing::Free)
+    a_restored_database_holds_the_name: role_taken(alone(tenant()), Standing::Free)
         => "ReportStatus Pending/Conflict";
-    f10_restored_status: with(tenant().bound_to("tenant-t1", "d0"), Database { tenant_ref: None, ..made() })
+    restored_status: with(tenant().bound_to("tenant-t1", "d0"), Database { tenant_ref: None, ..made() })
         => "ReportStatus Lost/DatabaseLost";
-    f11_instance_made_anew: {
+    recovery_instance_made_anew: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         with(tenant().bound_to("tenant-t1", "d1"), database)
     } => "ReportStatus Bound/InstanceIdentityChanged";
 
-    g03_webhook_away: after(StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().binding()))
+    webhook_away: after(StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().binding()))
         => "ReportStatus Binding/AdmissionUnavailable";
-    g03_webhook_back: alone(tenant().binding().phase("Binding", "AdmissionUnavailable")) => "CreateDatabase";
-    g04_verb_missing: after(
+    webhook_back: alone(tenant().binding().phase("Binding", "AdmissionUnavailable")) => "CreateDatabase";
+    verb_missing: after(
         StepName::BindDatabase, refused(), wanting_legacy(tenant_for_legacy().binding(), available())
     ) => "BackToPending Pending/AdmissionDenied";
-    g04_claim_refused: after(StepName::TakeClaim, refused(), with(tenant().binding(), made()))
+    claim_refused: after(StepName::TakeClaim, refused(), with(tenant().binding(), made()))
         => "ReportStatus Binding/AdmissionDenied";
 
-    h02_forged_record: wanting_legacy(tenant_for_legacy().bound_to("legacy", "d9"), other())
+    forged_record: wanting_legacy(tenant_for_legacy().bound_to("legacy", "d9"), other())
         => "ReportStatus Bound/Conflict";
-    h03_status_alone_is_no_proof: TenantWorld {
+    status_alone_is_no_proof: TenantWorld {
         observation: crate::controller::database::binding::Observation::NotYet, ..wanting_legacy(tenant_for_legacy(), available())
     } => "ReportStatus Pending/NotAvailable";
-    h03_nor_without_claims: TenantWorld { claims: free(), ..wanting_legacy(tenant_for_legacy(), available()) }
+    nor_without_claims: TenantWorld { claims: free(), ..wanting_legacy(tenant_for_legacy(), available()) }
         => "ReportStatus Pending/NotAvailable";
-    h10_role_of_another: role_taken(alone(tenant()), Standing::Free) => "ReportStatus Pending/Conflict";
+    role_of_another: role_taken(alone(tenant()), Standing::Free) => "ReportStatus Pending/Conflict";
     undecodable_spec: alone(Tenant {
         target: crate::controller::database::binding::Target::Invalid, fault: Some("spec: bad".to_owned()), ..tenant()
     }) => "ReportStatus Pending/InvalidSpec";

@@ -34,7 +34,7 @@ pub(crate) fn instance_made_anew(name: &str, instance: &str, uid: &str) -> Strin
 }
 
 /// It holds claims that are not on its own names on the Instance as it is now, and has no Instance on record.
-pub(crate) fn strange_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
+pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
         "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
          controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was deleted and made \
@@ -171,7 +171,7 @@ pub(crate) fn claim_refused(name: &str, message: &str) -> String {
 pub(crate) fn deletion_refused(bound: &TenantRef, message: &str) -> String {
     format!(
         "{} is gone, and this PostgreSQLDatabase is to be deleted by its policy, which was refused: {}. It is tried again; \
-         whoever may delete it can do so too.",
+         an administrator can also delete it.",
         tenant(bound),
         foreign(message)
     )
