@@ -2,11 +2,12 @@
 //! what it tells about.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::Client;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::objects;
@@ -116,16 +117,20 @@ impl Recorder {
             objects::create(&self.client, &path, &first, false).await?;
             Recorded { name, count: 1, last: Instant::now() }
         };
-        self.recorded.lock().unwrap_or_else(PoisonError::into_inner).insert(said, recorded);
+        self.recorded.lock().insert(said, recorded);
         Ok(())
     }
 
     /// The same Event, if it was recorded of late, counted once more.
     fn again(&self, said: &str) -> Option<Recorded> {
         let now = Instant::now();
-        let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
-        recorded.retain(|_, recorded| now.saturating_duration_since(recorded.last) < REMEMBERED);
-        let Recorded { name, count, .. } = recorded.get(said)?.clone();
+        let mut recorded = self.recorded.lock();
+        let is_recent = |recorded: &Recorded| now.saturating_duration_since(recorded.last) < REMEMBERED;
+        // Old ones go when the map would otherwise grow. Doing it for every Event would make a burst quadratic.
+        if recorded.len() == recorded.capacity() {
+            recorded.retain(|_, recorded| is_recent(recorded));
+        }
+        let Recorded { name, count, .. } = recorded.get(said).filter(|recorded| is_recent(recorded))?.clone();
         Some(Recorded { name, count: count.saturating_add(1), last: now })
     }
 }

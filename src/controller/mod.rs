@@ -12,16 +12,19 @@ mod flags;
 #[cfg(feature = "controller")]
 mod metrics;
 pub(crate) mod moved;
+mod object_name;
 #[cfg(feature = "controller")]
 mod run;
 #[cfg(feature = "controller")]
 mod runtime;
 
 #[cfg(feature = "controller")]
+#[doc(hidden)]
+pub use self::database::{DatabaseController as BindingProcess, backend::PostgresBackend as Servers};
+#[cfg(feature = "controller")]
 pub use self::{
     certificates::Process as CertificatesProcess,
-    database::backend::Servers,
-    database::reconcile::{BindingProcess, Observe},
     flags::{Certificates, Flags},
     run::run,
 };
+pub use object_name::ObjectName;

@@ -7,6 +7,7 @@ pub mod authority {
 
 #[doc(hidden)]
 pub mod binding {
+    pub use crate::controller::ObjectName as NamespacedName;
     pub use crate::controller::database::binding::{Verification as Proof, *};
 }
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::channel::mpsc;
 use futures::{StreamExt as _, stream};
 use kube::Client;
+use parking_lot::Mutex;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -16,8 +17,8 @@ use super::certificates::Process as CertificatesProcess;
 use super::contract::reconcile::Contracts;
 use super::contract::restart::execute::Pods;
 use super::contract::watches::{self, Watched};
-use super::database::backend::Servers;
-use super::database::reconcile::BindingProcess;
+use super::database::DatabaseController;
+use super::database::backend::PostgresBackend;
 use super::flags::Flags;
 use super::metrics::Metrics;
 use super::runtime::{crds, engine};
@@ -34,7 +35,7 @@ use crate::process::{listener, signals, telemetry};
 use crate::rules::Installation;
 use crate::rules::secret_contract::state::Evaluator;
 
-/// How long the passes under way may take to end after the signal to stop.
+/// How long the reconciles under way may take to end after the signal to stop.
 const DRAIN: Duration = Duration::from_secs(20);
 
 /// Runs the controller until it is told to stop. An error with exit code 2 means that nothing was begun.
@@ -60,7 +61,7 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
 
     let identity = identity();
     tracing::info!("covenant-controller {} starts as {identity}", env!("CARGO_PKG_VERSION"));
-    // The election has its own client: nothing else may be written by whoever does not lead.
+    // The election has its own client: nothing else may be written by a process that does not lead.
     let election =
         flags.leader_elect.then(|| Election::new(elector, &flags.shared.namespace, &identity, fence.clone()));
     let process = Controller { flags, fence, client, store, metrics, readiness, identity };
@@ -104,7 +105,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Runs the controllers until `stop`, and lets the passes under way end.
+    /// Runs the controllers until `stop`, and lets the reconciles under way end.
     async fn work(&self, stop: &CancellationToken) {
         self.metrics.leads(true);
         tracing::info!("this process leads");
@@ -112,7 +113,7 @@ impl Controller {
         stop.cancelled().await;
         // A watch that never came up does not notice the end by itself.
         if tokio::time::timeout(DRAIN, tasks.wait()).await.is_err() {
-            tracing::warn!("some passes did not end within {} s", DRAIN.as_secs());
+            tracing::warn!("some reconciles did not end within {} s", DRAIN.as_secs());
         }
         self.metrics.leads(false);
     }
@@ -140,7 +141,13 @@ impl Controller {
         for scope in &scopes {
             tasks.spawn(self.contracts(scope.as_ref(), &installation, &evaluator, &pods, &events, ending));
         }
-        let binding = BindingProcess {
+        let backend = PostgresBackend::new(
+            self.client.clone(),
+            &self.flags.shared.namespace,
+            self.fence.clone(),
+            self.store.clone(),
+        );
+        let databases = DatabaseController {
             client: self.client.clone(),
             installation: installation.clone(),
             namespace: self.flags.shared.namespace.clone(),
@@ -148,14 +155,10 @@ impl Controller {
             readiness: self.readiness.clone(),
             metrics: self.metrics.clone(),
             events: events.clone(),
-            observer: Arc::new(Servers::new(
-                self.client.clone(),
-                &self.flags.shared.namespace,
-                self.fence.clone(),
-                self.store.clone(),
-            )),
+            backend: Arc::new(backend.with_installation(installation.clone())),
+            inspect_interval: DatabaseController::INSPECT_INTERVAL,
         };
-        binding.start(&tasks, ending);
+        databases.start(&tasks, ending);
         let certificates = CertificatesProcess {
             client: self.client.clone(),
             namespace: self.flags.shared.namespace.clone(),
@@ -174,7 +177,7 @@ impl Controller {
         self.readiness.register(name, "not listed yet")
     }
 
-    /// The passes over the contracts of one namespace, or of all.
+    /// The reconciles of the contracts of one namespace, or of all.
     fn contracts(
         &self,
         scope: Option<&String>,

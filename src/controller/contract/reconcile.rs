@@ -2,12 +2,13 @@
 //! changed. Contracts are not cached: each reconcile reads its own.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use kube::runtime::watcher::Event;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::last_secret::LastSecret;
@@ -20,9 +21,10 @@ use crate::api::{Kind, raw};
 use crate::cluster::events::{Events, Importance};
 use crate::cluster::request::{FailureClass, RequestError};
 use crate::cluster::{contract_facts, objects};
+use crate::controller::ObjectName;
 use crate::controller::contract::restart::{plan, progress};
 use crate::controller::metrics::Metrics;
-use crate::controller::runtime::engine::{Key, Next, Reconciler, panicked};
+use crate::controller::runtime::engine::{Next, Reconciler, panicked};
 use crate::controller::runtime::queue::LONGEST_DELAY;
 use crate::controller::runtime::retry::spread;
 use crate::process::clock;
@@ -54,7 +56,7 @@ pub(crate) struct Contracts {
     pub(crate) references: Arc<References>,
     pub(crate) pods: Arc<Pods>,
     pub(crate) waker: Waker,
-    pub(crate) known: Mutex<HashMap<Key, Cached>>,
+    pub(crate) known: Mutex<HashMap<ObjectName, Cached>>,
 }
 
 /// What is cached about a contract. Losing it costs a reconcile, never a wrong result.
@@ -74,7 +76,11 @@ pub(crate) struct Cached {
 impl Contracts {
     /// Handles an event of the contracts' watch, and returns the contract to enqueue: one that is new or has a new spec.
     /// `listed` collects the contracts of a list in progress.
-    pub(crate) fn follow(&self, event: &Event<Metadata>, listed: &mut HashSet<Key>) -> Option<Key> {
+    pub(crate) fn follow(
+        &self,
+        event: &Event<Metadata>,
+        listed: &mut HashSet<ObjectName>,
+    ) -> Option<ObjectName> {
         match event {
             Event::Init => listed.clear(),
             Event::InitApply(object) | Event::Apply(object) => {
@@ -82,13 +88,14 @@ impl Contracts {
                 if matches!(event, Event::InitApply(_)) {
                     listed.insert(key.clone());
                 }
-                let mut cached = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut cached = self.known.lock();
                 let cached = cached.entry(key.clone()).or_default();
                 return (std::mem::replace(&mut cached.version, version.clone()) != version).then_some(key);
             }
             Event::InitDone => {
-                let cached = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-                let gone: Vec<Key> = cached.keys().filter(|key| !listed.contains(*key)).cloned().collect();
+                let cached = self.known.lock();
+                let gone: Vec<ObjectName> =
+                    cached.keys().filter(|key| !listed.contains(*key)).cloned().collect();
                 drop(cached);
                 for gone in gone {
                     self.forget(&gone);
@@ -100,22 +107,22 @@ impl Contracts {
         None
     }
 
-    fn forget(&self, contract: &Key) {
+    fn forget(&self, contract: &ObjectName) {
         self.references.set(contract, BTreeSet::new());
         self.references.follow_status(contract, false);
         self.pods.slots.release(contract);
-        let cached = self.known.lock().unwrap_or_else(PoisonError::into_inner).remove(contract);
+        let cached = self.known.lock().remove(contract);
         self.metrics.contract(cached.and_then(|cached| cached.ready), None);
     }
 
     /// Gives access to the cache entry of a contract; `None` if it was deleted meanwhile.
-    fn with_cached<T>(&self, contract: &Key, change: impl FnOnce(&mut Cached) -> T) -> Option<T> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).get_mut(contract).map(change)
+    fn with_cached<T>(&self, contract: &ObjectName, change: impl FnOnce(&mut Cached) -> T) -> Option<T> {
+        self.known.lock().get_mut(contract).map(change)
     }
 
-    async fn reconcile_once(&self, key: &Key) -> Result<Next, RequestError> {
-        let path = objects::collection(Kind::SecretContract, Some(&key.0));
-        let contract = objects::get(&self.client, &path, &key.1).await?;
+    async fn reconcile_once(&self, key: &ObjectName) -> Result<Next, RequestError> {
+        let path = objects::collection(Kind::SecretContract, Some(&key.namespace));
+        let contract = objects::get(&self.client, &path, &key.name).await?;
         let effective = EffectiveContract::of_object(&contract);
         let before: SecretContractStatus = stored(&contract);
         let now = clock::now();
@@ -169,7 +176,7 @@ impl Contracts {
     /// Validates the spec, then reads everything that it refers to once, and evaluates it.
     async fn evaluate(
         &self,
-        key: &Key,
+        key: &ObjectName,
         contract: &Value,
         now: Timestamp,
     ) -> Result<Evaluation, RequestError> {
@@ -192,9 +199,14 @@ impl Contracts {
         evaluation.await.map_err(|_| panicked())
     }
 
-    async fn read(&self, key: &Key, contract: &Value, spec: &Value) -> Result<ContractFacts, RequestError> {
+    async fn read(
+        &self,
+        key: &ObjectName,
+        contract: &Value,
+        spec: &Value,
+    ) -> Result<ContractFacts, RequestError> {
         let effective = EffectiveContract::of_object(spec);
-        let facts = contract_facts::read(&self.client, &key.0, &effective, &self.installation).await;
+        let facts = contract_facts::read(&self.client, &key.namespace, &effective, &self.installation).await;
         let Some((what, failure)) = contract_facts::failure(&effective, &facts) else {
             self.with_cached(key, |cached| cached.failed_reads = 0);
             return Ok(facts);
@@ -212,11 +224,11 @@ impl Contracts {
 
     async fn write(
         &self,
-        key: &Key,
+        key: &ObjectName,
         contract: &Value,
         status: &SecretContractStatus,
     ) -> Result<(), RequestError> {
-        let (kind, (namespace, name)) = (Kind::SecretContract, key);
+        let (kind, ObjectName { namespace, name }) = (Kind::SecretContract, key);
         let metadata = raw::object(Some(contract), "metadata");
         let body = json!({
             "apiVersion": kind.api_version(),
@@ -239,7 +251,7 @@ impl Contracts {
     /// Logs Ready, and records an Event if it changed.
     fn report_ready(
         &self,
-        (namespace, name): &Key,
+        ObjectName { namespace, name }: &ObjectName,
         contract: &Value,
         before: &SecretContractStatus,
         after: &SecretContractStatus,
@@ -265,7 +277,7 @@ impl Contracts {
     /// Records an Event if an immutable Secret was replaced since the last reconcile.
     fn follow_secret(
         &self,
-        key: &Key,
+        key: &ObjectName,
         contract: &Value,
         before: &SecretContractStatus,
         evaluation: &Evaluation,
@@ -287,7 +299,7 @@ impl Contracts {
     /// When to requeue: when a result changes with time, at the periodic check, or to retry a read.
     fn next(
         &self,
-        (namespace, name): &Key,
+        ObjectName { namespace, name }: &ObjectName,
         status: &SecretContractStatus,
         evaluation: &Evaluation,
         pods_change: Option<Timestamp>,
@@ -342,7 +354,7 @@ impl Reconciler for Contracts {
     // Each holds a Secret in memory and may compute for a while.
     const CONCURRENCY: usize = 8;
 
-    async fn reconcile(&self, key: &Key) -> Result<Next, RequestError> {
+    async fn reconcile(&self, key: &ObjectName) -> Result<Next, RequestError> {
         let written = self.with_cached(key, |cached| cached.written).flatten();
         if let Some(rest) = written.and_then(|written| MIN_WRITE_INTERVAL.checked_sub(written.elapsed())) {
             return Ok(Next::After(rest));

@@ -1,12 +1,12 @@
 //! Which contracts refer to which object: built from the contracts, asked when the object changes.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
-use std::sync::{PoisonError, RwLock};
 
+use parking_lot::RwLock;
 use tokio::sync::watch;
 
 use crate::api::secret_contract::EffectiveContract;
-use crate::controller::runtime::engine::Key;
+use crate::controller::ObjectName;
 
 /// The kind of a Secret, as [`Referent::kind`] names it.
 pub(crate) const SECRET: &str = "Secret";
@@ -52,16 +52,16 @@ pub(crate) struct References {
 
 #[derive(Debug, Default)]
 struct Maps {
-    referents_of: HashMap<Key, BTreeSet<Referent>>,
+    referents_of: HashMap<ObjectName, BTreeSet<Referent>>,
     contracts_of: HashMap<(String, Referent), BTreeSet<String>>,
-    following_status: HashSet<Key>,
+    following_status: HashSet<ObjectName>,
 }
 
 impl References {
     /// The contract refers to these objects; to none when it is gone.
-    pub(crate) fn set(&self, key: &Key, referents: BTreeSet<Referent>) {
-        let (namespace, contract) = key;
-        let mut maps = self.maps.write().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn set(&self, key: &ObjectName, referents: BTreeSet<Referent>) {
+        let ObjectName { namespace, name: contract } = key;
+        let mut maps = self.maps.write();
         let before = maps.referents_of.remove(key).unwrap_or_default();
         for gone in before.difference(&referents) {
             let old = (namespace.clone(), gone.clone());
@@ -89,8 +89,8 @@ impl References {
     }
 
     /// Sets whether the status of its workloads matters to the contract, which it does while they have old Pods.
-    pub(crate) fn follow_status(&self, key: &Key, follows: bool) {
-        let following = &mut self.maps.write().unwrap_or_else(PoisonError::into_inner).following_status;
+    pub(crate) fn follow_status(&self, key: &ObjectName, follows: bool) {
+        let following = &mut self.maps.write().following_status;
         if follows {
             following.insert(key.clone());
         } else {
@@ -98,20 +98,20 @@ impl References {
         }
     }
 
-    pub(crate) fn follows_status(&self, key: &Key) -> bool {
-        self.maps.read().unwrap_or_else(PoisonError::into_inner).following_status.contains(key)
+    pub(crate) fn follows_status(&self, key: &ObjectName) -> bool {
+        self.maps.read().following_status.contains(key)
     }
 
     /// The contracts in `namespace` that refer to the object.
-    pub(crate) fn contracts(&self, namespace: &str, referent: Referent) -> Vec<Key> {
-        let maps = self.maps.read().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn contracts(&self, namespace: &str, referent: Referent) -> Vec<ObjectName> {
+        let maps = self.maps.read();
         let names = maps.contracts_of.get(&(namespace.to_owned(), referent)).into_iter().flatten();
-        names.map(|name| (namespace.to_owned(), name.clone())).collect()
+        names.map(|name| ObjectName::new(namespace, name)).collect()
     }
 
     /// Every contract that refers to an object of this kind.
-    pub(crate) fn contracts_of_kind(&self, kind: &str) -> Vec<Key> {
-        let maps = self.maps.read().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn contracts_of_kind(&self, kind: &str) -> Vec<ObjectName> {
+        let maps = self.maps.read();
         let referring = maps.referents_of.iter().filter(|(_, all)| all.iter().any(|one| one.kind == kind));
         referring.map(|(contract, _)| contract.clone()).collect()
     }
@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn follows_every_change_of_a_contract() {
         let index = References::default();
-        let key = |namespace: &str, name: &str| (namespace.to_owned(), name.to_owned());
+        let key = |namespace: &str, name: &str| ObjectName::new(namespace, name);
         let set = |namespace, name, referents: &[Referent]| {
             index.set(&key(namespace, name), referents.iter().cloned().collect());
         };
@@ -151,7 +151,7 @@ mod tests {
         assert!(index.contracts("n", secret("s")).is_empty() && index.contracts("n", secret("t")).is_empty());
         assert_eq!(index.contracts("m", secret("s")), [key("m", "a")]);
         assert_eq!(index.contracts_of_kind(SECRET), [key("m", "a")]);
-        let maps = index.maps.read().unwrap();
+        let maps = index.maps.read();
         assert_eq!((maps.referents_of.len(), maps.contracts_of.len()), (1, 1), "nothing is left behind");
     }
 

@@ -15,7 +15,8 @@ use super::reconcile::Contracts;
 use super::references::{EXTERNAL_SECRET, References, Referent, SECRET};
 use crate::api::Kind;
 use crate::cluster::watch;
-use crate::controller::runtime::engine::{Key, Trigger};
+use crate::controller::ObjectName;
+use crate::controller::runtime::engine::Trigger;
 use crate::controller::runtime::queue::Priority;
 use crate::process::health::{Check, Checks};
 
@@ -166,19 +167,19 @@ pub(crate) fn version(object: &Metadata) -> Version {
     (metadata.uid.clone(), metadata.generation, metadata.deletion_timestamp.is_some())
 }
 
-pub(crate) fn key(object: &Metadata) -> Key {
-    (object.namespace().unwrap_or_default(), object.name_any())
+pub(crate) fn key(object: &Metadata) -> ObjectName {
+    ObjectName::new(object.namespace().unwrap_or_default(), object.name_any())
 }
 
 struct EventHandler {
     watched: Watched,
     references: Arc<References>,
     /// Of the workloads that contracts refer to, by namespace and name.
-    versions: HashMap<Key, Version>,
+    versions: HashMap<ObjectName, Version>,
 }
 
 impl EventHandler {
-    fn follow(&mut self, event: &Event<Metadata>) -> Vec<Key> {
+    fn follow(&mut self, event: &Event<Metadata>) -> Vec<ObjectName> {
         match event {
             Event::Apply(object) | Event::Delete(object) => {
                 self.changed(object, matches!(event, Event::Delete(_)))
@@ -192,9 +193,10 @@ impl EventHandler {
         }
     }
 
-    fn changed(&mut self, object: &Metadata, gone: bool) -> Vec<Key> {
+    fn changed(&mut self, object: &Metadata, gone: bool) -> Vec<ObjectName> {
         let key = key(object);
-        let mut contracts = self.references.contracts(&key.0, Referent::new(self.watched.kind, &key.1));
+        let mut contracts =
+            self.references.contracts(&key.namespace, Referent::new(self.watched.kind, &key.name));
         if self.watched.by_generation {
             if gone || contracts.is_empty() {
                 self.versions.remove(&key);
@@ -228,13 +230,13 @@ mod tests {
     fn handler(watched: Watched) -> EventHandler {
         let references = Arc::new(References::default());
         let both = BTreeSet::from([Referent::new(SECRET, "web"), Referent::new("Deployment", "web")]);
-        references.set(&("n".to_owned(), "a".to_owned()), both);
-        references.set(&("n".to_owned(), "b".to_owned()), BTreeSet::from([Referent::new(SECRET, "web")]));
+        references.set(&ObjectName::new("n", "a"), both);
+        references.set(&ObjectName::new("n", "b"), BTreeSet::from([Referent::new(SECRET, "web")]));
         EventHandler { watched, references, versions: HashMap::new() }
     }
 
-    fn names(queued: &[Key]) -> Vec<&str> {
-        queued.iter().map(|(_, name)| name.as_str()).collect()
+    fn names(queued: &[ObjectName]) -> Vec<&str> {
+        queued.iter().map(|contract| contract.name.as_str()).collect()
     }
 
     #[test]

@@ -2,5 +2,6 @@
 
 pub(super) mod crds;
 pub(super) mod engine;
+pub(super) mod fair;
 pub(super) mod queue;
 pub(super) mod retry;

@@ -7,67 +7,80 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::engine::Key;
+use crate::controller::ObjectName;
 
-/// How long a routine pass lets others go first.
+/// How long a routine reconcile lets others go first.
 pub(crate) const LONGEST_DELAY: Duration = Duration::from_mins(5);
 
-/// Whether somebody waits for a pass.
+/// Whether a user waits for a reconcile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Priority {
     /// A change, a retry, or a deadline.
     Urgent,
-    /// A periodic check, or a resync after a watch began anew. These come by the thousand, and rarely find anything.
+    /// A periodic check, or a resync after a watch restarted. These come by the thousand, and rarely find anything.
     Routine,
+}
+
+/// An object whose reconcile begins.
+pub(super) struct Dequeued {
+    pub(super) object: ObjectName,
+    /// How long it was overdue, if it was urgent.
+    pub(super) waited: Option<Duration>,
 }
 
 #[derive(Default)]
 pub(super) struct Queue {
-    urgent: BTreeSet<(Instant, Key)>,
-    routine: BTreeSet<(Instant, Key)>,
-    due: HashMap<Key, (Instant, Priority)>,
-    running: HashSet<Key>,
+    urgent: BTreeSet<(Instant, ObjectName)>,
+    routine: BTreeSet<(Instant, ObjectName)>,
+    due: HashMap<ObjectName, (Instant, Priority)>,
+    running: HashSet<ObjectName>,
 }
 
 impl Queue {
     /// Makes an object due. If it is due already, the earlier time and the higher priority count.
-    pub(super) fn add(&mut self, object: Key, mut at: Instant, mut priority: Priority) {
+    pub(super) fn add(&mut self, object: ObjectName, mut at: Instant, mut priority: Priority) {
         if let Some(before) = self.remove(&object) {
             (at, priority) = (at.min(before.0), priority.min(before.1));
         }
         self.due.insert(object.clone(), (at, priority));
-        self.of(priority).insert((at, object));
+        // One that is running joins the others when it is done.
+        if !self.running.contains(&object) {
+            self.of(priority).insert((at, object));
+        }
     }
 
     /// Waits for the first object that is due and not running. It is running until [`done`](Self::done). Cancel safe.
     ///
-    /// Routine passes are delayed while an urgent one is due, and while the caller `is_busy`.
-    pub(super) async fn next(&mut self, is_busy: bool) -> Key {
-        let [urgent, routine] = [&self.urgent, &self.routine]
-            .map(|objects| objects.iter().find(|(_, object)| !self.running.contains(object)).cloned());
+    /// Routine reconciles are delayed while an urgent one is due, and while the caller `is_busy`.
+    pub(super) async fn next(&mut self, is_busy: bool) -> Dequeued {
+        let [urgent, routine] = [&self.urgent, &self.routine].map(|objects| objects.first().cloned());
         let is_delayed = is_busy || urgent.as_ref().is_some_and(|(at, _)| *at <= Instant::now());
         let routine = routine.map(|(at, object)| (if is_delayed { at + LONGEST_DELAY } else { at }, object));
         let Some((at, object)) = urgent.into_iter().chain(routine).min() else {
             return std::future::pending().await;
         };
         tokio::time::sleep_until(at).await;
-        self.remove(&object);
+        let waited =
+            self.remove(&object).filter(|(_, priority)| *priority == Priority::Urgent).map(|_| at.elapsed());
         self.running.insert(object.clone());
-        object
+        Dequeued { object, waited }
     }
 
-    /// The pass over an object has ended.
-    pub(super) fn done(&mut self, object: &Key) {
+    /// The reconcile over an object has ended.
+    pub(super) fn done(&mut self, object: &ObjectName) {
         self.running.remove(object);
+        if let Some(&(at, priority)) = self.due.get(object) {
+            self.of(priority).insert((at, object.clone()));
+        }
     }
 
-    fn remove(&mut self, object: &Key) -> Option<(Instant, Priority)> {
+    fn remove(&mut self, object: &ObjectName) -> Option<(Instant, Priority)> {
         let (at, priority) = self.due.remove(object)?;
         self.of(priority).remove(&(at, object.clone()));
         Some((at, priority))
     }
 
-    const fn of(&mut self, priority: Priority) -> &mut BTreeSet<(Instant, Key)> {
+    const fn of(&mut self, priority: Priority) -> &mut BTreeSet<(Instant, ObjectName)> {
         match priority {
             Priority::Urgent => &mut self.urgent,
             Priority::Routine => &mut self.routine,
@@ -82,8 +95,8 @@ mod tests {
     use super::Priority::{Routine, Urgent};
     use super::*;
 
-    fn key(name: impl ToString) -> Key {
-        (String::new(), name.to_string())
+    fn key(name: impl ToString) -> ObjectName {
+        ObjectName::new("", name.to_string())
     }
 
     #[tokio::test]
@@ -95,44 +108,44 @@ mod tests {
             queue.add(key(number), now + Duration::from_hours(2), Routine);
         }
         for number in 0..100 {
-            assert_eq!(queue.next(true).await, key(number));
+            assert_eq!(queue.next(true).await.object, key(number));
         }
         assert!(queue.urgent.is_empty() && queue.routine.is_empty() && queue.due.is_empty());
     }
 
     #[tokio::test]
-    async fn urgent_passes_overtake_routine_ones_but_do_not_starve_them() {
+    async fn urgent_reconciles_overtake_routine_ones_but_do_not_starve_them() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         queue.add(key("routine"), now - LONGEST_DELAY / 2, Routine);
         queue.add(key("overdue"), now - LONGEST_DELAY * 2, Routine);
         queue.add(key("urgent"), now, Urgent);
         queue.add(key("later"), now + Duration::from_hours(1), Urgent);
         for name in ["overdue", "urgent", "routine"] {
-            assert_eq!(queue.next(false).await, key(name));
+            assert_eq!(queue.next(false).await.object, key(name));
         }
     }
 
     #[tokio::test]
-    async fn a_busy_caller_gets_routine_passes_only_once_they_are_long_overdue() {
+    async fn a_busy_caller_gets_routine_reconciles_only_once_they_are_long_overdue() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         queue.add(key("routine"), now, Routine);
         queue.add(key("overdue"), now - LONGEST_DELAY * 2, Routine);
-        assert_eq!(queue.next(true).await, key("overdue"));
-        assert_eq!(queue.next(true).now_or_never(), None);
-        assert_eq!(queue.next(false).await, key("routine"));
+        assert_eq!(queue.next(true).await.object, key("overdue"));
+        assert!(queue.next(true).now_or_never().is_none());
+        assert_eq!(queue.next(false).await.object, key("routine"));
     }
 
     #[tokio::test]
-    async fn a_change_during_a_pass_waits_for_its_end_and_holds_up_no_other() {
+    async fn a_change_during_a_reconcile_waits_for_its_end_and_holds_up_no_other() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         queue.add(key("a"), now, Urgent);
-        assert_eq!(queue.next(false).await, key("a"));
+        assert_eq!(queue.next(false).await.object, key("a"));
         queue.add(key("a"), now, Urgent);
         queue.add(key("b"), now, Urgent);
         queue.add(key("later"), now + Duration::from_hours(1), Urgent);
-        assert_eq!(queue.next(false).await, key("b"));
-        assert_eq!(queue.next(false).now_or_never(), None);
+        assert_eq!(queue.next(false).await.object, key("b"));
+        assert!(queue.next(false).now_or_never().is_none());
         queue.done(&key("a"));
-        assert_eq!(queue.next(false).await, key("a"));
+        assert_eq!(queue.next(false).await.object, key("a"));
     }
 }

@@ -18,8 +18,12 @@ pub(crate) fn pause(class: FailureClass, failures: u32, seed: &str) -> Option<Du
         FailureClass::AccessDenied => (Duration::from_mins(1), Duration::from_mins(10)),
         FailureClass::Refused | FailureClass::Internal => (Duration::from_mins(1), Duration::from_mins(30)),
     };
-    let doubled = first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(longest);
-    Some(spread(doubled, 0.2, &format!("{seed}/{failures}")))
+    Some(spread(doubled(first, longest, failures), 0.2, &format!("{seed}/{failures}")))
+}
+
+/// Exponential backoff: `first` after the first failure, twice as long after each further one, at most `longest`.
+pub(crate) fn doubled(first: Duration, longest: Duration, failures: u32) -> Duration {
+    first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(longest)
 }
 
 /// `duration`, lengthened by up to `share` of it; how much depends on `seed` alone.

@@ -6,18 +6,18 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use covenant::api::conditions::InstanceReason;
-use covenant::controller::Observe;
-use covenant::controller::database::binding::{
-    Database, Instance, InstanceObservation, Observation, Verification,
-};
+use covenant::controller::database::backend::Unusable;
+use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
+use covenant::controller::database::provision::ServerInfo;
 use serde_json::{Value, json};
 
+use super::lab::fake::FakeServers;
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, uid};
 use crate::fault::{Fault, point};
 use crate::support::running::Running;
 
 /// What was found at the endpoint of an Instance.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 enum Found {
     /// No answer, now or ever.
     Silence,
@@ -41,8 +41,8 @@ impl Servers {
     }
 }
 
-impl Observe for Servers {
-    fn database(&self, database: &Database, _: &[String]) -> Observation {
+impl FakeServers for Servers {
+    fn database(&self, database: &Database) -> Observation {
         match self.at(&database.instance) {
             Found::Silence => Observation::NotYet,
             Found::Fault(message) => Observation::Unreachable { message },
@@ -53,17 +53,22 @@ impl Observe for Servers {
         }
     }
 
-    fn instance(&self, instance: &Instance) -> InstanceObservation {
+    fn instance(&self, instance: &Instance) -> Option<Result<ServerInfo, Unusable>> {
+        let unusable = |reason, message| Some(Err(Unusable { reason, message }));
         match self.at(&instance.metadata.name) {
-            Found::Silence => InstanceObservation::NotObserved,
-            Found::Fault(message) => {
-                InstanceObservation::Failed { reason: InstanceReason::ServerUnreachable, message }
+            Found::Silence => None,
+            Found::Fault(message) => unusable(InstanceReason::ServerUnreachable, message),
+            Found::Server { generation, .. } if generation != instance.metadata.generation => {
+                unusable(InstanceReason::ServerNotObserved, "no answer at the new endpoint yet".to_owned())
             }
-            Found::Server { identifier, version, generation, .. } => {
-                let (system_identifier, extensions, note) = (identifier, Vec::new(), None);
-                InstanceObservation::Ready { generation, version, system_identifier, extensions, note }
+            Found::Server { identifier, version, .. } => {
+                Some(Ok(ServerInfo { server: identifier, version, ..ServerInfo::default() }))
             }
         }
+    }
+
+    fn state(&self) -> String {
+        format!("{:?}", self.0.lock().unwrap())
     }
 }
 
@@ -87,7 +92,7 @@ impl Drop for Controllers {
 
 impl Controllers {
     fn start(&self, lab: &Lab) {
-        let running = controllers::start(&lab.rig.kubeconfig, |_| self.servers.clone());
+        let running = controllers::start_fake(&lab.rig.kubeconfig, self.servers.clone());
         assert!(self.running.lock().unwrap().replace(running).is_none(), "they run already");
     }
 
@@ -118,20 +123,8 @@ impl World {
         self.found(name, Found::Server { identifier, version, generation, uid: uid(&instance) });
     }
 
-    /// Something was found out; as the port tells nobody, whoever it is about is touched.
     fn found(&self, name: &str, found: Found) {
         self.controllers.servers.set(name, found);
-        self.touch(INSTANCE, name);
-        for database in self.lab.all(DATABASE) {
-            if database["spec"]["instanceRef"]["name"] == name {
-                self.touch(DATABASE, database["metadata"]["name"].as_str().unwrap());
-            }
-        }
-    }
-
-    fn touch(&self, kind: &str, name: &str) {
-        let now = covenant::process::clock::now().to_string();
-        self.lab.patch(kind, name, &json!({"metadata": {"annotations": {"test/touched": now}}})).unwrap();
     }
 
     fn restart(&self) {

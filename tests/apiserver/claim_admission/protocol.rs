@@ -2,30 +2,34 @@
 
 use std::sync::Arc;
 
-use covenant::controller::database::binding::{
-    Database, Instance, InstanceObservation, Observation, Verification,
-};
-use covenant::controller::{BindingProcess, Observe};
+use covenant::controller::database::backend::Unusable;
+use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
+use covenant::controller::database::provision::ServerInfo;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::{Cluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
+use crate::binding::lab::fake::{FakeBackend, FakeServers};
 use crate::fault::Rig;
 use crate::support::{Finished as _, eventually};
 
 /// Every database was verified, on the Instance with this UID.
 struct Verified(String);
 
-impl Observe for Verified {
-    fn database(&self, database: &Database, _: &[String]) -> Observation {
+impl FakeServers for Verified {
+    fn database(&self, database: &Database) -> Observation {
         let (generation, instance_uid) = (database.metadata.generation, self.0.clone());
         Observation::Verified { generation, instance_uid, proof: Verification::default() }
     }
 
-    fn instance(&self, _: &Instance) -> InstanceObservation {
-        InstanceObservation::NotObserved
+    fn instance(&self, _: &Instance) -> Option<Result<ServerInfo, Unusable>> {
+        Some(Ok(ServerInfo::default()))
+    }
+
+    fn state(&self) -> String {
+        self.0.clone()
     }
 }
 
@@ -41,7 +45,7 @@ impl Verifying {
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         runtime.block_on(async {
             let client = covenant::cluster::client::connect(Some(&kubeconfig), "covenant-controller");
-            let process = BindingProcess::new(client.await.unwrap(), "covenant-system", "beside", observer);
+            let process = FakeBackend::controller(client.await.unwrap(), observer);
             process.start(&TaskTracker::new(), &CancellationToken::new());
         });
         Self(Some(runtime))

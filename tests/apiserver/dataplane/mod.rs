@@ -5,7 +5,7 @@
 
 mod accidents;
 pub mod crashes;
-mod idle;
+mod observability;
 mod rotation;
 mod rules;
 mod scale;

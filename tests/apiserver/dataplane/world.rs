@@ -4,8 +4,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use clap::Parser as _;
 use covenant::cluster::fence::Fence;
+use covenant::controller::Flags;
+use covenant::controller::database::backend::PostgresBackend;
 use covenant::controller::database::credentials::CredentialStore;
-use covenant::controller::{Flags, Servers};
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 use serde_json::{Value, json};
 
@@ -97,7 +98,7 @@ impl World {
     /// Starts further controllers, which do not know of the first.
     pub fn second(&self) -> Running {
         controllers::start(&self.lab.rig.kubeconfig, |client| {
-            Arc::new(Servers::new(
+            Arc::new(PostgresBackend::new(
                 client.clone(),
                 "covenant-system",
                 Fence::open(),

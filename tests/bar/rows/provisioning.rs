@@ -9,30 +9,35 @@ use futures::future::join_all;
 use serde_json::json;
 
 use super::security::{until_leading, with_controller_at};
-use crate::cluster::{Cluster, collection, object, on_cluster};
+use crate::cluster::{Cluster, collection, object, on_own_cluster};
+use crate::figures::cpu;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::support::Finished as _;
 use crate::support::health::ask;
-use crate::support::{Finished as _, eventually};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
         name: "provisioning",
         id: "H2",
         class: Class::Medium,
-        pass_line: "200 Tenants made at once: all Ready in at most twice the time that psql needs for the same statements over two \
-                    connections, logins included; never more than two connections",
+        pass_line: "1,000 Tenants created at once: all Ready in at most 1.75 times what psql needs for the same statements over two \
+                    connections, logins included; at most 12 ms of the controller's CPU each, at 100 as at 1,000; a Tenant of \
+                    another namespace Ready within 3 s meanwhile; never more than two connections",
         check: many,
     }]
 }
 
-const TENANTS: usize = 200;
+const TENANTS: usize = 1_000;
+/// The small batch that shows whether the cost of a Tenant grows with their number.
+const FEW: usize = 100;
+const CPU_EACH: Duration = Duration::from_millis(12);
+const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
 /// How many make Tenants, and how many run `psql`, at the same time.
 const CONNECTIONS: usize = 2;
 const PATIENCE: Duration = Duration::from_mins(10);
-const NAMESPACE: &str = "provisioned";
 
-/// What `psql` is told for one database. It connects anew as the role, as an application would, and back.
+/// What `psql` is told for one database. It connects again as the role, as an application would, and back.
 fn script(server: &PostgreSql, name: &str) -> String {
     let (administrator, password) = (&server.administrator, &server.administrator_password);
     format!(
@@ -74,14 +79,15 @@ fn register(cluster: &Cluster, server: &PostgreSql) {
         .success("an Instance");
 }
 
-fn make(cluster: &Cluster) {
-    let tenants = collection(Kind::PostgreSQLTenant, NAMESPACE);
+/// Creates Tenants that are named after their namespace.
+fn create(cluster: &Cluster, namespace: &str, count: usize) {
+    let tenants = collection(Kind::PostgreSQLTenant, namespace);
     let spec = json!({"provision": {"instanceRef": {"name": "h2"}}});
     let user = |user: usize| {
         let (tenants, spec) = (&tenants, &spec);
         async move {
-            for number in (user..TENANTS).step_by(16) {
-                let tenant = object(Kind::PostgreSQLTenant, NAMESPACE, &format!("shop{number}"), spec);
+            for number in (user..count).step_by(16) {
+                let tenant = object(Kind::PostgreSQLTenant, namespace, &format!("{namespace}{number}"), spec);
                 cluster.rest.post(tenants, &tenant).await.success("a Tenant");
             }
         }
@@ -96,55 +102,92 @@ fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
         let count = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
         let count = server.psql("postgres", count).success().trim().parse().unwrap();
         most.fetch_max(count, Ordering::Relaxed);
-        std::thread::sleep(Duration::from_millis(200));
+        std::thread::sleep(Duration::from_secs(1));
     }
     most.into_inner()
 }
 
-fn many(_: &Rig) -> Outcome {
-    on_cluster(|cluster| {
-        let server = match PostgreSql::start(newest(), Options::default()) {
-            Ok(server) => server,
-            Err(why) => return Outcome::skip(format!("no PostgreSQL: {why}")),
-        };
-        cluster.namespace(NAMESPACE);
-        let (outcome, _) = with_controller_at(cluster, "warn", |port| {
-            until_leading(port);
-            register(cluster, &server);
-            let ready = |series: &str| {
-                let text = ask(port, "/metrics").unwrap_or_default().1;
-                let count =
-                    text.lines().find_map(|line| line.strip_prefix(series)?.trim().parse::<usize>().ok());
-                count.unwrap_or_default()
-            };
-            let is_ready = ["wait", "--for=condition=Ready", "postgresqlinstance/h2", "--timeout=60s"];
-            cluster.covenant.kubectl(&is_ready).success();
-            let psql = by_psql(&server);
-            let is_over = AtomicBool::new(false);
-            let (took, most) = std::thread::scope(|scope| {
-                let most = scope.spawn(|| most_connections(&server, &is_over));
-                let begun = Instant::now();
-                make(cluster);
-                eventually_within(|| ready("covenant_tenants{phase=\"Ready\"}") == TENANTS);
-                let took = begun.elapsed();
-                is_over.store(true, Ordering::Relaxed);
-                (took, most.join().unwrap())
-            });
-            let figure = format!(
-                "{TENANTS} Ready in {:.1} s, psql {:.1} s, {most} connections",
-                took.as_secs_f64(),
-                psql.as_secs_f64()
-            );
-            let all = [Kind::PostgreSQLTenant.plural(), "--all", "--namespace", NAMESPACE];
-            cluster.covenant.kubectl(&[&["delete"], &all[..]].concat()).success();
-            eventually("they go", || (ready("covenant_tenants{phase=\"Ready\"}") == 0).then_some(()));
-            Outcome::of(took <= psql * 2 && most <= CONNECTIONS, figure)
+/// The CPU time so far of the controller that serves its metrics on this port, and that of the cluster's API server.
+fn cpu_times(cluster: &Cluster, port: u16) -> [Duration; 2] {
+    let folder = cluster.covenant.plane.folder().display().to_string();
+    [("covenant-controller", format!(":{port}")), ("kube-apiserver", folder)].map(|(program, argument)| {
+        let processes = std::fs::read_dir("/proc").unwrap();
+        let mut pids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
+        let pid = pids.find(|pid| {
+            let line = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+            line.split('\0').next().is_some_and(|path| path.ends_with(program)) && line.contains(&argument)
         });
-        outcome
+        cpu(pid.expect(program))
     })
 }
 
-/// Looks until something is so. Looking costs the API server nothing.
+fn many(_: &Rig) -> Outcome {
+    let server = match PostgreSql::start(newest(), Options::default()) {
+        Ok(server) => server,
+        Err(why) => return Outcome::skip(format!("no PostgreSQL: {why}")),
+    };
+    on_own_cluster(&[], |cluster| {
+        for namespace in ["few", "many", "neighbour"] {
+            cluster.namespace(namespace);
+        }
+        with_controller_at(cluster, "warn", |port| measure(cluster, &server, port)).0
+    })
+}
+
+fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
+    until_leading(port);
+    register(cluster, server);
+    cluster
+        .covenant
+        .kubectl(&["wait", "--for=condition=Ready", "postgresqlinstance/h2", "--timeout=60s"])
+        .success();
+    let ready = || {
+        let text = ask(port, "/metrics").unwrap_or_default().1;
+        let count = |line: &str| line.strip_prefix("covenant_tenants{phase=\"Ready\"}")?.trim().parse().ok();
+        text.lines().find_map(count).unwrap_or(0_usize)
+    };
+    // The time that a batch takes, and the CPU time of controller and API server for each of its Tenants.
+    let batch = |namespace: &str, count: usize, meanwhile: &mut dyn FnMut() -> usize| {
+        let (begun, before, [controller, api_server]) = (Instant::now(), ready(), cpu_times(cluster, port));
+        create(cluster, namespace, count);
+        let all = before + count + meanwhile();
+        eventually_within(|| ready() == all);
+        let (took, after, count) = (begun.elapsed(), cpu_times(cluster, port), u32::try_from(count).unwrap());
+        (took, after[0].saturating_sub(controller) / count, after[1].saturating_sub(api_server) / count)
+    };
+    let (_, each_of_few, _) = batch("few", FEW, &mut || 0);
+    let (is_over, mut waited) = (AtomicBool::new(false), Duration::MAX);
+    let ((took, each, api_server), connections) = std::thread::scope(|scope| {
+        let connections = scope.spawn(|| most_connections(server, &is_over));
+        let figures = batch("many", TENANTS, &mut || {
+            waited = neighbour_waits(cluster);
+            1
+        });
+        is_over.store(true, Ordering::Relaxed);
+        (figures, connections.join().unwrap())
+    });
+    let psql = by_psql(server);
+    let ratio = took.div_duration_f64(psql);
+    let figure = format!(
+        "{TENANTS} Ready in {took:.1?}, {ratio:.2} times psql's {psql:.1?}; CPU for each: controller {each:.1?} \
+         ({each_of_few:.1?} at {FEW}), API server {api_server:.1?}; the neighbour waited {waited:.1?}; {connections} connections"
+    );
+    let is_cheap = each.max(each_of_few) <= CPU_EACH;
+    Outcome::of(ratio <= 1.75 && is_cheap && waited <= NEIGHBOUR_WAITS && connections <= CONNECTIONS, figure)
+}
+
+/// How long one Tenant of another namespace takes to become Ready.
+fn neighbour_waits(cluster: &Cluster) -> Duration {
+    let begun = Instant::now();
+    create(cluster, "neighbour", 1);
+    let path = format!("{}/neighbour0", collection(Kind::PostgreSQLTenant, "neighbour"));
+    eventually_within(|| {
+        cluster.wait(cluster.rest.get(&path)).success("the Tenant")["status"]["phase"] == "Ready"
+    });
+    begun.elapsed()
+}
+
+/// Polls until `holds`.
 fn eventually_within(holds: impl Fn() -> bool) {
     let begun = Instant::now();
     while !holds() {

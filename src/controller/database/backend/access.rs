@@ -2,6 +2,7 @@
 
 use kube::Client;
 
+use super::Unusable;
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_instance::effective::{DEFAULT_CA_KEY, SslMode};
 use crate::cluster::stored_secret::{self, StoredSecret};
@@ -21,12 +22,13 @@ pub(super) struct Access {
     pub(super) database: String,
 }
 
-/// Why an Instance cannot be used: the reason of its condition, and the text.
-pub(super) type Refused = (InstanceReason, String);
-
 impl Access {
-    /// Reads it afresh. A Secret that was changed has its effect at the next look.
-    pub(super) async fn read(client: &Client, namespace: &str, instance: &Instance) -> Result<Self, Refused> {
+    /// Reads it from the API server, so a changed Secret takes effect at the next inspection.
+    pub(super) async fn read(
+        client: &Client,
+        namespace: &str,
+        instance: &Instance,
+    ) -> Result<Self, Unusable> {
         let name = &instance.spec.admin_credential_ref.name;
         let place = format!("Secret {namespace}/{name}, which spec.adminCredentialRef names,");
         match stored_secret::read(client, namespace, name).await {
@@ -37,15 +39,14 @@ impl Access {
                     "{place} does not exist: create it with the administrator's name in {} and its password in {}",
                     keys.username_key, keys.password_key
                 );
-                Err((InstanceReason::CredentialNotFound, text))
+                Err(not_found(text))
             }
-            _ => Err((InstanceReason::CredentialNotFound, format!("{place} cannot be read now"))),
+            _ => Err(not_found(format!("{place} cannot be read now"))),
         }
     }
 
-    fn of(instance: &Instance, secret: &StoredSecret, place: &str) -> Result<Self, Refused> {
+    fn of(instance: &Instance, secret: &StoredSecret, place: &str) -> Result<Self, Unusable> {
         let (endpoint, keys) = (&instance.spec.endpoint, &instance.spec.admin_credential_ref);
-        let refused = |text: String| (InstanceReason::CredentialNotFound, text);
         let mut missing = Vec::new();
         let mut text = |key: &str| {
             let value = secret.value(key).and_then(|value| std::str::from_utf8(value).ok());
@@ -61,10 +62,10 @@ impl Access {
             None => secret.value(DEFAULT_CA_KEY).map(|value| String::from_utf8_lossy(value).into_owned()),
         };
         if !missing.is_empty() {
-            return Err(refused(format!("{place} has no text in {}", missing.join(" and "))));
+            return Err(not_found(format!("{place} has no text in {}", missing.join(" and "))));
         }
         let address = endpoint.hostaddr.parse().map_err(|_| {
-            refused(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
+            not_found(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
         })?;
         // A word that this version does not know gets the strictest mode.
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
@@ -87,4 +88,8 @@ impl Access {
     pub(super) fn administrator<'a>(&'a self, database: &'a str) -> Login<'a> {
         Login { user: &self.user, password: self.password.expose(), database }
     }
+}
+
+const fn not_found(message: String) -> Unusable {
+    Unusable { reason: InstanceReason::CredentialNotFound, message }
 }

@@ -1,45 +1,45 @@
-//! Delivers a Tenant's Secret. It needs no server: what was proved is what is delivered.
+//! Delivers a Tenant's Secret. It needs no server: the credential that was verified is the one that is delivered.
 
-use super::Servers;
 use super::access::Access;
-use super::memory::DeliveredSecret;
+use super::{Change, ChangeKind, Job, PostgresBackend};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::effective::delivery_name;
+use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret;
-use crate::controller::database::binding::{Database, Delivery, Instance, Observation, Tenant};
+use crate::controller::database::binding::{Database, Delivery, Tenant};
 use crate::controller::database::credentials::{StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
-use crate::rules::facts::Lookup;
+use crate::rules::facts::{Lookup, ReadFailure};
 
-impl Servers {
-    /// Brings the Secret of a Tenant in line.
-    pub(crate) async fn deliver(
+impl PostgresBackend {
+    /// See [`Backend::deliver`](super::Backend::deliver).
+    pub(super) async fn deliver_secret(
         &self,
         tenant: &Tenant,
-        database: &Database,
-        instance: &Instance,
-    ) -> Delivery {
-        let is_proven = matches!(self.last_seen(database), Observation::Verified { .. });
-        if !is_proven && tenant.status.binding.is_none() {
-            return Delivery::NotYet;
+        job: &Job,
+        is_verified: bool,
+        changes: &mut Vec<Change>,
+    ) -> Result<Option<Delivery>, RequestError> {
+        let Job { database, instance, .. } = job;
+        let failed = |reason, message| Ok(Some(Delivery::Failed { reason, message }));
+        let unavailable = |message: String| Err(RequestError::new(ReadFailure::Connection, message));
+        if !is_verified && tenant.status.binding.is_none() {
+            return Ok(Some(Delivery::NotYet));
         }
-        let doubts = self.memory().database(database).doubts;
-        let stored = match self.proven(database).await {
+        let stored = match self.verified_credential(database).await {
             Ok(Some(stored)) => stored,
-            Err(fault) if self.lacks_secret(tenant).await => {
-                return Delivery::Failed { reason: TenantReason::DeliveryFailed, message: fault.to_string() };
+            Err(error) if self.lacks_secret(tenant).await => {
+                return failed(TenantReason::DeliveryFailed, error.to_string());
             }
-            // The Database has not met this fault, so it will not tell when it is over.
-            Err(_) if is_proven => return Delivery::Unknown,
-            // The application's copy still works when ours is gone, or cannot be read now.
-            Ok(None) | Err(_) => return stands(tenant),
+            // The Database has not met this error, so it will not enqueue the Tenant when the error is over.
+            Err(error) if is_verified => return unavailable(error.to_string()),
+            Ok(None) | Err(_) => return Ok(None),
         };
-        let known = self.memory().server(&instance.metadata.name).access.clone();
-        let access = match known {
+        let access = match self.pool(instance).access() {
             Some(access) => access,
             None => match Access::read(&self.client, &self.namespace, instance).await {
                 Ok(access) => access.into(),
-                Err(_) => return stands(tenant),
+                Err(_) => return Ok(None),
             },
         };
         let place = &tenant.metadata;
@@ -56,53 +56,46 @@ impl Servers {
             database: &database.database,
             credential: &stored.credential,
         };
-        match self.hand_over(tenant, &ExternalSecret { name: &name, delivery: &delivery }, &stored).await {
-            Ok(()) => {
+        match self.write_secret(tenant, &ExternalSecret { name: &name, delivery: &delivery }, &stored).await {
+            Ok(is_new) => {
+                if is_new {
+                    let message =
+                        format!("Secret {secret:?} has the login for database {:?}.", database.database);
+                    changes.push(Change { kind: ChangeKind::SecretDelivered, message });
+                }
                 // While there is a next password, the delivered one answers the request before.
                 let answered =
                     stored.credential.rotation.clone().filter(|_| stored.credential.next.is_none());
                 let rotation = answered.or_else(|| database.status.rotation.clone());
-                let outcome = Delivery::Delivered { secret, credential_url: stored.url(), rotation };
-                let tenant_uid = place.uid.clone();
-                let secret_name = tenant.secret_name.clone();
-                let delivered = DeliveredSecret { tenant_uid, secret_name, access, outcome: outcome.clone() };
-                // Else it may have been changed meanwhile, and is compared once more.
-                if let Some(seen) = self.memory().databases.get_mut(&database.metadata.uid)
-                    && seen.doubts == doubts
-                {
-                    seen.delivered = Some(delivered);
-                }
-                outcome
+                Ok(Some(Delivery::Delivered { secret, credential_url: stored.url(), rotation }))
             }
-            Err(DeliveryError::NameTaken(why)) => {
-                Delivery::Failed { reason: TenantReason::SecretNameTaken, message: why }
-            }
-            Err(DeliveryError::Pending(message)) => {
-                Delivery::Failed { reason: TenantReason::DeliveryPending, message }
-            }
-            Err(DeliveryError::Refused(message)) => {
-                Delivery::Failed { reason: TenantReason::DeliveryFailed, message }
-            }
-            Err(DeliveryError::Unavailable(_)) => Delivery::Unknown,
+            Err(DeliveryError::NameTaken(message)) => failed(TenantReason::SecretNameTaken, message),
+            Err(DeliveryError::Pending(message)) => failed(TenantReason::DeliveryPending, message),
+            Err(DeliveryError::Refused(message)) => failed(TenantReason::DeliveryFailed, message),
+            Err(DeliveryError::Unavailable(message)) => unavailable(message),
         }
     }
 
-    /// Delivers in the way that goes with the place of the credential.
-    async fn hand_over(
+    /// Writes the Secret, or an ExternalSecret for a credential in OpenBao. Returns whether the Secret has changed.
+    async fn write_secret(
         &self,
         tenant: &Tenant,
         external: &ExternalSecret<'_>,
         stored: &Stored,
-    ) -> Result<(), DeliveryError> {
+    ) -> Result<bool, DeliveryError> {
         if let Some(entry) = stored.entry() {
-            return external.deliver(&self.client, entry).await;
+            external.deliver(&self.client, entry).await?;
+            // The operator writes the Secret between two reconciles. The status tells whether the first had to wait for it.
+            let pending = TenantReason::DeliveryPending.as_str();
+            let was_pending = tenant.status.conditions.iter().any(|condition| condition.reason == pending);
+            return Ok(was_pending || tenant.status.binding.is_none());
         }
         self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await?;
-        delivery::deliver(&self.client, external.delivery).await?;
-        if self.store.has_openbao() || tenant.status.credential_url.is_some() {
+        let has_changed = delivery::sync(&self.client, external.delivery).await?;
+        if self.credentials.has_openbao() || tenant.status.credential_url.is_some() {
             external.withdraw(&self.client).await?;
         }
-        Ok(())
+        Ok(has_changed)
     }
 
     /// Whether the Tenant never had a Secret, or has lost it.
@@ -112,35 +105,17 @@ impl Servers {
         matches!(stored_secret::read(&self.client, namespace, &delivered.name).await, Lookup::Absent)
     }
 
-    /// The credential of a database that was seen whole.
-    async fn proven(&self, database: &Database) -> Result<Option<Stored>, StoreError> {
+    /// The credential of a database whose login has been verified at least once.
+    async fn verified_credential(&self, database: &Database) -> Result<Option<Stored>, StoreError> {
         if database.is_import() {
             return match (&database.credential, &database.status.identity) {
-                (Some(place), Some(_)) => self.store.imported(&place.mount, &place.path).await.map(Some),
+                (Some(place), Some(_)) => {
+                    self.credentials.imported(&place.mount, &place.path).await.map(Some)
+                }
                 _ => Ok(None),
             };
         }
-        let stored = self.store.read(&database.metadata.uid).await?;
+        let stored = self.credentials.read(&database.metadata.uid).await?;
         Ok(stored.filter(|stored| stored.credential.evidence.is_some()))
-    }
-}
-
-/// What was delivered before stands; else it is still to come.
-fn stands(tenant: &Tenant) -> Delivery {
-    let mut conditions = tenant.status.conditions.iter();
-    // A Secret that was last seen out of date is not known to be right now.
-    if conditions.any(|condition| {
-        let reason = TenantReason::from_word(&condition.reason);
-        matches!(reason, Some(TenantReason::DeliveryPending | TenantReason::DeliveryFailed))
-    }) {
-        return Delivery::Unknown;
-    }
-    match &tenant.status.binding {
-        Some(delivered) => Delivery::Delivered {
-            secret: delivered.name.clone(),
-            credential_url: tenant.status.credential_url.clone(),
-            rotation: tenant.status.rotation.clone(),
-        },
-        None => Delivery::NotYet,
     }
 }

@@ -1,141 +1,171 @@
-//! Works on PostgreSQL servers: looks at them, makes, proves and drops databases, and delivers their credentials. What to do is
-//! decided in [`provision`](crate::controller::database::provision); SQL and connections are in [`postgres`](crate::controller::database::postgres).
+//! The work outside Covenant's objects: on PostgreSQL servers, in the credential store, and in the Tenant's namespace.
 //!
-//! A server that is slow or dead holds up only the databases on it: whoever waits for it waits in its own queue, which ends as
-//! soon as one try has failed.
+//! [`Backend`] is the interface, and [`PostgresBackend`] the implementation. Each method takes objects and returns a result; it
+//! knows neither the store nor the queue, and is safe to repeat.
 
 mod access;
-mod connections;
+mod change;
 mod deliver;
+mod drop;
+mod inspect;
 mod job;
-mod leave;
-mod look;
-mod memory;
+mod pool;
 mod provision;
 mod stop;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::collections::HashMap;
+use std::sync::Arc;
 
+use async_trait::async_trait;
 use kube::Client;
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use super::reconcile::{Observe, Shared};
+pub use self::change::{Change, ChangeKind, Report};
+use self::job::Worker;
+use self::pool::Pool;
+use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant};
+use super::credentials::CredentialStore;
+use super::delivery::{self, Withdrawn};
+use super::provision::{Endpoint, ServerInfo};
+use crate::api::conditions::InstanceReason;
 use crate::cluster::fence::Fence;
-use crate::controller::database::binding::{
-    Database, Delivery, Graph, Instance, InstanceObservation, Object, Observation, Tenant, tenant_key,
-};
-use crate::controller::database::credentials::CredentialStore;
-use memory::Memory;
+use crate::cluster::request::RequestError;
+use crate::rules::Installation;
 
-/// When a server that can be used is looked at again.
-const LOOK: Duration = Duration::from_mins(1);
-/// When something that failed is tried again: soon after the first time, then later and later, up to this.
-const RETRY: Duration = Duration::from_secs(8);
-const FIRST_RETRY: Duration = Duration::from_millis(500);
-/// When a login is proved again, at most; spread over the last third of it.
-const PROOF: Duration = Duration::from_mins(45);
+/// What a reconcile can do outside Covenant's objects.
+#[async_trait]
+pub trait Backend: Send + Sync + 'static {
+    /// Connects to the server of an Instance, and finds out what it is and what it permits.
+    async fn inspect(&self, instance: &Instance) -> Inspection;
 
-/// The servers of all Instances.
-pub struct Servers {
+    /// Creates what is missing of a database, and verifies its login. An import is only verified.
+    async fn provision(&self, job: &Job) -> Report<Observation>;
+
+    /// Drops a database.
+    async fn drop_database(&self, job: &Job) -> Report<Observation>;
+
+    /// Makes the Tenant's Secret hold the verified credential. `None` if there is no such credential to compare with.
+    async fn deliver(
+        &self,
+        tenant: &Tenant,
+        job: &Job,
+        is_verified: bool,
+    ) -> Report<Result<Option<Delivery>, RequestError>>;
+
+    /// Deletes the ExternalSecrets of a Tenant.
+    async fn withdraw(&self, tenant: &Metadata) -> Withdrawn;
+
+    /// Closes the connections of an Instance that was deleted.
+    fn disconnect(&self, instance: &str);
+}
+
+/// A database to work on.
+#[derive(Clone, Debug)]
+pub struct Job {
+    /// The Database.
+    pub database: Database,
+    /// Its Instance.
+    pub instance: Instance,
+    /// The extensions that its Tenant asks for.
+    pub extensions: Vec<String>,
+}
+
+/// The result of [`Backend::inspect`].
+#[derive(Clone, Debug)]
+pub struct Inspection {
+    /// How the server is reached; `None` if the administrator's Secret could not be read.
+    pub endpoint: Option<Endpoint>,
+    /// What the server is.
+    pub result: Result<ServerInfo, Unusable>,
+}
+
+/// Why a server cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unusable {
+    /// The reason of the Instance's Ready condition.
+    pub reason: InstanceReason,
+    /// The cause and the remedy.
+    pub message: String,
+}
+
+/// Works on real PostgreSQL servers. Each has a pool of its own, so a slow or dead one delays only the databases on it.
+pub struct PostgresBackend {
     client: Client,
-    /// The controller's own namespace, where the administrators' Secrets are.
+    /// The controller's own namespace, which has the administrators' Secrets.
     namespace: String,
-    /// Closed for a leader that has lost its Lease.
+    /// Closed once this process has lost its Lease.
     fence: Fence,
-    store: CredentialStore,
-    /// Whoever needs the graph too locks that first.
-    memory: Mutex<Memory>,
-    /// Set once the API server was seen to hold this controller to the Secrets that are its own.
+    credentials: CredentialStore,
+    installation: Arc<Installation>,
+    /// By the name of the Instance.
+    pools: Mutex<HashMap<String, Arc<Pool>>>,
+    /// Set once the admission policy was seen to restrict this controller to its own Secrets.
     guarded: OnceCell<()>,
 }
 
-impl Servers {
-    /// Knows nothing yet.
-    pub fn new(client: Client, namespace: &str, fence: Fence, store: CredentialStore) -> Self {
+impl PostgresBackend {
+    /// A backend without connections.
+    pub fn new(client: Client, namespace: &str, fence: Fence, credentials: CredentialStore) -> Self {
         Self {
-            store,
             client,
             namespace: namespace.to_owned(),
             fence,
-            memory: Mutex::default(),
+            credentials,
+            installation: Arc::default(),
+            pools: Mutex::default(),
             guarded: OnceCell::new(),
         }
     }
 
-    fn memory(&self) -> MutexGuard<'_, Memory> {
-        self.memory.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The same backend for an installation with other API versions of ExternalSecrets than the default.
+    pub(crate) fn with_installation(self, installation: Arc<Installation>) -> Self {
+        Self { installation, ..self }
     }
 
-    /// What was last seen of a database, for the pass over its Tenant.
-    pub(super) fn last_seen(&self, database: &Database) -> Observation {
-        let mut memory = self.memory();
-        let last = memory.database(database).observation().clone();
-        match memory.server(&database.instance).fault() {
-            // What was dropped needs no server any more.
-            Some(fault) if !matches!(last, Observation::Dropped { .. }) => {
-                Observation::Unreachable { message: fault.to_owned() }
-            }
-            _ => last,
-        }
-    }
-
-    /// What is known of a Tenant's Secret.
-    pub(super) fn delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
-        let mut memory = self.memory();
-        let access = memory.server(&database.instance).access.clone();
-        match &memory.database(database).delivered {
-            Some(delivered) if delivered.is_for(tenant, access.as_ref()) => delivered.outcome.clone(),
-            _ => Delivery::Due,
-        }
-    }
-
-    /// Somebody may have changed the Secret of the Tenant with this UID, which is woken. Without a UID: that of any Tenant.
-    pub(super) fn doubt_delivery(&self, shared: &Shared, tenant_uid: Option<&str>) {
-        for database in shared.graph().databases() {
-            if let Some(tenant) = &database.tenant_ref
-                && tenant_uid.is_none_or(|uid| uid == tenant.uid)
-            {
-                self.memory().database(database).doubt_delivery();
-                shared.wake(tenant_key(tenant));
-            }
-        }
-    }
-
-    /// When an object is to be looked at again though nothing has changed.
-    pub(super) fn next_look(&self, object: &Object) -> Option<Instant> {
-        match object {
-            Object::Instance(instance) => self.memory().server(&instance.metadata.name).next,
-            Object::Database(database) => self.memory().database(database).next,
-            Object::Tenant(_) | Object::Lease(_) => None,
-        }
-    }
-
-    /// The object with this UID is not in the graph any more.
-    pub(super) fn forget(&self, graph: &Graph, uid: &str) {
-        let mut memory = self.memory();
-        memory.databases.remove(uid);
-        memory.servers.retain(|name, _| graph.instance(name).is_some());
+    fn pool(&self, instance: &Instance) -> Arc<Pool> {
+        self.pools.lock().entry(instance.metadata.name.clone()).or_default().clone()
     }
 }
 
-impl Observe for Servers {
-    fn database(&self, database: &Database, extensions: &[String]) -> Observation {
-        let mut memory = self.memory();
-        if memory.server(&database.instance).is_usable()
-            && memory.database(database).is_due(database, extensions)
-        {
-            return Observation::Due;
-        }
-        drop(memory);
-        self.last_seen(database)
+#[async_trait]
+impl Backend for PostgresBackend {
+    async fn inspect(&self, instance: &Instance) -> Inspection {
+        self.inspect_server(instance).await
     }
 
-    fn instance(&self, instance: &Instance) -> InstanceObservation {
-        self.memory().server(&instance.metadata.name).observation(instance)
+    async fn provision(&self, job: &Job) -> Report<Observation> {
+        let worker = Worker::new(self, job);
+        let result = if job.database.is_import() { worker.import().await } else { worker.ensure().await };
+        worker.report(result)
     }
 
-    fn servers(&self) -> Option<&Servers> {
-        Some(self)
+    async fn drop_database(&self, job: &Job) -> Report<Observation> {
+        let worker = Worker::new(self, job);
+        let result = if job.database.is_import() {
+            worker.drop_imported().await
+        } else {
+            worker.drop_provisioned().await
+        };
+        worker.report(result)
+    }
+
+    async fn deliver(
+        &self,
+        tenant: &Tenant,
+        job: &Job,
+        is_verified: bool,
+    ) -> Report<Result<Option<Delivery>, RequestError>> {
+        let mut changes = Vec::new();
+        let result = self.deliver_secret(tenant, job, is_verified, &mut changes).await;
+        Report { result, changes }
+    }
+
+    async fn withdraw(&self, tenant: &Metadata) -> Withdrawn {
+        delivery::withdraw(&self.client, &self.installation.external_secret_api_versions, tenant).await
+    }
+
+    fn disconnect(&self, instance: &str) {
+        self.pools.lock().remove(instance);
     }
 }

@@ -1,8 +1,9 @@
-//! Makes a database and its role, or what is missing of them, and proves that they can be used. Each round looks at the server
-//! and at the stored credential, asks for the one next thing, and does it: so it goes on wherever a crash has left it.
+//! Creates a database and its role, or what is missing of them, and verifies the login. Each step inspects the server, asks
+//! the planner for one action, and carries it out, so it continues wherever a crash has interrupted it.
 
-use super::connections::Turn;
-use super::job::Job;
+use super::ChangeKind;
+use super::job::Worker;
+use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
@@ -17,13 +18,13 @@ use crate::controller::database::provision::{
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
-/// The most rounds: a new database takes six, a rotation two more.
-const ROUNDS: usize = 12;
+/// The most steps: a new database takes six, a rotation two more.
+const MAX_STEPS: usize = 12;
 
-impl Job<'_> {
-    /// Makes and proves a database.
+impl Worker<'_> {
+    /// Creates a database and verifies it.
     pub(super) async fn ensure(&self) -> Result<Observation, Stop> {
-        let (store, database) = (&self.servers.store, self.database);
+        let (store, database) = (&self.backend.credentials, self.database);
         let Database { database: name, login_role: role, .. } = database;
         let wanted = Wanted {
             uid: self.uid(),
@@ -36,8 +37,8 @@ impl Job<'_> {
         let recorded = database.status.identity.as_ref();
         let mut stored = store.read(self.uid()).await?;
         let mut former_uid = database.former_uid.clone();
-        for _ in 0..ROUNDS {
-            let (mut turn, found) = self.look().await?;
+        for _ in 0..MAX_STEPS {
+            let (mut connection, found) = self.inspect().await?;
             // After a restore, only the role's marker still has the UID that the Database had.
             if database.is_being_handed_back() {
                 let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
@@ -45,7 +46,7 @@ impl Job<'_> {
             }
             let former_uid = former_uid.as_deref();
             let credential = stored.as_ref().map(|stored| &stored.credential);
-            let kept = StoredState {
+            let state = StoredState {
                 has_credential: credential.is_some(),
                 has_next: credential.is_some_and(|credential| credential.next.is_some()),
                 rotation: match credential {
@@ -54,25 +55,25 @@ impl Job<'_> {
                 },
                 evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(recorded),
             };
-            let action = Wanted { former_uid, ..wanted }.next(&kept, &found);
-            let action = action.map_err(|obstacle| Stop::obstacle(obstacle, database))?;
-            if action != Action::LogIn && kept.evidence.is_none() && database.status.attempt.is_none() {
+            let action = Wanted { former_uid, ..wanted }.next(&state, &found);
+            let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
+            if action != Action::LogIn && state.evidence.is_none() && database.status.attempt.is_none() {
                 return Ok(Observation::Clear);
             }
-            self.may_write()?;
+            self.check_leadership()?;
             match (action, &stored) {
                 (Action::StoreCredential, _) => {
-                    drop(turn);
-                    stored = Some(self.keep(&new_credential(database, None)?).await?);
+                    drop(connection);
+                    stored = Some(self.store_first(&new_credential(database, None)?).await?);
                 }
                 (Action::StoreNext, None) => {
-                    drop(turn);
+                    drop(connection);
                     let credential = new_credential(database, recorded.cloned())?;
                     let next = Some(credential.password.clone());
-                    stored = Some(self.keep(&Credential { next, ..credential }).await?);
+                    stored = Some(self.store_first(&Credential { next, ..credential }).await?);
                 }
                 (Action::StoreNext, Some(before)) => {
-                    drop(turn);
+                    drop(connection);
                     store.check_delivery().await?;
                     let next = Some(Password::random()?);
                     let credential =
@@ -81,40 +82,56 @@ impl Job<'_> {
                 }
                 (Action::TakeOver, _) => {
                     stored = self.take_over(former_uid.unwrap_or_default(), stored).await?;
-                    turn.administrator().await?.set_marker(role, &marker(self.uid())).await?;
+                    connection.administrator().await?.set_marker(role, &marker(self.uid())).await?;
+                    self.changed(ChangeKind::RoleAdopted, format!("Adopted role {role:?}"));
                 }
                 (Action::CreateRole, Some(stored)) => {
                     let password = stored.credential.password.expose();
-                    turn.administrator().await?.create_role(role, password, &marker(self.uid())).await?;
+                    connection
+                        .administrator()
+                        .await?
+                        .create_role(role, password, &marker(self.uid()))
+                        .await?;
+                    self.changed(ChangeKind::RoleCreated, format!("Created role {role:?}"));
                 }
                 (Action::CreateDatabase, _) => {
-                    turn.administrator().await?.create_database(name, role).await?;
+                    connection.administrator().await?.create_database(name, role).await?;
+                    self.changed(
+                        ChangeKind::DatabaseCreated,
+                        format!("Created database {name:?} for role {role:?}"),
+                    );
                 }
-                (Action::Open, _) => turn.administrator().await?.open_database(name, role).await?,
-                (Action::Rotate, Some(before)) => stored = Some(self.rotate(&mut turn, before).await?),
+                (Action::Open, _) => {
+                    connection.administrator().await?.open_database(name, role).await?;
+                    self.changed(
+                        ChangeKind::DatabaseOpened,
+                        format!("Opened database {name:?} to its owner"),
+                    );
+                }
+                (Action::Rotate, Some(before)) => stored = Some(self.rotate(&mut connection, before).await?),
                 (Action::LogIn, Some(stored)) => {
                     let is_new = stored.credential.evidence.is_none();
-                    let proved = self.prove(&mut turn, stored, &found, former_uid).await;
-                    drop(turn);
-                    // Another leader has deleted it while it was being made here: nobody else would ever drop it.
-                    if is_new && proved.is_err() && store.read(self.uid()).await?.is_none() {
-                        return self.leave().await;
+                    let verified = self.verify(&mut connection, stored, &found, former_uid).await;
+                    drop(connection);
+                    // Another leader deleted the Database while it was being created here, so nothing else would drop it.
+                    if is_new && verified.is_err() && store.read(self.uid()).await?.is_none() {
+                        return self.drop_provisioned().await;
                     }
-                    return proved;
+                    return verified;
                 }
                 (Action::CreateRole | Action::Rotate | Action::LogIn, None) => break,
             }
         }
         Err(Stop::Failed(
             DatabaseReason::Provisioning,
-            "The database changes while it is being made; it is tried again.".to_owned(),
+            "The database changes while it is being created; it is tried again.".to_owned(),
         ))
     }
 
-    /// Keeps the first credential, unless the Database is going: whoever deletes it has looked for a credential already, and
-    /// nobody would ever remove this one.
-    async fn keep(&self, credential: &Credential) -> Result<Stored, Stop> {
-        let (store, client) = (&self.servers.store, &self.servers.client);
+    /// Stores the first credential, unless the Database is being deleted: the deletion has already looked for a credential, so
+    /// this one would never be removed.
+    async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
+        let (store, client) = (&self.backend.credentials, &self.backend.client);
         let stored = store.create(&self.owner(), credential).await?;
         let databases = objects::collection(Kind::PostgreSQLDatabase, None);
         let is_here = match objects::read(client, &databases, &self.database.metadata.name).await {
@@ -130,17 +147,17 @@ impl Job<'_> {
             return Ok(stored);
         }
         store.remove(self.uid()).await?;
-        Err(Stop::Away("the PostgreSQLDatabase is being deleted".to_owned()))
+        Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
     }
 
     fn owner(&self) -> Owner<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
-    /// Takes over the credential that was kept under the former UID, unless a Database with that UID exists.
+    /// Takes over the credential that was stored under the former UID, unless a Database with that UID exists.
     async fn take_over(&self, former_uid: &str, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
-        let former = self.servers.store.read(former_uid).await?;
-        if let Some(name) = self.servers.store.database_with(former_uid, former.as_ref()).await? {
+        let former = self.backend.credentials.read(former_uid).await?;
+        if let Some(name) = self.backend.credentials.database_with(former_uid, former.as_ref()).await? {
             let text = format!(
                 "the role {:?} belongs to the PostgreSQLDatabase {name}, which still exists, so it is not taken over",
                 self.database.login_role
@@ -149,47 +166,48 @@ impl Job<'_> {
         }
         match (own, former) {
             (None, Some(former)) => {
-                Ok(Some(self.servers.store.create(&self.owner(), &former.credential).await?))
+                Ok(Some(self.backend.credentials.create(&self.owner(), &former.credential).await?))
             }
             (own, _) => Ok(own),
         }
     }
 
-    /// Gives the role the next password, and keeps it as the present one once a login has proved it.
-    async fn rotate(&self, turn: &mut Turn<'_>, stored: &Stored) -> Result<Stored, Stop> {
+    /// Gives the role the next password, and stores it as the current one once a login has verified it.
+    async fn rotate(&self, connection: &mut Connection<'_>, stored: &Stored) -> Result<Stored, Stop> {
         // A move that is interrupted here is taken up again, because the next password is still waiting.
-        let moved = self.servers.store.relocate(&self.owner(), stored).await?;
+        let moved = self.backend.credentials.relocate(&self.owner(), stored).await?;
         let stored = moved.as_ref().unwrap_or(stored);
         let (role, before) = (&self.database.login_role, stored.credential.clone());
         let password = before.next.clone().unwrap_or_else(|| before.password.clone());
-        turn.administrator().await?.set_password(role, password.expose()).await?;
+        connection.administrator().await?.set_password(role, password.expose()).await?;
+        self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {role:?}"));
         let login = Login { user: role, password: password.expose(), database: &self.database.database };
-        turn.log_in(&login).await.map_err(|fault| Stop::login(fault, self.database))?;
+        connection.log_in(&login).await.map_err(|error| Stop::login(error, self.database))?;
         let credential = Credential { password, next: None, changed_at: clock::now(), ..before };
-        Ok(self.servers.store.replace(&self.owner(), stored, &credential).await?)
+        Ok(self.backend.credentials.replace(&self.owner(), stored, &credential).await?)
     }
 
     /// Logs in, adds what extensions are missing, and records what identifies the database.
-    async fn prove(
+    async fn verify(
         &self,
-        turn: &mut Turn<'_>,
+        connection: &mut Connection<'_>,
         stored: &Stored,
         found: &Found,
         former_uid: Option<&str>,
     ) -> Result<Observation, Stop> {
         let credential = &stored.credential;
-        let (extensions, missing_extensions) = self.log_in(turn, credential, true).await?;
-        let evidence = found.identity();
-        if credential.evidence.as_ref() != Some(&evidence) {
-            let credential = Credential { evidence: Some(evidence.clone()), ..credential.clone() };
-            self.servers.store.replace(&self.owner(), stored, &credential).await?;
+        let (extensions, missing_extensions) = self.log_in(connection, credential, true).await?;
+        let identity = found.identity();
+        if credential.evidence.as_ref() != Some(&identity) {
+            let credential = Credential { evidence: Some(identity.clone()), ..credential.clone() };
+            self.backend.credentials.replace(&self.owner(), stored, &credential).await?;
         }
         if let Some(former) = former_uid.filter(|former| *former != self.uid()) {
-            // What cannot be removed now is removed with the next proof.
-            let _ = self.servers.store.forget_former(former, credential).await;
+            // What cannot be removed now is removed at the next verification.
+            let _ = self.backend.credentials.forget_former(former, credential).await;
         }
         Ok(self.verified(Verification {
-            identity: Some(evidence),
+            identity: Some(identity),
             rotation: credential.rotation.clone(),
             credential_url: stored.url(),
             extensions,
@@ -205,19 +223,19 @@ impl Job<'_> {
         }
     }
 
-    /// An imported database is only looked at.
+    /// An imported database is only inspected and verified.
     pub(super) async fn import(&self) -> Result<Observation, Stop> {
         let database = self.database;
         let refused = |text: String| Stop::Failed(DatabaseReason::ImportRefused, text);
         let Some(place) = &database.credential else {
             return Err(refused("spec.credentialRef is needed to import a database".to_owned()));
         };
-        let stored = match self.servers.store.imported(&place.mount, &place.path).await {
+        let stored = match self.backend.credentials.imported(&place.mount, &place.path).await {
             Err(StoreError::Refused(text)) => return Err(refused(text)),
             stored => stored?,
         };
         let credential = &stored.credential;
-        let (mut turn, found) = self.look().await?;
+        let (mut connection, found) = self.inspect().await?;
         if let Some(recorded) = &database.status.identity
             && !is_still_imported(recorded, &found)
         {
@@ -235,7 +253,8 @@ impl Job<'_> {
                 ));
             }
         }
-        let mut faults = import_faults(&database.database, &database.login_role, &turn.access.user, &found);
+        let mut faults =
+            import_faults(&database.database, &database.login_role, &connection.access.user, &found);
         if credential.username != database.login_role {
             faults.push(format!(
                 "the credential is for the role {:?}, and spec.loginRole is {:?}",
@@ -245,7 +264,7 @@ impl Job<'_> {
         if !faults.is_empty() {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
-        let (extensions, missing_extensions) = self.log_in(&mut turn, credential, false).await?;
+        let (extensions, missing_extensions) = self.log_in(&mut connection, credential, false).await?;
         Ok(self.verified(Verification {
             identity: Some(found.identity()),
             rotation: None,
@@ -255,62 +274,74 @@ impl Job<'_> {
         }))
     }
 
-    /// Proves the credential, and gives the wanted extensions that are there, with a text on the others.
+    /// Verifies the credential. Returns the wanted extensions that are installed, and a message about the others.
     async fn log_in(
         &self,
-        turn: &mut Turn<'_>,
+        connection: &mut Connection<'_>,
         credential: &Credential,
         adds: bool,
     ) -> Result<(Vec<String>, Option<String>), Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        let opened = turn.log_in(&login).await;
-        let session = opened.map_err(|fault| Stop::login(fault, self.database))?;
+        let opened = connection.log_in(&login).await;
+        let session = opened.map_err(|error| Stop::login(error, self.database))?;
         if self.extensions.is_empty() {
             return Ok((Vec::new(), None));
         }
         let installed = session.installed_extensions().await?;
         let is_missing = |name: &&String| !installed.contains(*name);
-        let mut faults: Vec<(&String, PgError)> = Vec::new();
+        let mut errors: Vec<(&String, PgError)> = Vec::new();
+        let created = |name: &str| {
+            self.changed(
+                ChangeKind::ExtensionCreated,
+                format!("Created extension {name:?} in database {database:?}"),
+            )
+        };
         for name in self.extensions.iter().filter(is_missing) {
             if adds {
-                self.may_write()?;
-                faults.extend(session.create_extension(name).await.err().map(|fault| (name, fault)));
+                self.check_leadership()?;
+                match session.create_extension(name).await {
+                    Ok(()) => created(name),
+                    Err(error) => errors.push((name, error)),
+                }
             } else {
                 let message = "an imported database is not changed".to_owned();
-                faults.push((name, PgError { kind: PgErrorKind::Other, message }));
+                errors.push((name, PgError { kind: PgErrorKind::Other, message }));
             }
         }
         // Inside the database the administrator is a guest, and comes only for what the role may not do.
-        if faults.iter().any(|(_, fault)| fault.kind == PgErrorKind::NotPermitted) {
-            let access = turn.access.clone();
-            let session = turn.log_in(&access.administrator(database)).await?;
-            for (name, fault) in &mut faults {
-                if fault.kind == PgErrorKind::NotPermitted {
+        if errors.iter().any(|(_, error)| error.kind == PgErrorKind::NotPermitted) {
+            let access = connection.access.clone();
+            let session = connection.log_in(&access.administrator(database)).await?;
+            for (name, error) in &mut errors {
+                if error.kind == PgErrorKind::NotPermitted {
                     match session.create_extension(name).await {
-                        Ok(()) => fault.kind = PgErrorKind::Exists,
-                        Err(again) => *fault = again,
+                        Ok(()) => {
+                            created(name);
+                            error.kind = PgErrorKind::Exists;
+                        }
+                        Err(again) => *error = again,
                     }
                 }
             }
-            faults.retain(|(_, fault)| fault.kind != PgErrorKind::Exists);
+            errors.retain(|(_, error)| error.kind != PgErrorKind::Exists);
         }
-        let is_there = |name: &&String| !faults.iter().any(|(missing, _)| missing == name);
+        let is_there = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
         let there = self.extensions.iter().filter(is_there).cloned().collect();
-        let text = faults.iter().map(|(name, fault)| missing_extension(name, fault, database));
+        let text = errors.iter().map(|(name, error)| missing_extension(name, error, database));
         let text = text.collect::<Vec<_>>().join("; ");
         Ok((there, (!text.is_empty()).then_some(text)))
     }
 }
 
-fn missing_extension(name: &str, fault: &PgError, database: &str) -> String {
-    let remedy = match fault.kind {
+fn missing_extension(name: &str, error: &PgError, database: &str) -> String {
+    let remedy = match error.kind {
         PgErrorKind::NotAvailable | PgErrorKind::Missing => {
             "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
         }
         _ => format!("an administrator of the server runs CREATE EXTENSION {name:?} in the database {database:?}"),
     };
-    format!("Extension {name:?} is not installed ({}): {remedy}", fault.message)
+    format!("Extension {name:?} is not installed ({}): {remedy}", error.message)
 }
 
 fn new_credential(database: &Database, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {

@@ -11,31 +11,31 @@ use crate::controller::database::provision::Blocker;
 #[derive(Debug)]
 pub(super) enum Stop {
     /// The server cannot be used now. What is known of the database stays.
-    Away(String),
+    Unreachable(String),
     /// The database is not as it should be, or could not be made so.
     Failed(DatabaseReason, String),
 }
 
 impl From<PgError> for Stop {
-    /// A fault of the administrator's session.
-    fn from(fault: PgError) -> Self {
-        match fault.kind {
+    /// An error of the administrator's session.
+    fn from(error: PgError) -> Self {
+        match error.kind {
             PgErrorKind::NotPermitted
             | PgErrorKind::Exists
             | PgErrorKind::Missing
             | PgErrorKind::InUse
             | PgErrorKind::DependedOn
             | PgErrorKind::NotAvailable
-            | PgErrorKind::Other => Self::Failed(DatabaseReason::Provisioning, fault.message),
-            _ => Self::Away(fault.message),
+            | PgErrorKind::Other => Self::Failed(DatabaseReason::Provisioning, error.message),
+            _ => Self::Unreachable(error.message),
         }
     }
 }
 
 impl From<StoreError> for Stop {
-    fn from(fault: StoreError) -> Self {
-        match fault {
-            StoreError::Conflict => Self::Failed(DatabaseReason::Provisioning, fault.to_string()),
+    fn from(error: StoreError) -> Self {
+        match error {
+            StoreError::Conflict => Self::Failed(DatabaseReason::Provisioning, error.to_string()),
             StoreError::Refused(text) | StoreError::Unavailable(text) => {
                 Self::Failed(DatabaseReason::CredentialStoreFailed, text)
             }
@@ -44,9 +44,9 @@ impl From<StoreError> for Stop {
 }
 
 impl Stop {
-    /// What keeps a database from being made or proved.
-    pub(super) fn obstacle(obstacle: Blocker, database: &Database) -> Self {
-        match obstacle {
+    /// What keeps a database from being created or verified.
+    pub(super) fn blocker(blocker: Blocker, database: &Database) -> Self {
+        match blocker {
             Blocker::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
             Blocker::Lost(text) => Self::Failed(DatabaseReason::DatabaseLost, text),
             Blocker::CredentialLost => {
@@ -62,9 +62,9 @@ impl Stop {
     }
 
     /// A login with the stored credential failed. Where the password was accepted, the database is what refuses.
-    pub(super) fn login(fault: PgError, database: &Database) -> Self {
-        let text = fault.message;
-        match fault.kind {
+    pub(super) fn login(error: PgError, database: &Database) -> Self {
+        let text = error.message;
+        match error.kind {
             PgErrorKind::PasswordRefused => {
                 let remedy = match &database.credential {
                     // Of an imported database the password is not ours to set.
@@ -79,15 +79,14 @@ impl Stop {
                     ),
                     None => set_a_new_one(&database.metadata.name),
                 };
-                let text =
-                    format!("{text}. Somebody has changed the role's password, or it has expired. {remedy}");
+                let text = format!("{text}. The role's password was changed, or has expired. {remedy}");
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
             PgErrorKind::LoginNotAllowed | PgErrorKind::NotPermitted | PgErrorKind::DatabaseClosed => {
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
             PgErrorKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),
-            _ => Self::Away(text),
+            _ => Self::Unreachable(text),
         }
     }
 }

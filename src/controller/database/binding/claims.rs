@@ -10,13 +10,14 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::graph::{Graph, Object};
+use super::index::Link;
 use super::objects::{Database, Metadata, Resource, Target, Tenant};
 use super::read::annotation;
 use super::step::{Operation, Step, StepName, delete};
 use crate::api::{Kind, names, raw};
 
 /// What is claimed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ClaimKind {
     /// The database's name on the Instance.
     Database,
@@ -168,7 +169,9 @@ impl Graph {
                 // Claims that were lost go back to whose they were, not to the first that asks.
                 None if own.is_some_and(Database::keeps_its_names) => Standing::Free,
                 None => {
-                    let keeper = self.databases().find(|other| other.keeps_its_names() && needs_it(other));
+                    let keeper = self
+                        .databases_by(Link::claim(instance, kind, name))
+                        .find(|other| other.keeps_its_names());
                     keeper.map_or(Standing::Free, rival)
                 }
             };

@@ -1,7 +1,7 @@
 //! The objects of the protocol and how they refer to one another: what the watches have shown, what was read live, and what the
 //! API server has answered to our own writes. Of each object the newest version counts.
 //!
-//! It may be behind. A plan made from it that writes nothing is right until the next change, which wakes whoever it concerns;
+//! It may be behind. A plan made from it that writes nothing is right until the next change, which enqueues the objects it concerns;
 //! before a write, [`LiveReads`](super::LiveReads) says what is to be read.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde_json::Value;
 
 use super::claims::Lease;
+use super::index::{Index, Link};
 use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
+use crate::controller::ObjectName;
 use crate::rules::{Installation, shape, spec_of};
 
 /// An object of the protocol.
@@ -94,12 +96,13 @@ const GONE: usize = 256;
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     objects: BTreeMap<ObjectKey, Object>,
+    index: Index,
     /// The UIDs of the last that are gone. The answer to a read or a write may come after that was seen.
     gone: VecDeque<String>,
 }
 
 impl Graph {
-    /// Takes in a version of an object, unless a newer one is known. Gives the others whose plans may change by it.
+    /// Stores a version of an object, unless a newer one is known. Returns the others whose plans may change by it.
     pub fn put(&mut self, object: Object) -> BTreeSet<ObjectKey> {
         let key = object.metadata().key();
         let before = self.objects.get(&key);
@@ -108,25 +111,28 @@ impl Graph {
             return BTreeSet::new();
         }
         let concerned = match (&object, before) {
-            // The name of a Lease is a hash, which does not tell who needs it.
+            // The name of a Lease is a hash, which does not tell which objects need it.
             (Object::Lease(lease), Some(Object::Lease(before))) if lease.holder != before.holder => {
                 self.keys()
             }
             (Object::Lease(_), _) => BTreeSet::new(),
             _ => [&object].into_iter().chain(before).flat_map(|version| self.concerned(version)).collect(),
         };
+        self.index.replace(&key, before, Some(&object));
         self.objects.insert(key, object);
         concerned
     }
 
-    /// The object with this UID is gone, and a UID does not come back. Gives the others whose plans may change by it.
+    /// The object with this UID is gone, and a UID does not come back. Returns the others whose plans may change by it.
     pub fn remove(&mut self, key: &ObjectKey, uid: &str) -> BTreeSet<ObjectKey> {
         self.gone.push_front(uid.to_owned());
         self.gone.truncate(GONE);
         if self.objects.get(key).is_none_or(|known| known.metadata().uid != uid) {
             return BTreeSet::new();
         }
-        match self.objects.remove(key) {
+        let removed = self.objects.remove(key);
+        self.index.replace(key, removed.as_ref(), None);
+        match removed {
             // Where its holder is gone too, they have heard of that already.
             Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
                 self.keys()
@@ -142,7 +148,45 @@ impl Graph {
     }
 
     fn concerned(&self, object: &Object) -> BTreeSet<ObjectKey> {
-        self.planned().filter(|(_, other)| object.concerns(other)).map(|(key, _)| key.clone()).collect()
+        let is_instance = matches!(object, Object::Instance(_));
+        let mut concerned = BTreeSet::new();
+        for link in Link::all(object) {
+            // Objects on one Instance share that link, but do not concern each other by it.
+            let resources: &[Resource] = match link {
+                Link::Instance(_) if !is_instance => &[Resource::Instance],
+                _ => &[Resource::Database, Resource::Tenant],
+            };
+            let linked = resources.iter().flat_map(|resource| self.linked(*resource, &link));
+            concerned
+                .extend(linked.filter(|other| object.concerns(other)).map(|other| other.metadata().key()));
+        }
+        concerned
+    }
+
+    /// The objects of one kind that have this link, by name.
+    fn linked<'a>(&'a self, resource: Resource, link: &Link) -> impl Iterator<Item = &'a Object> + use<'a> {
+        self.index.keys(resource, link).filter_map(|key| self.objects.get(key))
+    }
+
+    /// The Tenants that have this link.
+    pub(super) fn tenants_by(&self, link: Link) -> impl Iterator<Item = &Tenant> {
+        self.linked(Resource::Tenant, &link).filter_map(|object| match object {
+            Object::Tenant(tenant) => Some(tenant.as_ref()),
+            _ => None,
+        })
+    }
+
+    /// The Databases that have this link.
+    pub(super) fn databases_by(&self, link: Link) -> impl Iterator<Item = &Database> {
+        self.linked(Resource::Database, &link).filter_map(|object| match object {
+            Object::Database(database) => Some(database.as_ref()),
+            _ => None,
+        })
+    }
+
+    /// The Databases on the Instance of this name.
+    pub fn databases_on(&self, instance: &str) -> impl Iterator<Item = &Database> {
+        self.databases_by(Link::Instance(instance.to_owned()))
     }
 
     /// Every object that has a plan.
@@ -161,13 +205,6 @@ impl Graph {
         self.objects.get(key)
     }
 
-    pub(super) fn tenants(&self) -> impl Iterator<Item = &Tenant> {
-        self.objects(Resource::Tenant).filter_map(|object| match object {
-            Object::Tenant(tenant) => Some(tenant.as_ref()),
-            _ => None,
-        })
-    }
-
     /// Every Database, by name.
     pub fn databases(&self) -> impl Iterator<Item = &Database> {
         self.objects(Resource::Database).filter_map(|object| match object {
@@ -177,7 +214,7 @@ impl Graph {
     }
 
     pub(super) fn tenant(&self, namespace: &str, name: &str) -> Option<&Tenant> {
-        match self.objects.get(&(Resource::Tenant, (namespace.to_owned(), name.to_owned()))) {
+        match self.objects.get(&(Resource::Tenant, ObjectName::new(namespace, name))) {
             Some(Object::Tenant(tenant)) => Some(tenant),
             _ => None,
         }
@@ -206,8 +243,8 @@ impl Graph {
     }
 
     /// The Databases whose `spec.tenantRef` has this UID.
-    pub(super) fn carrying(&self, tenant_uid: &str) -> impl Iterator<Item = &Database> {
-        self.databases().filter(move |database| database.carries(tenant_uid))
+    pub fn carrying(&self, tenant_uid: &str) -> impl Iterator<Item = &Database> {
+        self.databases_by(Link::TenantUid(tenant_uid.to_owned()))
     }
 
     /// The names of the other Databases with the same `spec.tenantRef.uid`.
@@ -219,7 +256,7 @@ impl Graph {
 
     /// The Tenants whose `status.databaseRef` names this Database, deleting ones too. It may be forged, so it only ever blocks.
     pub(super) fn referrers(&self, database: &Database) -> impl Iterator<Item = &Tenant> {
-        self.tenants().filter(move |tenant| tenant.records(database))
+        self.tenants_by(Link::DatabaseUid(database.metadata.uid.clone()))
     }
 
     /// Whether the Database's own record, or that of a Tenant, gives it to another Tenant than the one with this UID.
@@ -262,9 +299,7 @@ impl Graph {
 
     /// The names of all Leases whose holder is this Database: a net for lost status.
     pub(super) fn leases_of(&self, database: &Database) -> impl Iterator<Item = &str> {
-        self.objects(Resource::Lease).filter_map(|object| match object {
-            Object::Lease(lease) if lease.holder == database.metadata.uid => Some(&*lease.metadata.name),
-            _ => None,
-        })
+        let leases = self.linked(Resource::Lease, &Link::DatabaseUid(database.metadata.uid.clone()));
+        leases.map(|lease| lease.metadata().name.as_str())
     }
 }

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::graph::Graph;
+use super::index::Link;
 use super::objects::{Instance, Tenant};
 use super::observation::{Crds, InstanceObservation};
 use super::report::Ready;
@@ -39,9 +40,12 @@ pub fn plan(
 /// An Instance stays while something refers to it, unless that would block the deletion of a CRD.
 fn deleting(graph: &Graph, instance: &Instance, crds: Crds, now: Timestamp) -> Step {
     let name = &instance.metadata.name;
-    let databases = graph.databases().filter(|database| database.instance == *name);
+    let databases = graph.databases_on(name);
     let databases: Vec<_> = databases.map(|database| database.metadata.name.clone()).collect();
-    let waiting = graph.tenants().filter(|tenant| tenant.waits_for(name)).map(Tenant::identity);
+    let waiting = graph
+        .tenants_by(Link::Instance(name.clone()))
+        .filter(|tenant| tenant.waits_for(name))
+        .map(Tenant::identity);
     let waiting: Vec<_> = waiting.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name)).collect();
     if crds == Crds::Deleted || (databases.is_empty() && waiting.is_empty()) {
         return remove_finalizer(

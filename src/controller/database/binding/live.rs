@@ -2,8 +2,10 @@
 
 use super::claims::{Claims, Standing};
 use super::graph::{Graph, Object};
-use super::objects::{Database, NamespacedName, ObjectKey, Resource, Tenant};
+use super::index::Link;
+use super::objects::{Database, ObjectKey, Resource, Tenant};
 use super::step::{StepName, Write};
+use crate::controller::ObjectName;
 
 /// One live read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,7 +95,7 @@ impl LiveReads {
     }
 
     /// A write was not done: all is read again, and what the graph takes for free too.
-    pub fn doubt(&mut self) {
+    pub fn invalidate(&mut self) {
         self.expire();
         self.doubts = true;
     }
@@ -123,16 +125,18 @@ impl LiveReads {
 
     fn of_database(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
         let Database { metadata, .. } = database;
-        let mut tenants: Vec<NamespacedName> = Vec::new();
+        let mut tenants: Vec<ObjectName> = Vec::new();
         if database.may_change_hands() {
             reads.push(list(Resource::Tenant, "status.databaseRef.uid", &metadata.uid));
         }
         tenants.extend(graph.referrers(database).map(|tenant| tenant.metadata.key().1));
         let record = database.named_tenant();
-        tenants.extend(record.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())));
+        tenants.extend(record.map(|(namespace, name)| ObjectName::new(namespace, name)));
         if database.becomes_free() {
             reads.push(list(Resource::Tenant, "spec.databaseRef.name", &metadata.name));
-            let made_for = graph.tenants().filter(|tenant| database.is_made_for(&tenant.metadata.uid));
+            let made_for = graph
+                .tenants_by(Link::Database(metadata.name.clone()))
+                .filter(|tenant| database.is_made_for(&tenant.metadata.uid));
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));

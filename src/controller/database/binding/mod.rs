@@ -37,6 +37,7 @@ mod claims;
 mod context;
 mod database;
 mod graph;
+mod index;
 mod instance;
 mod live;
 mod objects;
@@ -56,9 +57,7 @@ pub use database::plan as plan_database;
 pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
-pub use objects::{
-    Database, Instance, Metadata, NamespacedName, ObjectKey, Resource, Target, Tenant, tenant_key,
-};
+pub use objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant, tenant_key};
 pub use observation::{Crds, Delivery, InstanceObservation, Observation, Verification, Withdrawal};
 pub use outcome::{Outcome, Tried};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};

@@ -7,6 +7,7 @@ use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstance
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
+use crate::controller::ObjectName;
 
 /// The kinds of object that the protocol reads and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -34,19 +35,16 @@ impl Resource {
 
     /// The key of an object other than a Tenant.
     pub fn key(self, name: &str) -> ObjectKey {
-        (self, (String::new(), name.to_owned()))
+        (self, ObjectName::new("", name))
     }
 }
 
-/// Namespace and name; the namespace is empty for all but Tenants.
-pub type NamespacedName = (String, String);
-
 /// What names an object.
-pub type ObjectKey = (Resource, NamespacedName);
+pub type ObjectKey = (Resource, ObjectName);
 
 /// The key of the Tenant that a reference locates.
 pub fn tenant_key(tenant: &TenantRef) -> ObjectKey {
-    (Resource::Tenant, (tenant.namespace.clone(), tenant.name.clone()))
+    (Resource::Tenant, ObjectName::new(&tenant.namespace, &tenant.name))
 }
 
 /// The metadata that the protocol needs. A write to the object carries its UID and resourceVersion as preconditions.
@@ -78,7 +76,7 @@ impl Metadata {
 
     /// What names the object.
     pub fn key(&self) -> ObjectKey {
-        (self.resource, (self.namespace.clone(), self.name.clone()))
+        (self.resource, ObjectName::new(&self.namespace, &self.name))
     }
 
     /// Whether this version was stored later than another one, which may be that of a former object of the same name.
@@ -261,6 +259,11 @@ impl Database {
     /// Whether its source is Import.
     pub fn is_import(&self) -> bool {
         self.source == Source::Import.as_str()
+    }
+
+    /// The namespace in `spec.tenantRef`; empty if it is not bound.
+    pub fn tenant_namespace(&self) -> &str {
+        self.tenant_ref.as_ref().map_or("", |tenant| &tenant.namespace)
     }
 
     /// Whether `spec.tenantRef` has this UID.

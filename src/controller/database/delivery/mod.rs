@@ -7,10 +7,13 @@
 mod external;
 mod guard;
 mod secret;
+mod withdraw;
 mod write;
 
 pub use external::ExternalSecret;
 pub(super) use external::check_store;
 pub use guard::check_guard;
 pub use secret::Delivery;
+pub use withdraw::{Withdrawn, withdraw};
+pub(super) use write::sync;
 pub use write::{DeliveryError, deliver};

@@ -29,10 +29,15 @@ pub enum DeliveryError {
 
 /// Delivers the Secret, or restores it if it was deleted, edited or made immutable.
 pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
+    sync(client, delivery).await.map(drop)
+}
+
+/// The same, and returns whether the Secret had to be written.
+pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<bool, DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let found = read_secret(client, delivery).await?;
     let written = match (delivery.step(found.as_ref()), &found) {
-        (Step::Keep, _) => return Ok(()),
+        (Step::Keep, _) => return Ok(false),
         (Step::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (Step::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it holds that up");
@@ -47,7 +52,7 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
     };
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
     if delivery.step(Some(&stored)) == Step::Keep {
-        return Ok(());
+        return Ok(true);
     }
     Err(DeliveryError::Refused(format!(
         "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"

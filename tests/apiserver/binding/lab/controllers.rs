@@ -5,17 +5,18 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use covenant::controller::database::binding::{
-    Database, Instance, InstanceObservation, Observation, Verification,
-};
-use covenant::controller::{BindingProcess, Observe};
+use covenant::controller::database::DatabaseController;
+use covenant::controller::database::backend::{Backend, Unusable};
+use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
+use covenant::controller::database::provision::ServerInfo;
 use kube::Client;
 
+use super::fake::{FakeBackend, FakeServers};
 use crate::binding::invariants::Verified;
 use crate::support::PATIENCE;
 use crate::support::running::Running;
 
-/// What the test says that was seen on servers: the port that a data plane will fill.
+/// What the test says that was seen on servers.
 #[derive(Default)]
 pub struct Observer {
     /// The UIDs of the Instances whose databases are verified, each in its present generation.
@@ -41,8 +42,8 @@ impl Observer {
     }
 }
 
-impl Observe for Observer {
-    fn database(&self, database: &Database, _: &[String]) -> Observation {
+impl FakeServers for Observer {
+    fn database(&self, database: &Database) -> Observation {
         let verified = self.verified_mut().first().cloned();
         let mut said = self.said_mut();
         let said = said.get_or_insert_default();
@@ -52,16 +53,32 @@ impl Observe for Observer {
         Observation::Verified { generation, instance_uid, proof: Verification::default() }
     }
 
-    fn instance(&self, _: &Instance) -> InstanceObservation {
-        InstanceObservation::NotObserved
+    fn instance(&self, _: &Instance) -> Option<Result<ServerInfo, Unusable>> {
+        Some(Ok(ServerInfo::default()))
+    }
+
+    fn state(&self) -> String {
+        self.verified_mut().concat()
     }
 }
 
-/// Starts them with what `observer` makes, and waits until they have seen everything.
-pub fn start(kubeconfig: &Path, observer: impl FnOnce(&Client) -> Arc<dyn Observe>) -> Running {
+/// Starts them on fake servers.
+pub fn start_fake(kubeconfig: &Path, servers: Arc<dyn FakeServers>) -> Running {
+    start_with(kubeconfig, |client| FakeBackend::controller(client, servers))
+}
+
+/// Starts them with the backend that `backend` makes.
+pub fn start(kubeconfig: &Path, backend: impl FnOnce(&Client) -> Arc<dyn Backend>) -> Running {
+    start_with(kubeconfig, |client| {
+        let backend = backend(&client);
+        DatabaseController::new(client, "covenant-system", "lab", backend)
+    })
+}
+
+/// Starts them, and waits until they have listed everything.
+pub fn start_with(kubeconfig: &Path, controller: impl FnOnce(Client) -> DatabaseController) -> Running {
     Running::start(kubeconfig, async |client, tasks, stop| {
-        let observer = observer(&client);
-        let process = BindingProcess::new(client, "covenant-system", "lab", observer);
+        let process = controller(client);
         let readiness = process.readiness();
         process.start(tasks, stop);
         let ready = async {

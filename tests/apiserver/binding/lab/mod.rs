@@ -5,6 +5,7 @@
 
 pub mod controllers;
 mod definitions;
+pub mod fake;
 mod objects;
 mod plane;
 mod waiting;
@@ -91,12 +92,12 @@ impl Lab {
     pub fn start(&self) {
         let mut running = self.running_lock();
         assert!(running.is_none(), "they run already");
-        *running = Some(controllers::start(&self.rig.kubeconfig, |_| self.observer.clone()));
+        *running = Some(controllers::start_fake(&self.rig.kubeconfig, self.observer.clone()));
     }
 
     /// Starts further controllers, as a second replica that does not know of the first.
     pub fn second(&self) -> Running {
-        controllers::start(&self.rig.kubeconfig, |_| self.observer.clone())
+        controllers::start_fake(&self.rig.kubeconfig, self.observer.clone())
     }
 
     /// Whether controllers of the lab's own run.

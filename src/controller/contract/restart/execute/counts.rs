@@ -46,7 +46,8 @@ impl Counts {
                     count.add(&pod, &holders, content, observed.now);
                 }
             };
-            workloads::for_each_pod(client, &observed.key.0, &workload.rollout.selector, each).await?;
+            workloads::for_each_pod(client, &observed.key.namespace, &workload.rollout.selector, each)
+                .await?;
         }
         if count.expires.is_some() {
             let resource_version = workload.rollout.resource_version.clone();

@@ -24,12 +24,12 @@ use crate::api::secret_contract::{
 use crate::cluster::events::{Events, Importance};
 use crate::cluster::request::{FailureClass, RequestError};
 use crate::cluster::workloads::RestartPatch;
+use crate::controller::ObjectName;
 use crate::controller::contract::restart::content::Reading;
 use crate::controller::contract::restart::count::Count;
 use crate::controller::contract::restart::plan::{self, Plan, Settings, Verdict, Workload};
 use crate::controller::contract::restart::progress;
 use crate::controller::metrics::Metrics;
-use crate::controller::runtime::engine::Key;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts, WorkloadFacts};
 use crate::rules::secret_contract::state::Report;
 
@@ -51,7 +51,7 @@ pub(crate) struct Pods {
 
 /// What a reconcile has read and evaluated.
 pub(crate) struct Observation<'a> {
-    pub(crate) key: &'a Key,
+    pub(crate) key: &'a ObjectName,
     pub(crate) object: &'a Value,
     pub(crate) contract: &'a EffectiveContract<'a>,
     pub(crate) stored: &'a SecretContractStatus,
@@ -158,8 +158,13 @@ impl Pods {
             observed.restartable().nth(index).and_then(|reference| observed.workload(reference.index));
         let (Some(status), Some(workload)) = (prepared.plan.workloads.get(index), workload) else { return };
         let version = &workload.rollout.resource_version;
-        let patch =
-            RestartPatch::new(&observed.key.0, &status.kind, &status.name, version, restart.for_change);
+        let patch = RestartPatch::new(
+            &observed.key.namespace,
+            &status.kind,
+            &status.name,
+            version,
+            restart.for_change,
+        );
         match patch.send(&self.client, true).await {
             Ok(()) if self.slots.acquire(observed.key, waker) => {
                 prepared.plan.start();
@@ -216,7 +221,7 @@ impl Pods {
             }
         };
         let note = format!("The restart of {} \"{}\" {what}.", workload.kind, workload.name);
-        tracing::info!(namespace = observed.key.0, name = observed.key.1, "{note}");
+        tracing::info!(namespace = observed.key.namespace, name = observed.key.name, "{note}");
         self.events.record(observed.object, importance, "Restart", reason, &note);
         self.metrics.restart(state);
     }

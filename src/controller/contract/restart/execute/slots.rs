@@ -3,14 +3,14 @@
 //! The status of a contract says whether it has a slot. So after a start none is given out until every contract was read.
 
 use std::collections::{HashSet, VecDeque};
-use std::sync::{Mutex, PoisonError};
 
 use futures::channel::mpsc::UnboundedSender;
+use parking_lot::Mutex;
 
-use crate::controller::runtime::engine::Key;
+use crate::controller::ObjectName;
 
 /// Enqueues a contract.
-pub(crate) type Waker = UnboundedSender<Key>;
+pub(crate) type Waker = UnboundedSender<ObjectName>;
 
 pub(crate) struct Slots {
     limit: usize,
@@ -21,9 +21,9 @@ pub(crate) struct Slots {
 struct State {
     /// How many of the first lists of contracts are not complete.
     unlisted: usize,
-    unread: HashSet<Key>,
-    holders: HashSet<Key>,
-    waiting: VecDeque<(Key, Waker)>,
+    unread: HashSet<ObjectName>,
+    holders: HashSet<ObjectName>,
+    waiting: VecDeque<(ObjectName, Waker)>,
 }
 
 impl Slots {
@@ -33,7 +33,7 @@ impl Slots {
     }
 
     /// A first list has this contract.
-    pub(crate) fn expect(&self, contract: &Key) {
+    pub(crate) fn expect(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.insert(contract.clone());
         });
@@ -45,7 +45,7 @@ impl Slots {
     }
 
     /// The contract was read, and its status says whether it has a slot.
-    pub(crate) fn read(&self, contract: &Key, has_slot: bool) {
+    pub(crate) fn read(&self, contract: &ObjectName, has_slot: bool) {
         self.change(|state| {
             state.unread.remove(contract);
             if has_slot {
@@ -55,7 +55,7 @@ impl Slots {
     }
 
     /// Whether the contract has a slot now. If not, it is enqueued when it has one.
-    pub(crate) fn acquire(&self, contract: &Key, waker: &Waker) -> bool {
+    pub(crate) fn acquire(&self, contract: &ObjectName, waker: &Waker) -> bool {
         self.change(|state| {
             if !state.holders.contains(contract)
                 && state.waiting.iter().all(|(waiting, _)| waiting != contract)
@@ -63,11 +63,11 @@ impl Slots {
                 state.waiting.push_back((contract.clone(), waker.clone()));
             }
         });
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).holders.contains(contract)
+        self.state.lock().holders.contains(contract)
     }
 
     /// The contract neither has a slot nor wants one.
-    pub(crate) fn release(&self, contract: &Key) {
+    pub(crate) fn release(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.remove(contract);
             state.holders.remove(contract);
@@ -76,7 +76,7 @@ impl Slots {
     }
 
     fn change(&self, change: impl FnOnce(&mut State)) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         change(&mut state);
         while state.unlisted == 0
             && state.unread.is_empty()
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn slots_of_an_earlier_process_count_and_the_rest_is_served_in_order() {
-        let [old, first, second, third] = ["old", "1", "2", "3"].map(|name| (String::new(), name.to_owned()));
+        let [old, first, second, third] = ["old", "1", "2", "3"].map(|name| ObjectName::new("", name));
         let (waker, mut due) = futures::channel::mpsc::unbounded();
         let mut woken = || due.next().now_or_never().flatten();
         let slots = Slots::new(2, 1);

@@ -6,6 +6,7 @@ use super::{Party, Planner, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
+use crate::controller::database::binding::index::Link;
 use crate::controller::database::binding::objects::Instance;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
@@ -101,7 +102,9 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Result<Step, Step> {
 /// Whether a Tenant that asks for the Database may still record that it has it. Where `spec.tenantRef` was removed without admission,
 /// that may be under way, and nobody sees it before it is there. It fails once the Tenant has gone back to Pending.
 fn may_still_be_taken(planner: &Planner<'_>) -> bool {
-    let mut asking = planner.graph.tenants().filter(|tenant| tenant.names(&planner.database.metadata.name));
+    let name = &planner.database.metadata.name;
+    let mut asking =
+        planner.graph.tenants_by(Link::Database(name.clone())).filter(|tenant| tenant.names(name));
     asking.any(|tenant| !tenant.metadata.is_deleting && tenant.phase() == Some(TenantPhase::Binding))
 }
 

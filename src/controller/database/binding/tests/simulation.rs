@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::build::now;
 use super::model::Server;
+use crate::controller::ObjectName;
 use crate::controller::database::binding::{
     Context, Crds, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation,
     Operation, Outcome, Read, Resource, Step, StepName, Tried, Verification, Withdrawal, Write,
@@ -188,16 +189,16 @@ impl Simulation {
 
     pub(super) fn pass_tenant(&mut self, key: &str) -> Step {
         let (namespace, name) = key.split_once('/').unwrap();
-        self.pass(&(Resource::Tenant, (namespace.to_owned(), name.to_owned())))
+        self.pass(&(Resource::Tenant, ObjectName::new(namespace, name)))
     }
 
     pub(super) fn pass_database(&mut self, name: &str) -> Step {
-        self.pass(&(Resource::Database, (String::new(), name.to_owned())))
+        self.pass(&(Resource::Database, ObjectName::new("", name)))
     }
 
     /// One pass of one of the controllers, as the real one makes it; its last step.
     fn pass(&mut self, key: &ObjectKey) -> Step {
-        let place = format!("{}/{}", key.1.0, key.1.1);
+        let place = format!("{}/{}", key.1.namespace, key.1.name);
         self.passing.push(place);
         let controller = usize::from(self.random.chance(50));
         let step = self.steps_of(controller, key);
@@ -227,8 +228,8 @@ impl Simulation {
             if self.plan(&self.graphs[controller], key, tried.clone()) != step {
                 continue;
             }
-            let deleting = self.graphs[controller].tenants().filter(|tenant| tenant.metadata.is_deleting);
-            self.deleted.extend(deleting.map(|tenant| tenant.metadata.uid.clone()));
+            let tenants = self.graphs[controller].objects(Resource::Tenant).map(Object::metadata);
+            self.deleted.extend(tenants.filter(|tenant| tenant.is_deleting).map(|tenant| tenant.uid.clone()));
             writes += 1;
             match self.execute(&write) {
                 None => {
@@ -237,7 +238,7 @@ impl Simulation {
                     (tried, refused) = (None, None);
                 }
                 Some(outcome) => {
-                    reads.doubt();
+                    reads.invalidate();
                     if outcome != Outcome::Changed {
                         refused = (outcome != Outcome::Admitted).then_some(write.name);
                         tried = Some(Tried { step: write.name, outcome });

@@ -1,7 +1,7 @@
 //! The figures of the controller. Labels are closed sets; nothing in them names an object.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+mod objects;
+
 use std::time::Duration;
 
 use prometheus_client::metrics::counter::Counter;
@@ -10,24 +10,24 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 
+use self::objects::ObjectGauges;
 use crate::api::Kind;
 use crate::api::conditions::ConditionStatus;
 use crate::api::secret_contract::RestartState;
 use crate::cluster::request::FailureClass;
 use crate::controller::certificates;
+use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::binding::StepName;
 use crate::process::metrics::{Labels, add};
 
-/// From a pass that only looks to one that meets the limits of evaluation, in seconds.
+/// From a reconcile that only reads to one that meets the limits of evaluation, in seconds.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];
-
-/// The phase of each object, by kind, namespace and name.
-type Phases = HashMap<(Kind, String, String), String>;
 
 /// All figures of the controller. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Metrics {
     seconds: Family<Labels<1>, Histogram, fn() -> Histogram>,
+    queue_seconds: Family<Labels<1>, Histogram, fn() -> Histogram>,
     errors: Family<Labels<2>, Counter>,
     writes: Family<Labels<1>, Counter>,
     contracts: Family<Labels<1>, Gauge>,
@@ -38,10 +38,8 @@ pub(crate) struct Metrics {
     configuration_repairs: Family<Labels<1>, Counter>,
     steps: Family<Labels<2>, Counter>,
     claim_conflicts: Counter,
-    tenants: Family<Labels<1, String>, Gauge>,
-    databases: Family<Labels<1, String>, Gauge>,
-    /// The phase that each Tenant and Database was counted in.
-    phases: Arc<Mutex<Phases>>,
+    changes: Family<Labels<1>, Counter>,
+    pub(crate) objects: ObjectGauges,
 }
 
 impl Metrics {
@@ -49,10 +47,21 @@ impl Metrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
         let histogram: fn() -> Histogram = || Histogram::new(BUCKETS);
         let seconds = Family::new_with_constructor(histogram);
-        registry.register("covenant_reconcile_seconds", "Time of one pass over one object", seconds.clone());
+        registry.register(
+            "covenant_reconcile_seconds",
+            "Time of one reconcile of one object",
+            seconds.clone(),
+        );
+        let queue_seconds = Family::new_with_constructor(histogram);
+        registry.register(
+            "covenant_queue_seconds",
+            "Time from a change to the start of its reconcile",
+            queue_seconds.clone(),
+        );
         let metrics = Self {
+            queue_seconds,
             seconds,
-            errors: add(registry, "covenant_reconcile_errors", "Passes that failed, by class"),
+            errors: add(registry, "covenant_reconcile_errors", "Reconciles that failed, by class"),
             writes: add(registry, "covenant_status_writes", "Statuses written"),
             contracts: add(registry, "covenant_contracts", "SecretContracts by their Ready"),
             steps: add(
@@ -63,10 +72,13 @@ impl Metrics {
             claim_conflicts: add(
                 registry,
                 "covenant_claim_conflicts",
-                "Claims that somebody else was faster to take",
+                "Claims that another Database was faster to take",
             ),
-            tenants: add(registry, "covenant_tenants", "PostgreSQLTenants by their phase"),
-            databases: add(registry, "covenant_databases", "PostgreSQLDatabases by their phase"),
+            changes: add(
+                registry,
+                "covenant_database_changes",
+                "Changes on PostgreSQL servers, and deliveries",
+            ),
             bundle_in_sync: add(
                 registry,
                 "covenant_ca_bundle_in_sync",
@@ -80,11 +92,11 @@ impl Metrics {
             configuration_repairs: add(
                 registry,
                 "covenant_webhook_configuration_repairs",
-                "Fields of the webhook configuration that were put back after somebody had changed them",
+                "Fields of the webhook configuration that were put back after a change",
             ),
             restarts: add(registry, "covenant_restarts", "Restarts of workloads that reached a state"),
             leader: add(registry, "covenant_leader", "1 while this process leads"),
-            phases: Arc::default(),
+            objects: ObjectGauges::register(registry),
         };
         // What never happened is shown as 0, so that its first time is an increase.
         for field in certificates::plan::FIELDS {
@@ -94,18 +106,26 @@ impl Metrics {
         {
             drop(metrics.restarts.get_or_create(&[("state", state.as_str())]));
         }
+        for change in ChangeKind::ALL {
+            drop(metrics.changes.get_or_create(&[("change", change.as_str())]));
+        }
         for status in [ConditionStatus::True, ConditionStatus::False, ConditionStatus::Unknown] {
             metrics.contracts.get_or_create(&[("ready", status.as_str())]).set(0);
         }
         metrics
     }
 
-    /// One pass over an object of `kind` took so long.
-    pub(super) fn pass(&self, kind: Kind, time: Duration) {
+    /// One reconcile of an object of `kind` took so long.
+    pub(super) fn reconciled(&self, kind: Kind, time: Duration) {
         self.seconds.get_or_create(&[("kind", kind.as_str())]).observe(time.as_secs_f64());
     }
 
-    /// One pass over an object of `kind` failed.
+    /// An urgent reconcile has waited so long in the queue.
+    pub(super) fn dequeued(&self, kind: Kind, time: Duration) {
+        self.queue_seconds.get_or_create(&[("kind", kind.as_str())]).observe(time.as_secs_f64());
+    }
+
+    /// One reconcile of an object of `kind` failed.
     pub(super) fn failed(&self, kind: Kind, class: FailureClass) {
         self.errors.get_or_create(&[("kind", kind.as_str()), ("class", class.as_str())]).inc();
     }
@@ -123,28 +143,9 @@ impl Metrics {
         }
     }
 
-    /// The Tenant or Database at `place` is in this phase, empty for none yet; `None` when it is gone.
-    pub(super) fn phase(&self, kind: Kind, place: &(String, String), phase: Option<String>) {
-        let family = if kind == Kind::PostgreSQLTenant { &self.tenants } else { &self.databases };
-        // A status is anybody's to write, and every label value is kept for ever.
-        let known = |phase: String| match phase.as_str() {
-            "Pending" | "Binding" | "Bound" | "Provisioning" | "Ready" | "Releasing" | "Lost"
-            | "Validating" | "Available" | "Released" | "Deleting" => phase,
-            _ => "Pending".to_owned(),
-        };
-        let phase = phase.map(known);
-        let mut phases = self.phases.lock().unwrap_or_else(PoisonError::into_inner);
-        let key = (kind, place.0.clone(), place.1.clone());
-        let before = match phase.clone() {
-            Some(phase) => phases.insert(key, phase),
-            None => phases.remove(&key),
-        };
-        if let Some(phase) = before {
-            family.get_or_create(&[("phase", phase)]).dec();
-        }
-        if let Some(phase) = phase {
-            family.get_or_create(&[("phase", phase)]).inc();
-        }
+    /// The backend has made a change.
+    pub(super) fn change(&self, kind: ChangeKind) {
+        self.changes.get_or_create(&[("change", kind.as_str())]).inc();
     }
 
     /// The restart of a workload has reached this state.
@@ -193,7 +194,7 @@ mod tests {
     fn names_are_those_of_the_documentation() {
         let mut registry = Registry::default();
         let metrics = Metrics::register(&mut registry);
-        metrics.pass(Kind::SecretContract, Duration::from_millis(3));
+        metrics.reconciled(Kind::SecretContract, Duration::from_millis(3));
         metrics.failed(Kind::SecretContract, FailureClass::AccessDenied);
         metrics.wrote(Kind::PostgreSQLTenant);
         metrics.leads(true);
@@ -205,10 +206,16 @@ mod tests {
         metrics.bundle_in_sync(true);
         metrics.certificate_step("IssueLeaf", "done");
         metrics.configuration_repaired("rules");
-        let place = ("team".to_owned(), "shop".to_owned());
-        metrics.phase(Kind::PostgreSQLTenant, &place, Some("Binding".to_owned()));
-        metrics.phase(Kind::PostgreSQLTenant, &place, Some("Bound".to_owned()));
-        metrics.phase(Kind::PostgreSQLDatabase, &place, Some("written by anybody".to_owned()));
+        let name = crate::controller::ObjectName::new("team", "shop");
+        let count = |kind, phase: &str, reason: &str| {
+            let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": reason});
+            let object = serde_json::json!({"status": {"phase": phase, "conditions": [ready]}});
+            metrics.objects.count(kind, &name, &object);
+        };
+        count(Kind::PostgreSQLTenant, "Binding", "Binding");
+        count(Kind::PostgreSQLTenant, "Bound", "DatabaseLost");
+        count(Kind::PostgreSQLDatabase, "written by anybody", "written by anybody");
+        metrics.change(ChangeKind::DatabaseDropped);
         let text = crate::process::metrics::text(&registry);
         for line in [
             "covenant_reconcile_seconds_count{kind=\"SecretContract\"} 1",
@@ -226,8 +233,12 @@ mod tests {
             "covenant_tenants{phase=\"Binding\"} 0",
             "covenant_tenants{phase=\"Bound\"} 1",
             "covenant_databases{phase=\"Pending\"} 1",
+            "covenant_not_ready{kind=\"PostgreSQLTenant\",reason=\"Binding\"} 0",
+            "covenant_not_ready{kind=\"PostgreSQLTenant\",reason=\"DatabaseLost\"} 1",
+            "covenant_database_changes_total{change=\"DatabaseDropped\"} 1",
         ] {
             assert!(text.lines().any(|found| found == line), "{line} is not in\n{text}");
         }
+        assert!(!text.contains("anybody"), "{text}");
     }
 }

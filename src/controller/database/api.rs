@@ -1,0 +1,236 @@
+//! The live reads and the writes of one reconcile. Every answer goes into the store. The object, content and preconditions of a
+//! write come from the plan.
+
+use std::collections::HashMap;
+
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use serde_json::{Value, json};
+
+use super::binding::{Context, Crds, Metadata, ObjectKey, Operation, Read, Resource, Write};
+use super::controller::Shared;
+use crate::api::refs::TenantRef;
+use crate::api::{Kind, names};
+use crate::cluster::events::Importance;
+use crate::cluster::objects;
+use crate::cluster::request::{RequestError, TIME_LIMIT};
+use crate::controller::ObjectName;
+use crate::rules::facts::{Lookup, ReadFailure};
+
+/// The API server, as one reconcile uses it.
+pub(super) struct Api<'a> {
+    shared: &'a Shared,
+    /// The objects as they were read, so that an update keeps the fields that this version does not know.
+    raw: HashMap<ObjectKey, Value>,
+}
+
+impl<'a> Api<'a> {
+    pub(super) fn new(shared: &'a Shared) -> Self {
+        Self { shared, raw: HashMap::new() }
+    }
+
+    /// Makes one live read. A read that fails never counts as "gone".
+    pub(super) async fn read(&mut self, read: &Read, context: &mut Context) -> Result<(), RequestError> {
+        let shared = self.shared;
+        // One CRD may be gone while another still waits for its objects.
+        let is_uninstalled = |failure| failure == ReadFailure::Status(404) && context.crds == Crds::Deleted;
+        match read {
+            Read::Object(key @ (resource, ObjectName { namespace, name })) => {
+                // An object that is created while the request is under way is not gone.
+                let known = shared.store.lock().graph().get(key).map(|known| known.metadata().uid.clone());
+                // A reference may hold a namespace that cannot exist, and that would change the path.
+                let is_possible = *resource != Resource::Tenant || objects::is_segment(namespace);
+                let path = self.path(*resource, namespace);
+                let found = if is_possible { self.get(&path, name).await } else { Ok(None) };
+                let found = match found {
+                    Err(error) if is_uninstalled(error.failure) => return Ok(()),
+                    found => found?,
+                };
+                match (found, known) {
+                    (Some(object), _) => self.apply(*resource, object)?,
+                    (None, Some(uid)) => shared.remove(key, &uid),
+                    (None, None) => {}
+                }
+            }
+            Read::List(resource, field, value) => {
+                let path = self.path(*resource, "");
+                let list = objects::list(&shared.controller.client, &path, &[(field, value)]).await;
+                if list.as_ref().is_err_and(|failure| is_uninstalled(*failure)) {
+                    return Ok(());
+                }
+                for object in list.map_err(|failure| unreadable(&path, failure))? {
+                    self.apply(*resource, object)?;
+                }
+            }
+            Read::Namespace(name) => {
+                let namespace = self.get("/api/v1/namespaces", name).await?;
+                context.is_terminating = namespace
+                    .is_none_or(|namespace| namespace.pointer("/metadata/deletionTimestamp").is_some());
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the metadata of the three CRDs. The API server marks a CRD as deleted before it deletes the first of its objects.
+    pub(super) async fn read_crds(&self) -> Result<Crds, RequestError> {
+        let api = kube::Api::<CustomResourceDefinition>::all(self.shared.controller.client.clone());
+        for kind in Kind::POSTGRESQL {
+            let name = format!("{}.{}", kind.plural(), kind.group());
+            let crd = tokio::time::timeout(TIME_LIMIT, api.get_metadata_opt(&name)).await;
+            match crd.map_err(|_| unreadable(&name, ReadFailure::Timeout))? {
+                Ok(Some(crd)) if crd.metadata.deletion_timestamp.is_none() => {}
+                Ok(_) => return Ok(Crds::Deleted),
+                Err(kube::Error::Api(status)) => {
+                    return Err(unreadable(&name, ReadFailure::Status(status.code)));
+                }
+                Err(_) => return Err(unreadable(&name, ReadFailure::Connection)),
+            }
+        }
+        Ok(Crds::Installed)
+    }
+
+    /// Sends a write, and records its Event.
+    pub(super) async fn write(&mut self, write: &Write) -> Result<(), RequestError> {
+        let (controller, dry_run) = (&self.shared.controller, write.is_dry_run);
+        let client = &controller.client;
+        let (resource, stored) = match &write.operation {
+            Operation::Update { object, finalizers, tenant_ref } => {
+                let body = updated(self.raw.get(&object.key()), object, finalizers, tenant_ref.as_ref())?;
+                let path = self.path(object.resource, &object.namespace);
+                (object.resource, objects::replace(client, &path, &object.name, None, &body, dry_run).await?)
+            }
+            Operation::HandBack { object, tenant_ref, keeps_annotation } => {
+                let mut body =
+                    updated(self.raw.get(&object.key()), object, &object.finalizers, tenant_ref.as_ref())?;
+                if tenant_ref.is_none() {
+                    remove_field(&mut body, "/spec", "tenantRef");
+                }
+                if !keeps_annotation {
+                    remove_field(&mut body, "/metadata/annotations", names::HAND_BACK_ANNOTATION);
+                }
+                let path = self.path(object.resource, "");
+                (object.resource, objects::replace(client, &path, &object.name, None, &body, dry_run).await?)
+            }
+            Operation::ReplaceStatus { object, status } => {
+                let Metadata { resource, namespace, name, uid, resource_version, .. } = object;
+                let body = json!({
+                    "apiVersion": resource.kind().map(Kind::api_version),
+                    "kind": resource.kind().map(Kind::as_str),
+                    "metadata": {"namespace": namespace, "name": name, "uid": uid, "resourceVersion": resource_version},
+                    "status": status,
+                });
+                let path = self.path(*resource, namespace);
+                (*resource, objects::replace(client, &path, name, Some("status"), &body, dry_run).await?)
+            }
+            Operation::Create { resource, body } => {
+                (*resource, objects::create(client, &self.path(*resource, ""), body, dry_run).await?)
+            }
+            Operation::Delete { object } => {
+                let path = self.path(object.resource, &object.namespace);
+                return objects::delete(client, &path, &object.name, &object.uid, &object.resource_version)
+                    .await;
+            }
+        };
+        if dry_run {
+            return Ok(());
+        }
+        if let Some(event) = &write.event {
+            let importance = if event.reason.is_warning() { Importance::Warning } else { Importance::Normal };
+            controller.events.record(&stored, importance, "Evaluate", event.reason.as_str(), &event.message);
+        }
+        self.apply(resource, stored)
+    }
+
+    async fn get(&self, path: &str, name: &str) -> Result<Option<Value>, RequestError> {
+        let failure = match objects::read(&self.shared.controller.client, path, name).await {
+            Lookup::Found(object) => return Ok(Some(object)),
+            Lookup::Absent => return Ok(None),
+            Lookup::Failed(failure) => failure,
+            Lookup::Forbidden => ReadFailure::Status(403),
+            Lookup::NotServed | Lookup::NotInInput => ReadFailure::Status(404),
+        };
+        Err(unreadable(&format!("{path}/{name}"), failure))
+    }
+
+    fn apply(&mut self, resource: Resource, stored: Value) -> Result<(), RequestError> {
+        let key = self.shared.apply(resource, &stored);
+        self.raw.insert(key.ok_or_else(|| unreadable("the answer", ReadFailure::Malformed))?, stored);
+        Ok(())
+    }
+
+    /// The path of a collection. An empty `namespace` stands for all.
+    fn path(&self, resource: Resource, namespace: &str) -> String {
+        match resource.kind() {
+            Some(kind) => objects::collection(kind, Some(namespace).filter(|name| !name.is_empty())),
+            None => objects::leases(&self.shared.controller.namespace),
+        }
+    }
+}
+
+fn unreadable(what: &str, failure: ReadFailure) -> RequestError {
+    RequestError::new(failure, format!("cannot read {what}: {failure}"))
+}
+
+/// As much of an object as an Event needs to refer to it.
+pub(super) fn reference(object: &Metadata) -> Value {
+    let Metadata { resource, namespace, name, uid, .. } = object;
+    json!({
+        "apiVersion": resource.kind().map(Kind::api_version),
+        "kind": resource.kind().map(Kind::as_str),
+        "metadata": {"namespace": Some(namespace).filter(|name| !name.is_empty()), "name": name, "uid": uid},
+    })
+}
+
+fn remove_field(object: &mut Value, parent: &str, field: &str) {
+    if let Some(Value::Object(parent)) = object.pointer_mut(parent) {
+        parent.remove(field);
+    }
+}
+
+/// The object as it was `read`, with these changes, if it is the version that the plan was made from.
+fn updated(
+    read: Option<&Value>,
+    planned: &Metadata,
+    finalizers: &[String],
+    tenant_ref: Option<&TenantRef>,
+) -> Result<Value, RequestError> {
+    let read = read.filter(|read| {
+        let text = |pointer| read.pointer(pointer).and_then(Value::as_str);
+        text("/metadata/uid") == Some(&planned.uid)
+            && text("/metadata/resourceVersion") == Some(&planned.resource_version)
+    });
+    let conflict = || RequestError::new(ReadFailure::Status(409), "it was read again meanwhile");
+    let mut body = read.cloned().ok_or_else(conflict)?;
+    if let Some(Value::Object(metadata)) = body.get_mut("metadata") {
+        // Left out, they stay as they are.
+        metadata.remove("managedFields");
+        metadata.insert("finalizers".to_owned(), json!(finalizers));
+    }
+    if let (Some(Value::Object(spec)), Some(tenant_ref)) = (body.get_mut("spec"), tenant_ref) {
+        spec.insert("tenantRef".to_owned(), json!(tenant_ref));
+    }
+    Ok(body)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_written_is_what_was_read_with_one_change() {
+        let read = json!({"apiVersion": "a/v1", "kind": "K", "metadata": {"name": "orders", "uid": "u", "resourceVersion": "7",
+            "managedFields": [{"manager": "m"}], "labels": {"a": "b"}}, "spec": {"later": {"field": 1}}});
+        let planned = Metadata::of_object(Resource::Database, &read).unwrap();
+        let body = updated(Some(&read), &planned, &["x/y".to_owned()], None).unwrap();
+        assert_eq!(body["spec"]["later"]["field"], 1);
+        assert_eq!(
+            body["metadata"],
+            json!({"name": "orders", "uid": "u", "resourceVersion": "7", "labels": {"a": "b"}, "finalizers": ["x/y"]})
+        );
+        let newer = Metadata { resource_version: "8".into(), ..planned };
+        assert_eq!(
+            updated(Some(&read), &newer, &[], None).unwrap_err().code(),
+            Some(409),
+            "another version than that of the plan"
+        );
+    }
+}

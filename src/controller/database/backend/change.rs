@@ -1,0 +1,57 @@
+//! What the backend has changed on a server or in a Tenant's namespace, for the log, the metrics and Events.
+
+use crate::api::words::closed_words;
+
+closed_words! {
+    /// The kinds of change. Each is a label of `covenant_database_changes_total`, and some are reasons of Events.
+    pub enum ChangeKind {
+        /// A login role was created.
+        RoleCreated,
+        /// A role that was created for a former UID got the marker of the present one.
+        RoleAdopted,
+        /// A database was created.
+        DatabaseCreated,
+        /// A new database was opened to its owner.
+        DatabaseOpened,
+        /// An extension was installed.
+        ExtensionCreated,
+        /// A role got a new password.
+        PasswordRotated,
+        /// A role and its database were taken out of use and renamed, to be dropped.
+        RenamedForDrop,
+        /// A database was dropped.
+        DatabaseDropped,
+        /// A role was dropped.
+        RoleDropped,
+        /// A Tenant's Secret was created or changed.
+        SecretDelivered,
+    }
+}
+
+impl ChangeKind {
+    /// Whether it gets an Event. The others are only steps on the way to one of these.
+    pub const fn has_event(self) -> bool {
+        matches!(
+            self,
+            Self::DatabaseCreated | Self::PasswordRotated | Self::DatabaseDropped | Self::SecretDelivered
+        )
+    }
+}
+
+/// One change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// Its kind.
+    pub kind: ChangeKind,
+    /// What was changed, as a sentence. It never holds a password.
+    pub message: String,
+}
+
+/// The result of an action, with the changes that were made on the way, also if it failed later.
+#[derive(Clone, Debug)]
+pub struct Report<T> {
+    /// The result.
+    pub result: T,
+    /// The changes, in their order.
+    pub changes: Vec<Change>,
+}

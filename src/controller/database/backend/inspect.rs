@@ -1,0 +1,80 @@
+//! Inspects a server: whether it can be used, which one it is, and what it has.
+
+use std::sync::Arc;
+
+use super::access::Access;
+use super::pool::Pool;
+use super::{Inspection, PostgresBackend, Unusable};
+use crate::api::conditions::InstanceReason;
+use crate::controller::database::binding::Instance;
+use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::controller::database::provision::{ServerInfo, server_faults};
+
+impl PostgresBackend {
+    /// See [`Backend::inspect`](super::Backend::inspect).
+    pub(super) async fn inspect_server(&self, instance: &Instance) -> Inspection {
+        let pool = self.pool(instance);
+        let (access, result) = match Access::read(&self.client, &self.namespace, instance).await.map(Arc::new)
+        {
+            Ok(access) => (Some(access.clone()), server_info(&pool, access).await),
+            Err(unusable) => (None, Err(unusable)),
+        };
+        let endpoint = access.as_ref().map(|access| access.endpoint.clone());
+        pool.inspected(instance, access, result.as_ref().err().map(|unusable| unusable.message.clone()));
+        Inspection { endpoint, result }
+    }
+}
+
+async fn server_info(pool: &Pool, access: Arc<Access>) -> Result<ServerInfo, Unusable> {
+    let mut connection = pool.connection_to_inspect(access).await;
+    let session = connection.administrator().await.map_err(refused)?;
+    let info = session.server_info().await.map_err(refused)?;
+    let faults = server_faults(&info);
+    let Some(&(reason, _)) = faults.first() else { return Ok(info) };
+    // A session keeps the settings that it began with.
+    connection.close().await;
+    let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
+    Err(Unusable { reason, message: format!("The server cannot be used: {}.", texts.join("; ")) })
+}
+
+/// Why the administrator's session could not be opened, with what to do.
+fn refused(error: PgError) -> Unusable {
+    let (reason, remedy) = match error.kind {
+        PgErrorKind::Certificate => (
+            InstanceReason::ConnectionNotSecure,
+            "put the authority that signs the server's certificate into ca.crt of the administrator's Secret, and see that \
+             the certificate covers spec.endpoint.host and hostaddr",
+        ),
+        PgErrorKind::NoTls => (
+            InstanceReason::ConnectionNotSecure,
+            "switch TLS on at the server (ssl = on), or set spec.endpoint.sslMode to disable where the network is trusted",
+        ),
+        PgErrorKind::ClearPassword => (
+            InstanceReason::ConnectionNotSecure,
+            "set password_encryption = scram-sha-256, set the role's password again, and use scram-sha-256 in pg_hba.conf",
+        ),
+        PgErrorKind::PasswordRefused => (
+            InstanceReason::CredentialRefused,
+            "correct name and password in the Secret that spec.adminCredentialRef names; look for a line break at their end",
+        ),
+        PgErrorKind::LoginNotAllowed => (
+            InstanceReason::CredentialRefused,
+            "give the role LOGIN, and let it in from the cluster's addresses in pg_hba.conf",
+        ),
+        PgErrorKind::Missing => (InstanceReason::ServerUnreachable, "correct spec.endpoint.database"),
+        PgErrorKind::ReadOnly => (InstanceReason::ServerReadOnly, "spec.endpoint must name the primary"),
+        PgErrorKind::NotPermitted => (
+            InstanceReason::RightsMissing,
+            "let the administrator connect to spec.endpoint.database and read the catalogues",
+        ),
+        PgErrorKind::Starting => (InstanceReason::ServerUnreachable, "it is tried again by itself"),
+        PgErrorKind::Full => {
+            (InstanceReason::ServerUnreachable, "raise max_connections, or end sessions; two are needed")
+        }
+        _ => (
+            InstanceReason::ServerUnreachable,
+            "correct spec.endpoint.hostaddr and port, and see that the server runs and the network lets the controller reach it",
+        ),
+    };
+    Unusable { reason, message: format!("{}: {remedy}.", error.message) }
+}

@@ -1,0 +1,141 @@
+//! The connections to one server: never more than two, whichever role they log in as.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use super::access::Access;
+use crate::controller::database::binding::Instance;
+use crate::controller::database::postgres::{Login, PgError, Session};
+use crate::controller::runtime::fair::{FairSemaphore, Permit};
+
+/// The most connections to a server at once.
+const MAX_CONNECTIONS: usize = 2;
+/// Inspections queue by themselves, under a name that no namespace can have.
+const INSPECTIONS: &str = "/inspections";
+
+/// The connections to one server. Namespaces take turns.
+pub(super) struct Pool {
+    permits: FairSemaphore,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The administrator's sessions that are not in use.
+    idle: Vec<AdminSession>,
+    /// How the server was last reached.
+    access: Option<Arc<Access>>,
+    /// The UID of the Instance that was last inspected.
+    instance_uid: String,
+    /// Why the last inspection failed. It fails all who wait, so that they do not run into a timeout one by one.
+    error: Option<String>,
+}
+
+struct AdminSession {
+    session: Session,
+    access: Arc<Access>,
+}
+
+/// The permit for one connection, with the session that uses it.
+pub(super) struct Connection<'a> {
+    pool: &'a Pool,
+    pub(super) access: Arc<Access>,
+    administrator: Option<AdminSession>,
+    other: Option<Session>,
+    // Last, so that it is released after the sessions are dropped.
+    _permit: Permit<'a>,
+}
+
+impl Default for Pool {
+    fn default() -> Self {
+        Self { permits: FairSemaphore::new(MAX_CONNECTIONS), state: Mutex::default() }
+    }
+}
+
+impl Pool {
+    /// Waits for a connection, for work on behalf of `namespace`. Fails if the server of this Instance is not usable by then.
+    pub(super) async fn connection(
+        &self,
+        instance: &Instance,
+        namespace: &str,
+    ) -> Result<Connection<'_>, String> {
+        let permit = self.permits.acquire(namespace).await;
+        let access = match &*self.state.lock() {
+            State { error: Some(error), .. } => return Err(error.clone()),
+            State { access: Some(access), instance_uid, .. } if *instance_uid == instance.metadata.uid => {
+                access.clone()
+            }
+            _ => return Err("it has not been inspected yet".to_owned()),
+        };
+        Ok(self.with_permit(permit, access))
+    }
+
+    /// Waits for a connection to inspect the server, whatever the last inspection found.
+    pub(super) async fn connection_to_inspect(&self, access: Arc<Access>) -> Connection<'_> {
+        self.with_permit(self.permits.acquire(INSPECTIONS).await, access)
+    }
+
+    fn with_permit<'a>(&'a self, permit: Permit<'a>, access: Arc<Access>) -> Connection<'a> {
+        let administrator = self.state.lock().idle.pop();
+        Connection { pool: self, access, administrator, other: None, _permit: permit }
+    }
+
+    /// Takes in the result of an inspection.
+    pub(super) fn inspected(&self, instance: &Instance, access: Option<Arc<Access>>, error: Option<String>) {
+        let mut state = self.state.lock();
+        state.instance_uid.clone_from(&instance.metadata.uid);
+        state.access = access.or(state.access.take());
+        state.error = error;
+    }
+
+    /// How the server was last reached.
+    pub(super) fn access(&self) -> Option<Arc<Access>> {
+        self.state.lock().access.clone()
+    }
+}
+
+impl Connection<'_> {
+    /// The administrator's session, which is opened if there is no usable one.
+    pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
+        let admin = match self.administrator.take() {
+            Some(admin) if !admin.session.is_closed() && admin.access == self.access => admin,
+            outdated => {
+                self.administrator = outdated;
+                self.close().await;
+                let access = self.access.clone();
+                let session =
+                    Session::open(&access.endpoint, &access.administrator(&access.database)).await?;
+                AdminSession { session, access }
+            }
+        };
+        Ok(&self.administrator.insert(admin).session)
+    }
+
+    /// The administrator's session that was last used. A new one might lead to another server.
+    pub(super) fn session(&self) -> Option<&Session> {
+        self.administrator.as_ref().map(|admin| &admin.session)
+    }
+
+    /// Closes the open session.
+    pub(super) async fn close(&mut self) {
+        let administrator = self.administrator.take().map(|admin| admin.session);
+        for session in [administrator, self.other.take()].into_iter().flatten() {
+            session.close().await;
+        }
+    }
+
+    /// Opens another session in place of the administrator's.
+    pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
+        self.close().await;
+        Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
+    }
+}
+
+impl Drop for Connection<'_> {
+    fn drop(&mut self) {
+        if let Some(admin) = self.administrator.take().filter(|admin| !admin.session.is_closed()) {
+            self.pool.state.lock().idle.push(admin);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! Finds objects by what they refer to, so that no plan has to go through all of them.
+
+use std::collections::{BTreeSet, HashMap};
+
+use super::claims::ClaimKind;
+use super::graph::Object;
+use super::objects::{ObjectKey, Resource, Target};
+use crate::controller::ObjectName;
+
+/// Something that an object is, or refers to. Two objects can affect each other's plans only if they share a link.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Link {
+    /// An Instance, by name.
+    Instance(String),
+    /// A Database, by name.
+    Database(String),
+    /// A Database, by UID.
+    DatabaseUid(String),
+    /// A Tenant, by name.
+    Tenant(ObjectName),
+    /// A Tenant, by UID.
+    TenantUid(String),
+    /// The name of a database or role on the server of an Instance.
+    Claim { instance: String, kind: ClaimKind, name: String },
+}
+
+impl Link {
+    pub(super) fn claim(instance: &str, kind: ClaimKind, name: &str) -> Self {
+        Self::Claim { instance: instance.to_owned(), kind, name: name.to_owned() }
+    }
+
+    fn on_server(instance: &str, database: &str, login_role: &str) -> [Self; 3] {
+        [
+            Self::Instance(instance.to_owned()),
+            Self::claim(instance, ClaimKind::Database, database),
+            Self::claim(instance, ClaimKind::Role, login_role),
+        ]
+    }
+
+    /// All links of an object.
+    pub(super) fn all(object: &Object) -> Vec<Self> {
+        let metadata = object.metadata();
+        let mut links = Vec::new();
+        match object {
+            Object::Instance(_) => links.push(Self::Instance(metadata.name.clone())),
+            Object::Lease(lease) => links.push(Self::DatabaseUid(lease.holder.clone())),
+            Object::Database(database) => {
+                links
+                    .extend([Self::Database(metadata.name.clone()), Self::DatabaseUid(metadata.uid.clone())]);
+                links.extend(Self::on_server(&database.instance, &database.database, &database.login_role));
+                links.extend(database.tenant_ref.as_ref().map(|tenant| Self::TenantUid(tenant.uid.clone())));
+                let tenant = database.named_tenant();
+                links.extend(tenant.map(|(namespace, name)| Self::Tenant(ObjectName::new(namespace, name))));
+            }
+            Object::Tenant(tenant) => {
+                links.extend([Self::Tenant(metadata.key().1), Self::TenantUid(metadata.uid.clone())]);
+                links.extend(tenant.named_database().map(Self::Database));
+                if let Some(record) = &tenant.status.database_ref {
+                    links
+                        .extend([Self::Database(record.name.clone()), Self::DatabaseUid(record.uid.clone())]);
+                }
+                if let Target::Provision { instance, database, login_role } = &tenant.target {
+                    links.extend(Self::on_server(instance, database, login_role));
+                }
+            }
+        }
+        links
+    }
+}
+
+/// The keys of the objects that have each link.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Index(HashMap<Link, BTreeSet<ObjectKey>>);
+
+impl Index {
+    /// Replaces the links of one version of an object with those of the next. `None` stands for no object.
+    pub(super) fn replace(&mut self, key: &ObjectKey, before: Option<&Object>, after: Option<&Object>) {
+        for link in before.into_iter().flat_map(Link::all) {
+            if self.0.get_mut(&link).is_some_and(|keys| keys.remove(key) && keys.is_empty()) {
+                self.0.remove(&link);
+            }
+        }
+        for link in after.into_iter().flat_map(Link::all) {
+            self.0.entry(link).or_default().insert(key.clone());
+        }
+    }
+
+    /// The objects of one kind that have this link, by name.
+    pub(super) fn keys<'a>(
+        &'a self,
+        resource: Resource,
+        link: &Link,
+    ) -> impl Iterator<Item = &'a ObjectKey> + use<'a> {
+        let from_first = self.0.get(link).into_iter().flat_map(move |keys| keys.range(resource.key("")..));
+        from_first.take_while(move |key| key.0 == resource)
+    }
+}

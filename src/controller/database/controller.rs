@@ -1,0 +1,173 @@
+//! Starts the watches and reconcilers of the three kinds, and holds what they share.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use futures::channel::mpsc::{self, UnboundedSender};
+use futures::future::join_all;
+use kube::Client;
+use parking_lot::Mutex;
+use prometheus_client::registry::Registry;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::backend::Backend;
+use super::binding::{Object, ObjectKey, Resource};
+use super::reconcile::KindReconciler;
+use super::store::{Affected, Store};
+use super::watches;
+use crate::api::{Kind, names};
+use crate::cluster::events::Events;
+use crate::controller::ObjectName;
+use crate::controller::metrics::Metrics;
+use crate::controller::runtime::fair::FairSemaphore;
+use crate::controller::runtime::{crds, engine};
+use crate::process::health::Checks;
+use crate::rules::Installation;
+
+/// How many reconciles read and write objects at once. One that waits for a PostgreSQL server does not count.
+const API_PERMITS: usize = 32;
+
+/// The controller of Instances, Databases and Tenants.
+pub struct DatabaseController {
+    pub(crate) client: Client,
+    pub(crate) installation: Arc<Installation>,
+    /// The controller's own namespace.
+    pub(crate) namespace: String,
+    /// The namespaces whose Tenants are served; `None` stands for all.
+    pub(crate) scopes: Vec<Option<String>>,
+    pub(crate) readiness: Checks,
+    pub(crate) metrics: Metrics,
+    pub(crate) events: Events,
+    pub(crate) backend: Arc<dyn Backend>,
+    pub(crate) inspect_interval: Duration,
+}
+
+impl DatabaseController {
+    /// How often a usable server is inspected.
+    pub const INSPECT_INTERVAL: Duration = Duration::from_mins(1);
+
+    /// A controller for all namespaces, whose metrics are not served. `identity` is the reporter of Events.
+    pub fn new(client: Client, namespace: &str, identity: &str, backend: Arc<dyn Backend>) -> Self {
+        Self {
+            installation: Arc::default(),
+            namespace: namespace.to_owned(),
+            scopes: vec![None],
+            readiness: Checks::new(),
+            metrics: Metrics::register(&mut Registry::default()),
+            events: Events::new(client.clone(), names::CONTROLLER, identity),
+            backend,
+            client,
+            inspect_interval: Self::INSPECT_INTERVAL,
+        }
+    }
+
+    /// The same controller with another interval than [`Self::INSPECT_INTERVAL`].
+    #[must_use]
+    pub fn inspecting_every(self, inspect_interval: Duration) -> Self {
+        Self { inspect_interval, ..self }
+    }
+
+    /// The same controller with its metrics in `registry`.
+    #[must_use]
+    pub fn with_metrics(self, registry: &mut Registry) -> Self {
+        Self { metrics: Metrics::register(registry), ..self }
+    }
+
+    /// The checks that pass once all objects have been listed.
+    pub fn readiness(&self) -> Checks {
+        self.readiness.clone()
+    }
+
+    /// Starts the controller. It runs until `stop`.
+    pub fn start(self, tasks: &TaskTracker, stop: &CancellationToken) {
+        let resources = [Resource::Instance, Resource::Database, Resource::Tenant];
+        let (senders, queues): (Vec<_>, Vec<_>) = resources.iter().map(|_| mpsc::unbounded()).unzip();
+        let shared = Arc::new(Shared {
+            store: Mutex::new(Store::new(self.inspect_interval)),
+            api_permits: FairSemaphore::new(API_PERMITS),
+            queues: resources.into_iter().zip(senders).collect(),
+            controller: self,
+        });
+        let controller = &shared.controller;
+        for scope in &controller.scopes {
+            let secrets = watches::delivered_secrets(shared.clone(), scope.clone());
+            tasks.spawn(stop.clone().run_until_cancelled_owned(secrets));
+        }
+        for (resource, queue) in resources.into_iter().zip(queues) {
+            let Some(kind) = resource.kind() else { continue };
+            let reconciler = KindReconciler { kind, resource, shared: shared.clone() };
+            let (metrics, stop) = (controller.metrics.clone(), stop.clone());
+            let queue = queue.map(engine::urgent);
+            tasks.spawn(async move { engine::run(kind, &reconciler, queue, &metrics, &stop).await });
+        }
+        let register = |name| controller.readiness.register(name, "not listed yet");
+        let (leases, checks) = (register("leases"), Kind::POSTGRESQL.map(|kind| register(kind.plural())));
+        let stop = stop.clone();
+        tasks.spawn(async move {
+            let objects = async {
+                if crds::are_served(&shared.controller.client, Kind::PostgreSQLTenant, &checks, &stop).await {
+                    let kinds = resources.into_iter().zip(checks);
+                    join_all(kinds.map(|(resource, check)| watches::objects(&shared, resource, check))).await;
+                }
+            };
+            tokio::select! {
+                () = stop.cancelled() => {}
+                () = watches::objects(&shared, Resource::Lease, leases) => {}
+                () = objects => {}
+            }
+        });
+    }
+}
+
+/// What the watches and reconciles of a running controller share.
+pub(super) struct Shared {
+    pub(super) controller: DatabaseController,
+    /// Never held across an `await`.
+    pub(super) store: Mutex<Store>,
+    pub(super) api_permits: FairSemaphore,
+    queues: HashMap<Resource, UnboundedSender<ObjectName>>,
+}
+
+impl Shared {
+    /// Changes the store, and enqueues the objects that the change affects.
+    pub(super) fn update(&self, change: impl FnOnce(&mut Store) -> Affected) {
+        let affected = change(&mut self.store.lock());
+        for key in affected {
+            self.enqueue(key);
+        }
+    }
+
+    pub(super) fn enqueue(&self, (resource, name): ObjectKey) {
+        if let Some(queue) = self.queues.get(&resource) {
+            // The receiver is gone when the process stops.
+            let _ = queue.unbounded_send(name);
+        }
+    }
+
+    /// Puts an object from the API server into the store. `None` if its metadata is incomplete.
+    pub(super) fn apply(&self, resource: Resource, stored: &serde_json::Value) -> Option<ObjectKey> {
+        let object = Object::of_stored(resource, stored, &self.controller.installation)?;
+        let key = object.metadata().key();
+        self.update(|store| store.apply(object));
+        Some(key)
+    }
+
+    /// Removes the object with this UID from the store.
+    pub(super) fn remove(&self, key: &ObjectKey, uid: &str) {
+        self.update(|store| store.remove(key, uid));
+        // Another object may have the name already.
+        if self.store.lock().graph().get(key).is_some() {
+            return;
+        }
+        let (resource, name) = key;
+        if let Some(kind) = resource.kind() {
+            self.controller.metrics.objects.forget(kind, name);
+        }
+        if *resource == Resource::Instance {
+            self.controller.backend.disconnect(&name.name);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Deletes the ExternalSecrets of a Tenant before its database is released. A Secret that the controller wrote itself is
+//! garbage collected with its Tenant.
+
+use kube::Client;
+use serde_json::Value;
+
+use crate::api::{names, raw};
+use crate::cluster::objects;
+use crate::controller::database::binding::{Metadata, Outcome, Withdrawal};
+use crate::rules::facts::ReadFailure;
+
+/// The result of [`withdraw`].
+#[derive(Clone, Debug)]
+pub struct Withdrawn {
+    /// How far it has come.
+    pub state: Withdrawal,
+    /// The result of each deletion, as a label for the metrics.
+    pub deletions: Vec<&'static str>,
+}
+
+/// Deletes the ExternalSecrets of a Tenant. They are found by their labels, because an orphaned one has no owner.
+///
+/// Nothing was delivered where the kind does not exist, or where this controller may not list it.
+pub async fn withdraw(client: &Client, api_versions: &[String], tenant: &Metadata) -> Withdrawn {
+    let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, &tenant.uid)];
+    let mut state = Withdrawal::Done;
+    for version in api_versions {
+        let path = objects::external_secrets(version, &tenant.namespace);
+        match objects::list_labelled(client, &path, &labels).await {
+            Ok(list) => return delete_all(client, &path, &list).await,
+            Err(ReadFailure::Status(403 | 404)) => {}
+            // Another version may still work: a conversion webhook that is down affects only some.
+            Err(_) => state = Withdrawal::Unknown,
+        }
+    }
+    Withdrawn { state, deletions: Vec::new() }
+}
+
+/// The External Secrets Operator may be gone for good, so this waits neither for its finalizer nor for its webhook.
+async fn delete_all(client: &Client, path: &str, list: &[Value]) -> Withdrawn {
+    let mut deletions = Vec::new();
+    for object in list.iter().filter(|object| object.pointer("/metadata/deletionTimestamp").is_none()) {
+        let text = |field| raw::text(object.get("metadata"), field).unwrap_or_default();
+        let deleted = objects::delete(client, path, text("name"), text("uid"), text("resourceVersion")).await;
+        let outcome = deleted.err().map(|error| match error.code() {
+            _ if error.message.contains("failed calling webhook") => {
+                Outcome::Refused { message: error.message }
+            }
+            code => Outcome::of(code, &error.message, &error.causes, 0),
+        });
+        deletions.push(outcome.as_ref().map_or("done", Outcome::label));
+        match outcome {
+            None | Some(Outcome::Refused { .. }) => {}
+            Some(Outcome::Changed) => return Withdrawn { state: Withdrawal::Due, deletions },
+            Some(_) => return Withdrawn { state: Withdrawal::Unknown, deletions },
+        }
+    }
+    Withdrawn { state: Withdrawal::Done, deletions }
+}

@@ -1,0 +1,277 @@
+//! One reconcile of an Instance, a Database or a Tenant: plan one step, carry it out, record the result, plan again.
+//!
+//! Nothing is decided here. Every step is safe to repeat, so a reconcile can end anywhere and the next one continues.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use super::api::Api;
+use super::backend::{Change, Report};
+use super::binding::{
+    Context, Crds, Delivery, LiveReads, Metadata, Object, ObjectKey, Outcome, Read, Resource, StepName,
+    Tried, Write,
+};
+use super::controller::Shared;
+use super::store::{Action, Plan};
+use crate::api::Kind;
+use crate::cluster::events::Importance;
+use crate::cluster::request::RequestError;
+use crate::controller::ObjectName;
+use crate::controller::runtime::engine::{Next, Reconciler};
+use crate::controller::runtime::fair::Permit;
+use crate::controller::runtime::retry;
+use crate::rules::facts::ReadFailure;
+
+/// The most writes and actions of one reconcile. A binding takes seven and a release four; more means a cycle.
+const MAX_STEPS: usize = 16;
+/// How many conflicts a reconcile retries at once.
+const MAX_CONFLICTS: u32 = 5;
+/// The pause after more conflicts than that.
+const CONFLICT_PAUSE: Duration = Duration::from_millis(500);
+
+/// Reconciles the objects of one kind.
+pub(super) struct KindReconciler {
+    pub(super) kind: Kind,
+    pub(super) resource: Resource,
+    pub(super) shared: Arc<Shared>,
+}
+
+impl Reconciler for KindReconciler {
+    // A reconcile that waits for a dead server must not occupy a worker. Permits limit the requests instead.
+    const CONCURRENCY: usize = usize::MAX;
+
+    async fn reconcile(&self, name: &ObjectName) -> Result<Next, RequestError> {
+        let covers = |scope: &Option<String>| scope.as_ref().is_none_or(|scope| *scope == name.namespace);
+        let is_served = self.resource != Resource::Tenant || self.shared.controller.scopes.iter().any(covers);
+        // Every object is enqueued once the store has synced.
+        if !is_served || !self.shared.store.lock().has_synced() {
+            return Ok(Next::Change);
+        }
+        Reconcile::new(&self.shared, self.kind, (self.resource, name.clone())).run().await
+    }
+
+    fn retry_after(&self, name: &ObjectName) -> Option<Duration> {
+        self.shared.store.lock().retry_after(&(self.resource, name.clone()), Instant::now())
+    }
+}
+
+/// The state of one reconcile.
+struct Reconcile<'a> {
+    shared: &'a Shared,
+    kind: Kind,
+    key: ObjectKey,
+    api: Api<'a>,
+    permit: Option<Permit<'a>>,
+    reads: LiveReads,
+    /// What the planner knows besides the store.
+    context: Context,
+    /// The result of a delivery in this reconcile. The store keeps only those that succeeded.
+    delivery: Option<Delivery>,
+    /// The write that failed, in this reconcile or so recently that its backoff has not ended. It is not sent again.
+    failed_write: Option<StepName>,
+    /// The last request that failed. The reconcile goes on to report it in the status, and then returns it.
+    error: Option<RequestError>,
+    steps: usize,
+    conflicts: u32,
+}
+
+impl<'a> Reconcile<'a> {
+    fn new(shared: &'a Shared, kind: Kind, key: ObjectKey) -> Self {
+        let failed_write = shared.store.lock().failed_write(&key, Instant::now());
+        Self {
+            shared,
+            kind,
+            api: Api::new(shared),
+            permit: None,
+            reads: LiveReads::new(key.clone()),
+            context: Context::default(),
+            delivery: None,
+            failed_write,
+            error: None,
+            steps: 0,
+            conflicts: 0,
+            key,
+        }
+    }
+
+    async fn run(mut self) -> Result<Next, RequestError> {
+        while self.steps < MAX_STEPS {
+            if self.conflicts > MAX_CONFLICTS {
+                return Ok(Next::After(retry::spread(CONFLICT_PAUSE, 1.0, &self.key.1.name)));
+            }
+            match self.plan() {
+                Plan::Done(next) => {
+                    self.shared.store.lock().reset_backoff(&self.key);
+                    return Ok(next);
+                }
+                Plan::Wait => return self.back_off(),
+                Plan::ReadCrds => self.read_crds().await,
+                Plan::Run(action) => Box::pin(self.run_action(*action)).await,
+                Plan::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
+                // A write rests on live reads. Each may change the plan, so the plan is made again after it.
+                Plan::Write(write) => match self.next_read().await {
+                    None => self.write(&write).await,
+                    Some(read) => {
+                        if let Err(error) = self.read(read).await {
+                            self.error = Some(error);
+                            return self.back_off();
+                        }
+                    }
+                },
+            }
+        }
+        let cycle = format!("the object is not settled after {MAX_STEPS} steps");
+        self.error = Some(RequestError::new(ReadFailure::Status(409), cycle));
+        self.back_off()
+    }
+
+    fn plan(&mut self) -> Plan {
+        self.shared.store.lock().plan(&self.key, &mut self.context, self.delivery.as_ref(), Instant::now())
+    }
+
+    /// Ends a reconcile that cannot go on now.
+    fn back_off(self) -> Result<Next, RequestError> {
+        let (mut store, now) = (self.shared.store.lock(), Instant::now());
+        // An object that was enqueued during the backoff of a write does not prolong it.
+        let is_backing_off = self.error.is_none()
+            && self.failed_write.is_some()
+            && store.failed_write(&self.key, now) == self.failed_write;
+        if !is_backing_off {
+            store.back_off(&self.key, self.failed_write, now);
+        }
+        let pause = store.retry_after(&self.key, now).unwrap_or_default();
+        self.error.map_or(Ok(Next::After(pause)), Err)
+    }
+
+    /// Takes a permit for the API server. Namespaces take turns; a Database counts for that of its Tenant.
+    async fn acquire_permit(&mut self) {
+        if self.permit.is_none() {
+            let namespace = match self.shared.store.lock().graph().get(&self.key) {
+                Some(Object::Database(database)) => database.tenant_namespace().to_owned(),
+                _ => self.key.1.namespace.clone(),
+            };
+            self.permit = Some(self.shared.api_permits.acquire(&namespace).await);
+        }
+    }
+
+    async fn next_read(&mut self) -> Option<Read> {
+        self.acquire_permit().await;
+        self.reads.next(self.shared.store.lock().graph())
+    }
+
+    async fn read(&mut self, read: Read) -> Result<(), RequestError> {
+        self.api.read(&read, &mut self.context).await?;
+        self.reads.done(read, self.shared.store.lock().graph());
+        Ok(())
+    }
+
+    async fn read_crds(&mut self) {
+        self.acquire_permit().await;
+        self.steps += 1;
+        self.reads.expire();
+        self.context.crds = self.api.read_crds().await.unwrap_or_else(|error| {
+            self.error = Some(error);
+            Crds::Unreadable
+        });
+    }
+
+    async fn write(&mut self, write: &Write) {
+        self.steps += 1;
+        match self.api.write(write).await {
+            Ok(()) if write.is_dry_run => {
+                self.context.tried = Some(Tried { step: write.name, outcome: Outcome::Admitted });
+            }
+            Ok(()) => self.write_succeeded(write),
+            Err(error) => self.write_failed(write, error),
+        }
+    }
+
+    fn write_succeeded(&mut self, write: &Write) {
+        self.reads.written(write, self.shared.store.lock().graph());
+        // A dry run that was admitted counts until the binding itself is written.
+        self.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
+        // Reporting a failure does not fix it.
+        if !matches!(write.name, StepName::ReportStatus | StepName::BackToPending) {
+            self.failed_write = None;
+        }
+        self.shared.controller.metrics.step(write.name, "done");
+        let ObjectName { namespace, name } = &self.key.1;
+        tracing::info!(kind = self.kind.as_str(), namespace, name, "{} done", write.name);
+    }
+
+    fn write_failed(&mut self, write: &Write, error: RequestError) {
+        self.reads.invalidate();
+        let failures = self.shared.store.lock().failures(&self.key);
+        let outcome = Outcome::of(error.code(), &error.message, &error.causes, failures);
+        self.shared.controller.metrics.step(write.name, outcome.label());
+        let ObjectName { namespace, name } = &self.key.1;
+        tracing::debug!(kind = self.kind.as_str(), namespace, name, %error, "{} not done", write.name);
+        match outcome {
+            Outcome::Changed => return self.conflicts += 1,
+            // The webhook's cache lags for a moment, which is no failure.
+            Outcome::NotSeenYet { .. } => {}
+            _ => {
+                let message = format!("{}: {}", write.name, error.message);
+                self.error = Some(RequestError { message, ..error });
+            }
+        }
+        self.failed_write = Some(write.name);
+        self.context.tried = Some(Tried { step: write.name, outcome });
+    }
+
+    /// Runs an action on the backend, and records its result in the store.
+    async fn run_action(&mut self, action: Action) {
+        let (shared, backend) = (self.shared, &self.shared.controller.backend);
+        self.steps += 1;
+        // An action may wait long for a server. Others get the permit meanwhile, and what was read grows old.
+        self.permit = None;
+        self.reads.expire();
+        match action {
+            Action::Inspect(instance) => {
+                let inspection = backend.inspect(&instance).await;
+                shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
+            }
+            Action::Provision(job) => {
+                let observation = self.announce(&job.database.metadata, backend.provision(&job).await);
+                shared.update(|store| store.record_observation(&job, observation, Instant::now()));
+            }
+            Action::Drop(job) => {
+                let observation = self.announce(&job.database.metadata, backend.drop_database(&job).await);
+                shared.update(|store| store.record_observation(&job, observation, Instant::now()));
+            }
+            Action::Deliver { tenant, job, is_verified, epoch } => {
+                let report = backend.deliver(&tenant, &job, is_verified).await;
+                self.delivery = Some(match self.announce(&tenant.metadata, report) {
+                    Ok(delivery) => shared.store.lock().record_delivery(&tenant, &job, epoch, delivery),
+                    Err(error) => {
+                        self.error = Some(error);
+                        Delivery::Unknown
+                    }
+                });
+            }
+            Action::Withdraw(tenant) => {
+                self.acquire_permit().await;
+                let withdrawn = backend.withdraw(&tenant).await;
+                for result in withdrawn.deletions {
+                    shared.controller.metrics.step(StepName::RemoveDelivery, result);
+                }
+                self.context.withdrawal = withdrawn.state;
+            }
+        }
+    }
+
+    /// Gives every change that the backend has made a log line, a metric and, where it has a reason, an Event.
+    fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
+        let (controller, Metadata { namespace, name, .. }) = (&self.shared.controller, object);
+        for Change { kind, message } in report.changes {
+            let change = kind.as_str();
+            tracing::info!(kind = self.kind.as_str(), namespace, name, change, "{message}");
+            controller.metrics.change(kind);
+            if kind.has_event() {
+                let regarding = super::api::reference(object);
+                controller.events.record(&regarding, Importance::Normal, "Reconcile", change, &message);
+            }
+        }
+        report.result
+    }
+}

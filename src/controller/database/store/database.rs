@@ -1,0 +1,216 @@
+//! The last observation of each database, and the last delivery of its Secret.
+
+use std::time::{Duration, Instant};
+
+use super::{Action, Affected, RETRY, Store};
+use crate::api::conditions::TenantReason;
+use crate::controller::database::backend::Job;
+use crate::controller::database::binding::{Database, Delivery, Observation, Resource, Tenant, tenant_key};
+use crate::controller::runtime::retry;
+
+/// The pause after the first failure. It doubles up to [`RETRY`].
+const FIRST_RETRY: Duration = Duration::from_millis(500);
+/// How often a login is verified. Each database adds up to a third, so that they do not come all at once.
+const VERIFY_INTERVAL: Duration = Duration::from_mins(45);
+/// The same for an import: others set its password, in a Secret that is not watched.
+const VERIFY_IMPORT_INTERVAL: Duration = Duration::from_mins(1);
+
+/// What is known of one database.
+#[derive(Default)]
+pub(super) struct DatabaseState {
+    last: Option<(Request, Observation)>,
+    /// When it is checked again; `None` for now.
+    pub(super) next_check: Option<Instant>,
+    /// How many checks in a row did not verify it.
+    failures: u32,
+    /// The last delivery, with the UID and generation of its Tenant, unless it was invalidated.
+    delivery: Option<(String, i64, Delivery)>,
+    /// How often the delivery was invalidated.
+    epoch: u64,
+}
+
+/// Everything whose change needs another check.
+#[derive(Debug, PartialEq, Eq)]
+struct Request {
+    generation: i64,
+    is_deleting: bool,
+    rotation: Option<String>,
+    former_uid: Option<String>,
+    confirmed_database: Option<String>,
+    extensions: Vec<String>,
+    has_begun: bool,
+}
+
+impl Request {
+    fn of(database: &Database, extensions: &[String]) -> Self {
+        Self {
+            generation: database.metadata.generation,
+            is_deleting: database.metadata.is_deleting,
+            rotation: database.rotation.clone(),
+            former_uid: database.former_uid.clone(),
+            confirmed_database: database.confirmed_database.clone(),
+            extensions: extensions.to_vec(),
+            has_begun: database.status.attempt.is_some(),
+        }
+    }
+}
+
+impl DatabaseState {
+    pub(super) fn observation(&self) -> &Observation {
+        self.last.as_ref().map_or(&Observation::NotYet, |(_, observation)| observation)
+    }
+
+    fn is_due(&self, request: &Request, now: Instant) -> bool {
+        self.next_check.is_none_or(|at| at <= now)
+            || self.last.as_ref().is_none_or(|(last, _)| last != request)
+    }
+
+    /// Neither the last delivery nor one that is under way counts any more.
+    pub(super) fn invalidate_delivery(&mut self) {
+        self.delivery = None;
+        self.epoch += 1;
+    }
+}
+
+impl Store {
+    /// What the plan of a Database gets: `Due` if its server is usable and a check is due.
+    pub(super) fn observation(&self, database: &Database, now: Instant) -> Observation {
+        let is_usable = self.servers.get(&database.instance).is_some_and(|server| server.error().is_none());
+        let request = Request::of(database, self.graph.extensions(database));
+        let is_due =
+            self.databases.get(&database.metadata.uid).is_none_or(|state| state.is_due(&request, now));
+        if is_usable && is_due { Observation::Due } else { self.last_observation(database) }
+    }
+
+    /// What was last found of a database, or that its server is unreachable.
+    pub(super) fn last_observation(&self, database: &Database) -> Observation {
+        let state = self.databases.get(&database.metadata.uid);
+        let last = state.map_or(&Observation::NotYet, DatabaseState::observation);
+        match self.servers.get(&database.instance).and_then(|server| server.error()) {
+            // A dropped database needs no server any more.
+            Some(error) if !matches!(last, Observation::Dropped { .. }) => {
+                Observation::Unreachable { message: error.to_owned() }
+            }
+            _ => last.clone(),
+        }
+    }
+
+    /// Records the result of provisioning or dropping a database.
+    pub(crate) fn record_observation(
+        &mut self,
+        job: &Job,
+        observation: Observation,
+        now: Instant,
+    ) -> Affected {
+        let (database, mut affected) = (&job.database, Affected::new());
+        if let (Observation::Unreachable { .. }, Some(server)) =
+            (&observation, self.servers.get_mut(&database.instance))
+        {
+            server.next_check = None;
+            affected.insert(Resource::Instance.key(&database.instance));
+        }
+        let Some(state) = self.state_of(database) else { return affected };
+        let is_verified = matches!(observation, Observation::Verified { .. });
+        let pause = if is_verified {
+            state.failures = 0;
+            let interval = if database.is_import() { VERIFY_IMPORT_INTERVAL } else { VERIFY_INTERVAL };
+            retry::spread(interval, 0.33, &database.metadata.uid)
+        } else {
+            state.failures = state.failures.saturating_add(1);
+            retry::doubled(FIRST_RETRY, RETRY, state.failures)
+        };
+        // The check may have changed the password, so the Secret is compared again.
+        if is_verified || state.delivery.is_some() || *state.observation() != observation {
+            affected.extend(database.tenant_ref.as_ref().map(tenant_key));
+        }
+        state.invalidate_delivery();
+        state.last = Some((Request::of(database, &job.extensions), observation));
+        state.next_check = Some(now + pause);
+        affected
+    }
+
+    /// The state of a Database, unless it was deleted meanwhile.
+    fn state_of(&mut self, database: &Database) -> Option<&mut DatabaseState> {
+        let uid = &database.metadata.uid;
+        let exists =
+            self.graph.get(&database.metadata.key()).is_some_and(|known| known.metadata().uid == *uid);
+        exists.then(|| self.databases.entry(uid.clone()).or_default())
+    }
+
+    /// The last delivery to this version of a Tenant, or `Due`.
+    pub(super) fn last_delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
+        match self.databases.get(&database.metadata.uid).and_then(|state| state.delivery.as_ref()) {
+            Some((uid, generation, delivery))
+                if *uid == tenant.metadata.uid && *generation == tenant.metadata.generation =>
+            {
+                delivery.clone()
+            }
+            _ => Delivery::Due,
+        }
+    }
+
+    pub(super) fn delivery_action(&self, tenant: &Tenant) -> Option<Action> {
+        let database = self.graph.database_of(tenant)?;
+        Some(Action::Deliver {
+            tenant: tenant.clone(),
+            job: self.job(database)?,
+            is_verified: matches!(self.last_observation(database), Observation::Verified { .. }),
+            epoch: self.databases.get(&database.metadata.uid).map_or(0, |state| state.epoch),
+        })
+    }
+
+    /// Records the result of [`Backend::deliver`](crate::controller::database::backend::Backend::deliver), and returns what
+    /// the Tenant reports.
+    pub(crate) fn record_delivery(
+        &mut self,
+        tenant: &Tenant,
+        job: &Job,
+        epoch: u64,
+        result: Option<Delivery>,
+    ) -> Delivery {
+        let Some(delivery) = result else { return delivery_in_status(tenant) };
+        // After an invalidation in between, the Secret is compared once more.
+        if let (Delivery::Delivered { .. }, Some(state)) = (&delivery, self.state_of(&job.database))
+            && state.epoch == epoch
+        {
+            state.delivery =
+                Some((tenant.metadata.uid.clone(), tenant.metadata.generation, delivery.clone()));
+        }
+        delivery
+    }
+
+    /// The Secret of the Tenant with this UID may have changed.
+    pub(crate) fn invalidate_delivery(&mut self, tenant_uid: &str) -> Affected {
+        let Self { graph, databases, .. } = self;
+        let bound = graph.carrying(tenant_uid).filter_map(|database| {
+            databases.entry(database.metadata.uid.clone()).or_default().invalidate_delivery();
+            database.tenant_ref.as_ref()
+        });
+        bound.map(tenant_key).collect()
+    }
+
+    /// The Secret of any Tenant may have changed.
+    pub(crate) fn invalidate_all_deliveries(&mut self) -> Affected {
+        let tenants = self.graph.databases().filter_map(|database| database.tenant_ref.as_ref());
+        let uids: Vec<String> = tenants.map(|tenant| tenant.uid.clone()).collect();
+        uids.iter().flat_map(|uid| self.invalidate_delivery(uid)).collect()
+    }
+}
+
+/// What a Tenant reports when no credential can be read: the application's copy still works.
+fn delivery_in_status(tenant: &Tenant) -> Delivery {
+    let mut reasons =
+        tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));
+    // A Secret that was last seen out of date is not known to be right now.
+    if reasons.any(|reason| matches!(reason, TenantReason::DeliveryPending | TenantReason::DeliveryFailed)) {
+        return Delivery::Unknown;
+    }
+    match &tenant.status.binding {
+        Some(delivered) => Delivery::Delivered {
+            secret: delivered.name.clone(),
+            credential_url: tenant.status.credential_url.clone(),
+            rotation: tenant.status.rotation.clone(),
+        },
+        None => Delivery::NotYet,
+    }
+}

@@ -1,0 +1,117 @@
+//! The last inspection of each server, and which databases a new one affects.
+
+use std::collections::BTreeSet;
+use std::time::Instant;
+
+use super::{Affected, RETRY, Store};
+use crate::controller::database::backend::{Inspection, Unusable};
+use crate::controller::database::binding::{
+    Instance, InstanceObservation, Observation, Verification, tenant_key,
+};
+use crate::controller::database::provision::{Endpoint, ServerInfo, server_notes};
+
+/// The last inspection of a server.
+#[derive(Default)]
+pub(super) struct ServerState {
+    /// The UID and generation of the Instance that was inspected.
+    inspected: (String, i64),
+    observation: InstanceObservation,
+    endpoint: Option<Endpoint>,
+    /// The markers on the server's roles.
+    markers: BTreeSet<String>,
+    /// When it is inspected again; `None` for now.
+    pub(super) next_check: Option<Instant>,
+}
+
+impl ServerState {
+    /// Why the server cannot be used.
+    pub(super) fn error(&self) -> Option<&str> {
+        match &self.observation {
+            InstanceObservation::Failed { message, .. } => Some(message),
+            _ => None,
+        }
+    }
+}
+
+fn version(instance: &Instance) -> (String, i64) {
+    (instance.metadata.uid.clone(), instance.metadata.generation)
+}
+
+impl Store {
+    /// What is known of the server of this version of an Instance.
+    pub(super) fn inspection(&self, instance: &Instance, now: Instant) -> InstanceObservation {
+        match self.servers.get(&instance.metadata.name) {
+            Some(server)
+                if server.inspected == version(instance) && server.next_check.is_some_and(|at| at > now) =>
+            {
+                server.observation.clone()
+            }
+            _ => InstanceObservation::Due,
+        }
+    }
+
+    /// Records an inspection, and makes the databases due that it tells something new about.
+    pub(crate) fn record_inspection(
+        &mut self,
+        instance: &Instance,
+        inspection: Inspection,
+        now: Instant,
+    ) -> Affected {
+        let Inspection { endpoint, result } = inspection;
+        let server = self.servers.entry(instance.metadata.name.clone()).or_default();
+        let has_moved = endpoint.is_some() && endpoint != server.endpoint;
+        let has_changed = has_moved || server.error().is_none() != result.is_ok();
+        server.inspected = version(instance);
+        server.endpoint = endpoint.or(server.endpoint.take());
+        server.next_check =
+            Some(now + if result.is_ok() { self.inspect_interval } else { RETRY.min(self.inspect_interval) });
+        server.observation = match &result {
+            Err(Unusable { reason, message }) => {
+                InstanceObservation::Failed { reason: *reason, message: message.clone() }
+            }
+            Ok(info) => {
+                let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
+                let notes = server_notes(info, &known, &server.markers);
+                server.markers = info.roles.iter().map(|role| role.comment.clone()).collect();
+                InstanceObservation::Ready {
+                    generation: instance.metadata.generation,
+                    version: info.version.clone(),
+                    system_identifier: info.server.clone(),
+                    extensions: info.extensions.clone(),
+                    note: (!notes.is_empty()).then(|| notes.join("; ")),
+                }
+            }
+        };
+        let mut affected = Affected::new();
+        for database in self.graph.databases_on(&instance.metadata.name) {
+            let state = self.databases.entry(database.metadata.uid.clone()).or_default();
+            let differs = |info| !is_confirmed(state.observation(), &database.database, info);
+            if result.as_ref().is_ok_and(|info| has_changed || differs(info)) {
+                state.next_check = None;
+                affected.insert(database.metadata.key());
+            }
+            // The delivered Secret names the endpoint.
+            if has_moved {
+                state.invalidate_delivery();
+            }
+            // A Tenant reports whether its server answers.
+            if has_changed {
+                affected.insert(database.metadata.key());
+                affected.extend(database.tenant_ref.as_ref().map(tenant_key));
+            }
+        }
+        affected
+    }
+}
+
+/// Whether the server still has the database that was verified. One that failed waits for its own retry.
+fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
+    match observation {
+        Observation::NotYet => false,
+        Observation::Verified { proof: Verification { identity: Some(identity), .. }, .. } => {
+            identity.system_identifier == info.server
+                && info.databases.get(database) == Some(&identity.database_oid)
+        }
+        _ => true,
+    }
+}

@@ -1,0 +1,250 @@
+//! When the store asks for an action, and what each result enqueues.
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::api::conditions::{DatabaseReason, InstanceReason};
+use crate::api::postgresql_database::ServerIdentity;
+use crate::api::postgresql_instance::effective::SslMode;
+use crate::controller::ObjectName;
+use crate::controller::database::backend::{Inspection, Unusable};
+use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
+use crate::controller::database::provision::{Endpoint, ServerInfo};
+use crate::rules::Installation;
+
+const MINUTE: Duration = Duration::from_mins(1);
+
+/// A store with the Instance `main`, and the Tenant `team/shop` bound to the Database `orders`.
+struct Fixture {
+    store: Store,
+    job: Job,
+    tenant: Tenant,
+    now: Instant,
+}
+
+fn object(resource: Resource, name: &str, spec: Value) -> Object {
+    let metadata =
+        json!({"namespace": "team", "name": name, "uid": name, "resourceVersion": "1", "generation": 1});
+    Object::of_stored(resource, &json!({"metadata": metadata, "spec": spec}), &Installation::default())
+        .unwrap()
+}
+
+fn tenant_key() -> ObjectKey {
+    (Resource::Tenant, ObjectName::new("team", "shop"))
+}
+
+fn both() -> Affected {
+    [Resource::Database.key("orders"), tenant_key()].into()
+}
+
+fn verified() -> Observation {
+    let identity = Some(ServerIdentity { system_identifier: "7".into(), database_oid: 1, role_oid: 2 });
+    let proof = Verification { identity, ..Verification::default() };
+    Observation::Verified { generation: 1, instance_uid: "main".into(), proof }
+}
+
+fn delivered() -> Delivery {
+    Delivery::Delivered { secret: "shop".into(), credential_url: None, rotation: None }
+}
+
+/// A server that has `orders` under this OID.
+fn server_with(oid: i64) -> ServerInfo {
+    ServerInfo { server: "7".into(), databases: [("orders".into(), oid)].into(), ..ServerInfo::default() }
+}
+
+fn down() -> Unusable {
+    Unusable { reason: InstanceReason::ServerUnreachable, message: "down".into() }
+}
+
+impl Fixture {
+    fn new() -> Self {
+        let mut store = Store::new(MINUTE);
+        let bound = json!({"namespace": "team", "name": "shop", "uid": "shop"});
+        let database = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders",
+            "source": "Provision", "tenantRef": bound});
+        store.apply(object(Resource::Instance, "main", json!({})));
+        store.apply(object(Resource::Database, "orders", database));
+        store.apply(object(Resource::Tenant, "shop", json!({"databaseRef": {"name": "orders"}})));
+        let job = store.job(store.graph.databases().next().unwrap()).unwrap();
+        let Some(Object::Tenant(tenant)) = store.graph.get(&tenant_key()).cloned() else {
+            panic!("no Tenant")
+        };
+        Self { store, job, tenant: *tenant, now: Instant::now() }
+    }
+
+    /// The same after the database was verified and its Secret delivered.
+    fn ready() -> Self {
+        let mut fixture = Self::new();
+        fixture.inspect(5432, Ok(server_with(1)));
+        fixture.observe(verified());
+        fixture.deliver(fixture.epoch());
+        fixture
+    }
+
+    fn inspect(&mut self, port: u16, result: Result<ServerInfo, Unusable>) -> Affected {
+        let (host, address) = ("db".to_owned(), [192, 0, 2, 1].into());
+        let endpoint = Some(Endpoint { host, address, port, ssl_mode: SslMode::Disable, authorities: None });
+        self.store.record_inspection(&self.job.instance, Inspection { endpoint, result }, self.now)
+    }
+
+    fn observe(&mut self, observation: Observation) -> Affected {
+        self.store.record_observation(&self.job, observation, self.now)
+    }
+
+    fn epoch(&self) -> u64 {
+        let Some(Action::Deliver { epoch, .. }) = self.store.delivery_action(&self.tenant) else {
+            panic!("no delivery")
+        };
+        epoch
+    }
+
+    fn deliver(&mut self, epoch: u64) {
+        self.store.record_delivery(&self.tenant, &self.job, epoch, Some(delivered()));
+    }
+
+    fn observation_after(&self, time: Duration) -> Observation {
+        self.store.observation(&self.job.database, self.now + time)
+    }
+
+    fn observation(&self) -> Observation {
+        self.observation_after(Duration::ZERO)
+    }
+
+    fn delivery(&self) -> Delivery {
+        self.store.last_delivery(&self.tenant, &self.job.database)
+    }
+}
+
+#[test]
+fn all_objects_are_enqueued_once_every_kind_is_listed() {
+    let mut store = Fixture::new().store;
+    for resource in [Resource::Instance, Resource::Instance, Resource::Database, Resource::Tenant] {
+        assert!(store.listed(resource).is_empty() && !store.has_synced());
+    }
+    assert_eq!(store.listed(Resource::Lease).len(), 3);
+    assert!(store.has_synced() && store.listed(Resource::Lease).is_empty());
+}
+
+#[test]
+fn a_server_is_inspected_every_interval_and_after_an_edit() {
+    let Fixture { store, job, now, .. } = Fixture::ready();
+    assert!(matches!(store.inspection(&job.instance, now), InstanceObservation::Ready { .. }));
+    assert_eq!(store.inspection(&job.instance, now + MINUTE), InstanceObservation::Due);
+    let mut edited = job.instance;
+    edited.metadata.generation += 1;
+    assert_eq!(store.inspection(&edited, now), InstanceObservation::Due);
+}
+
+#[test]
+fn a_database_is_due_only_on_a_usable_server() {
+    let mut fixture = Fixture::new();
+    assert_eq!(fixture.observation(), Observation::NotYet);
+    assert_eq!(fixture.inspect(5432, Err(down())), both());
+    assert_eq!(fixture.observation(), Observation::Unreachable { message: "down".into() });
+    assert_eq!(fixture.inspect(5432, Err(down())), Affected::new());
+    assert_eq!(fixture.inspect(5432, Ok(server_with(1))), both());
+    assert_eq!(fixture.observation(), Observation::Due);
+}
+
+#[test]
+fn a_login_is_verified_again_after_45_to_60_minutes_or_on_request() {
+    let mut fixture = Fixture::ready();
+    assert_eq!(fixture.observation_after(44 * MINUTE), verified());
+    assert_eq!(fixture.observation_after(60 * MINUTE), Observation::Due);
+    fixture.job.database.rotation = Some("1".into());
+    assert_eq!(fixture.observation(), Observation::Due);
+}
+
+#[test]
+fn an_inspection_enqueues_only_a_database_that_has_changed() {
+    let mut fixture = Fixture::ready();
+    assert_eq!(fixture.inspect(5432, Ok(server_with(1))), Affected::new());
+    assert_eq!(fixture.inspect(5432, Ok(server_with(9))), [Resource::Database.key("orders")].into());
+    assert_eq!(fixture.observation(), Observation::Due);
+}
+
+#[test]
+fn a_new_endpoint_is_delivered_even_if_it_does_not_answer() {
+    let mut fixture = Fixture::ready();
+    assert_eq!(fixture.delivery(), delivered());
+    assert_eq!(fixture.inspect(6543, Err(down())), both());
+    assert_eq!(fixture.delivery(), Delivery::Due);
+}
+
+#[test]
+fn a_failure_is_retried_with_backoff_and_reported_once() {
+    let mut fixture = Fixture::ready();
+    let lost = Observation::Failed { reason: DatabaseReason::DatabaseLost, message: "gone".into() };
+    assert_eq!(fixture.observe(lost.clone()), [tenant_key()].into());
+    for millis in [500, 1000, 2000, 4000, 8000, 8000] {
+        assert_eq!(fixture.observation_after(Duration::from_millis(millis - 1)), lost);
+        assert_eq!(fixture.observation_after(Duration::from_millis(millis)), Observation::Due);
+        assert_eq!(fixture.observe(lost.clone()), Affected::new());
+    }
+}
+
+#[test]
+fn a_lost_connection_has_the_server_inspected() {
+    let mut fixture = Fixture::ready();
+    let affected = fixture.observe(Observation::Unreachable { message: "closed".into() });
+    assert!(affected.contains(&Resource::Instance.key("main")));
+    assert_eq!(fixture.store.inspection(&fixture.job.instance, fixture.now), InstanceObservation::Due);
+}
+
+#[test]
+fn a_dropped_database_needs_no_server() {
+    let mut fixture = Fixture::ready();
+    fixture.observe(Observation::Dropped { kept_role: None });
+    fixture.inspect(5432, Err(down()));
+    assert_eq!(fixture.observation(), Observation::Dropped { kept_role: None });
+}
+
+#[test]
+fn a_secret_that_changes_during_a_delivery_is_compared_again() {
+    let mut fixture = Fixture::ready();
+    let epoch = fixture.epoch();
+    assert_eq!(fixture.store.invalidate_delivery("another"), Affected::new());
+    assert_eq!(fixture.store.invalidate_delivery("shop"), [tenant_key()].into());
+    fixture.deliver(epoch);
+    assert_eq!(fixture.delivery(), Delivery::Due);
+    fixture.deliver(fixture.epoch());
+    assert_eq!(fixture.delivery(), delivered());
+    fixture.tenant.metadata.generation += 1;
+    assert_eq!(fixture.delivery(), Delivery::Due);
+}
+
+#[test]
+fn without_a_credential_the_status_stands_unless_it_was_out_of_date() {
+    let Fixture { mut store, job, mut tenant, .. } = Fixture::new();
+    let mut report = |status: Value| {
+        tenant.status = serde_json::from_value(status).unwrap();
+        store.record_delivery(&tenant, &job, 0, None)
+    };
+    assert_eq!(report(json!({})), Delivery::NotYet);
+    assert_eq!(report(json!({"binding": {"name": "shop"}})), delivered());
+    let pending = json!({"type": "Ready", "status": "False", "reason": "DeliveryPending", "message": "",
+        "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    assert_eq!(report(json!({"binding": {"name": "shop"}, "conditions": [pending]})), Delivery::Unknown);
+}
+
+#[test]
+fn a_late_result_for_a_deleted_database_is_not_kept() {
+    let mut fixture = Fixture::ready();
+    fixture.store.remove(&Resource::Database.key("orders"), "orders");
+    fixture.observe(verified());
+    fixture.store.remove(&Resource::Instance.key("main"), "main");
+    assert!(fixture.store.databases.is_empty() && fixture.store.servers.is_empty());
+}
+
+#[test]
+fn a_failed_write_is_held_back_until_its_backoff_ends() {
+    let (Fixture { mut store, now, .. }, key) = (Fixture::new(), tenant_key());
+    store.back_off(&key, Some(StepName::TakeClaim), now);
+    let first = store.retry_after(&key, now).unwrap();
+    assert_eq!(store.failed_write(&key, now), Some(StepName::TakeClaim));
+    assert_eq!(store.failed_write(&key, now + first), None);
+    store.back_off(&key, None, now);
+    assert!(store.retry_after(&key, now).unwrap() > first);
+    store.reset_backoff(&key);
+    assert_eq!((store.failures(&key), store.retry_after(&key, now)), (0, None));
+}

@@ -1,0 +1,98 @@
+//! Gauges that count Instances, Databases and Tenants by their stored status.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+use serde_json::Value;
+
+use crate::api::conditions::{DatabaseReason, InstanceReason, READY, TenantReason};
+use crate::api::phases::{DatabasePhase, TenantPhase};
+use crate::api::{Kind, raw};
+use crate::controller::ObjectName;
+use crate::process::metrics::{Labels, add};
+
+/// The labels that an object is counted under. Users can write a status, and a label value stays for ever, so only known words
+/// are used.
+#[derive(Clone, Copy)]
+struct Counted {
+    phase: &'static str,
+    not_ready: Option<&'static str>,
+}
+
+impl Counted {
+    fn of(kind: Kind, object: &Value) -> Self {
+        let phase = raw::text(object.get("status"), "phase").unwrap_or_default();
+        let phase = match kind {
+            Kind::PostgreSQLTenant => TenantPhase::from_word(phase).map(TenantPhase::as_str),
+            _ => DatabasePhase::from_word(phase).map(DatabasePhase::as_str),
+        };
+        let mut conditions =
+            object.pointer("/status/conditions").and_then(Value::as_array).into_iter().flatten();
+        let not_ready =
+            conditions.find(|condition| condition["type"] == READY && condition["status"] != "True");
+        let not_ready = raw::text(not_ready, "reason").and_then(|reason| match kind {
+            Kind::PostgreSQLTenant => TenantReason::from_word(reason).map(TenantReason::as_str),
+            Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::as_str),
+            _ => InstanceReason::from_word(reason).map(InstanceReason::as_str),
+        });
+        Self { phase: phase.unwrap_or("Pending"), not_ready }
+    }
+}
+
+/// The gauges. Clones share them.
+#[derive(Clone)]
+pub(crate) struct ObjectGauges {
+    tenants: Family<Labels<1>, Gauge>,
+    databases: Family<Labels<1>, Gauge>,
+    not_ready: Family<Labels<2>, Gauge>,
+    counted: Arc<Mutex<HashMap<(Kind, ObjectName), Counted>>>,
+}
+
+impl ObjectGauges {
+    pub(super) fn register(registry: &mut Registry) -> Self {
+        Self {
+            tenants: add(registry, "covenant_tenants", "PostgreSQLTenants by their phase"),
+            databases: add(registry, "covenant_databases", "PostgreSQLDatabases by their phase"),
+            not_ready: add(
+                registry,
+                "covenant_not_ready",
+                "Instances, Databases and Tenants that are not Ready, by reason",
+            ),
+            counted: Arc::default(),
+        }
+    }
+
+    /// Counts this version of an object instead of the one before.
+    pub(crate) fn count(&self, kind: Kind, name: &ObjectName, object: &Value) {
+        let counted = Counted::of(kind, object);
+        if let Some(before) = self.counted.lock().insert((kind, name.clone()), counted) {
+            self.add(kind, before, -1);
+        }
+        self.add(kind, counted, 1);
+    }
+
+    /// The object is gone.
+    pub(crate) fn forget(&self, kind: Kind, name: &ObjectName) {
+        if let Some(before) = self.counted.lock().remove(&(kind, name.clone())) {
+            self.add(kind, before, -1);
+        }
+    }
+
+    fn add(&self, kind: Kind, counted: Counted, amount: i64) {
+        let by_phase = match kind {
+            Kind::PostgreSQLTenant => Some(&self.tenants),
+            Kind::PostgreSQLDatabase => Some(&self.databases),
+            _ => None,
+        };
+        if let Some(by_phase) = by_phase {
+            by_phase.get_or_create(&[("phase", counted.phase)]).inc_by(amount);
+        }
+        if let Some(reason) = counted.not_ready {
+            self.not_ready.get_or_create(&[("kind", kind.as_str()), ("reason", reason)]).inc_by(amount);
+        }
+    }
+}
