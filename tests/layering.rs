@@ -181,6 +181,31 @@ fn pure_modules_have_no_clock_no_io_and_no_log() {
 }
 
 #[test]
+fn provisioning_and_delivery_do_not_know_the_reconciler() {
+    let outside = ["backend", "provision", "postgres", "credentials", "delivery"]
+        .map(|folder| Path::new("controller/database").join(folder));
+    for source in
+        sources().iter().filter(|source| outside.iter().any(|folder| source.path.starts_with(folder)))
+    {
+        // In a folder's mod.rs, `super` is the database controller.
+        let parent = if source.path.ends_with("mod.rs") && source.path.iter().count() == 4 {
+            "super"
+        } else {
+            "database"
+        };
+        for (line, text) in code(source) {
+            let uses = |module| {
+                ["database", parent].iter().any(|from| text.contains(&format!("{from}::{module}::")))
+            };
+            let used = ["reconcile", "store", "controller", "api", "watches"]
+                .into_iter()
+                .find(|module| uses(*module));
+            assert_eq!(used, None, "src/{}:{line}: the backend only returns results", source.path.display());
+        }
+    }
+}
+
+#[test]
 fn one_module_reads_and_one_writes_an_admission_review() {
     for source in sources() {
         let inside =
