@@ -6,7 +6,7 @@
 //! - It never raises an error. An error is not forgiven on an unchanged object, and would keep it from losing its last
 //!   finalizer. So fields are read with `.?`, and nothing is converted, indexed or parsed.
 //! - It sits on the field that it validates, or compares old and new, or spares what was already stored
-//! (`optionalOldSelf`).
+//!   (`optionalOldSelf`).
 //! - Its message says what to write instead, and never needs a number made into text, which costs too much.
 //!
 //! `SecretContract` has no rules here: all that its schema cannot say comes from the webhook in one answer.
