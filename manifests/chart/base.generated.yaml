@@ -2096,7 +2096,7 @@ monitoring/prometheus-rule.yaml: |
               severity: critical
             annotations:
               summary: No covenant-webhook is scraped.
-              description: New contracts and claims and changes of their spec are refused while no webhook answers; all else passes.
+              description: New contracts and claims and changes of their spec are refused while no webhook answers; other requests are not affected.
               runbook: docs/alerts.md#covenantwebhookabsent
 
           - alert: CovenantCertificateUntrusted
@@ -2126,7 +2126,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: There is no webhook configuration, so that API servers do not ask Covenant.
-              description: Faulty contracts and claims are stored and reported by the controller alone.
+              description: Invalid contracts and claims are stored and reported by the controller alone.
               runbook: docs/alerts.md#covenantwebhookunregistered
 
           # The shipped variants renew with a third of 90 days left. 0 stands for no certificate yet.
@@ -2168,7 +2168,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: More than half of all TLS handshakes with covenant-webhook fail.
-              description: API servers may not trust its certificate, or somebody else is calling it.
+              description: API servers may not trust its certificate, or another client is calling it.
               runbook: docs/alerts.md#covenanttlshandshakesfailing
 
           - alert: CovenantWebhookShedding
@@ -2177,7 +2177,7 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: covenant-webhook turns away more than it can judge.
+              summary: covenant-webhook is overloaded and rejects requests.
               description: API servers try again within the same request; some requests fail at their time limit.
               runbook: docs/alerts.md#covenantwebhookshedding
 
@@ -2208,7 +2208,7 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: Judging an admission review met a defect of Covenant.
+              summary: covenant-webhook panicked while it evaluated an admission review.
               description: That object was refused with an internal error; others are not affected.
               runbook: docs/alerts.md#covenantwebhookpanicked
 
@@ -2220,18 +2220,18 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: critical
             annotations:
-              summary: No covenant-controller leads.
-              description: Statuses stand still, nothing is bound or released, and no certificate is renewed.
+              summary: No covenant-controller is the leader.
+              description: No status is updated, nothing is bound or released, and no certificate is renewed.
               runbook: docs/alerts.md#covenantcontrollerleaderless
 
-          # Who does not lead does not look at the bundle.
+          # Only the leader inspects the bundle.
           - alert: CovenantBundleOutOfSync
             expr: covenant_ca_bundle_in_sync == 0 and covenant_leader == 1
             for: 10m
             labels:
               severity: warning
             annotations:
-              summary: The webhook configuration is not as it should be, or no canary has come back through it.
+              summary: The webhook configuration is out of sync, or no test request has reached the webhook through it.
               description: API servers may get no answer from the webhook.
               runbook: docs/alerts.md#covenantbundleoutofsync
 
@@ -2240,7 +2240,7 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: Somebody has changed the webhook configuration, and the controller has put it back.
+              summary: The webhook configuration was changed, and the controller has restored it.
               description: The Event DriftCorrected of ValidatingWebhookConfiguration covenant says what it was.
               runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
@@ -2250,8 +2250,8 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: Somebody writes the webhook configuration against the controller, again and again.
-              description: Most likely a GitOps tool that was not told to leave caBundle and failurePolicy alone.
+              summary: Another client keeps overwriting the webhook configuration.
+              description: Most likely a GitOps tool that does not ignore caBundle and failurePolicy.
               runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
           - alert: CovenantReconcileFailing
@@ -2260,9 +2260,51 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: Passes of covenant-controller fail again and again.
+              summary: Reconciles of covenant-controller keep failing.
               description: The objects concerned keep their last status; the log names them.
               runbook: docs/alerts.md#covenantreconcilefailing
+
+          - alert: CovenantInstanceDown
+            expr: max(covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}) > 0
+            for: 5m
+            labels:
+              severity: critical
+            annotations:
+              summary: The server of a PostgreSQLInstance is unreachable.
+              description: No database is created, changed or dropped on it, and applications may not reach theirs.
+              runbook: docs/alerts.md#covenantinstancedown
+
+          - alert: CovenantDatabaseLost
+            expr: max(covenant_not_ready{kind="PostgreSQLDatabase",reason="DatabaseLost"}) > 0
+            for: 1m
+            labels:
+              severity: critical
+            annotations:
+              summary: The database or role of a PostgreSQLDatabase is gone from its server.
+              description: Covenant does not create it again; restore it from a backup.
+              runbook: docs/alerts.md#covenantdatabaselost
+
+          - alert: CovenantCredentialUnusable
+            expr: >-
+              max by (kind, reason)
+              (covenant_not_ready{kind!="PostgreSQLTenant",reason=~"CredentialRefused|CredentialLost|CredentialNotFound"}) > 0
+            for: 5m
+            labels:
+              severity: warning
+            annotations:
+              summary: A PostgreSQL server refuses a stored credential, or the credential is missing.
+              description: Covenant never resets a password by itself; the Ready condition of the object says what to do.
+              runbook: docs/alerts.md#covenantcredentialunusable
+
+          - alert: CovenantContractNotReady
+            expr: sum(covenant_contracts{ready!="True"}) > 0
+            for: 30m
+            labels:
+              severity: warning
+            annotations:
+              summary: For half an hour, at least one SecretContract has not been Ready.
+              description: A Secret is missing, is invalid or cannot be checked; covenant status -A names it.
+              runbook: docs/alerts.md#covenantcontractnotready
 
           - alert: CovenantTenantLost
             expr: max(covenant_tenants{phase="Lost"}) > 0

@@ -8,6 +8,7 @@ mod rules;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use covenant::api::conditions::{DatabaseReason, InstanceReason};
 use serde_json::Value;
 
 use rules::cases::CASES;
@@ -52,7 +53,7 @@ fn every_alert_speaks_of_figures_that_there_are() {
         registered.captures_iter(&source).map(|found| found.get(1).unwrap().as_str()).collect();
     assert!(figures.len() > 20, "the source has other figures than {figures:?}");
     let named = regex::Regex::new("covenant_[a-z_]+").unwrap();
-    let matcher = regex::Regex::new(r#"([a-z_]+)!?="([^"]*)""#).unwrap();
+    let matcher = regex::Regex::new(r#"([a-z_]+)!?=~?"([^"]*)""#).unwrap();
     for alert in alerts() {
         let (name, expression) = (text(&alert, "alert"), text(&alert, "expr"));
         for found in named.find_iter(expression) {
@@ -60,11 +61,16 @@ fn every_alert_speaks_of_figures_that_there_are() {
             assert!(figures.contains(figure), "{name} names {}, which nothing registers", found.as_str());
         }
         for found in matcher.captures_iter(expression) {
-            let (label, value) = (&found[1], &found[2]);
-            assert!(
-                source.contains(&format!("\"{value}\"")) && source.contains(&format!("(\"{label}\", ")),
-                "{name} asks for {label}=\"{value}\", which nothing sets"
-            );
+            let label = &found[1];
+            for value in found[2].split('|') {
+                let is_known = InstanceReason::from_word(value).is_some()
+                    || DatabaseReason::from_word(value).is_some()
+                    || source.contains(&format!("\"{value}\""));
+                assert!(
+                    is_known && source.contains(&format!("(\"{label}\", ")),
+                    "{name} asks for {label}=\"{value}\", which nothing sets"
+                );
+            }
         }
     }
 }

@@ -45,6 +45,12 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_reconcile_errors_total{pod='c1',kind='SecretContract',class='server'}", "4x200"),
     ("covenant_tenants{pod='c1',phase='Bound'}", "12x200"),
     ("covenant_tenants{pod='c1',phase='Lost'}", "0x200"),
+    ("covenant_not_ready{pod='c1',kind='PostgreSQLDatabase',reason='Released'}", "2x200"),
+    // A restart of a server.
+    ("covenant_not_ready{pod='c1',kind='PostgreSQLInstance',reason='ServerUnreachable'}", "0x27 1x3 0x170"),
+    ("covenant_contracts{pod='c1',ready='True'}", "40x200"),
+    // A contract that was applied ten minutes before its Secret.
+    ("covenant_contracts{pod='c1',ready='False'}", "0x110 1x10 0x80"),
 ];
 
 pub const CASES: &[Case] = &[
@@ -149,7 +155,7 @@ pub const CASES: &[Case] = &[
         not_yet: "14m",
         labels: &[],
     },
-    // Nobody is scraped at all.
+    // No controller is scraped.
     Case {
         alert: "CovenantControllerLeaderless",
         series: &[("covenant_webhook_connections{pod='w'}", "1x60")],
@@ -192,6 +198,80 @@ pub const CASES: &[Case] = &[
         at: "45m",
         not_yet: "20m",
         labels: &[("class", "server"), ("kind", "SecretContract")],
+    },
+    Case {
+        alert: "CovenantInstanceDown",
+        series: &[(
+            "covenant_not_ready{pod='c',kind='PostgreSQLInstance',reason='ServerUnreachable'}",
+            "0x10 1x60",
+        )],
+        at: "20m",
+        not_yet: "14m",
+        labels: &[],
+    },
+    Case {
+        alert: "CovenantDatabaseLost",
+        series: &[(
+            "covenant_not_ready{pod='c',kind='PostgreSQLDatabase',reason='DatabaseLost'}",
+            "0x10 1x60",
+        )],
+        at: "13m",
+        not_yet: "11m",
+        labels: &[],
+    },
+    Case {
+        alert: "CovenantCredentialUnusable",
+        series: &[(
+            "covenant_not_ready{pod='c',kind='PostgreSQLDatabase',reason='CredentialRefused'}",
+            "0x10 1x60",
+        )],
+        at: "20m",
+        not_yet: "14m",
+        labels: &[("kind", "PostgreSQLDatabase"), ("reason", "CredentialRefused")],
+    },
+    Case {
+        alert: "CovenantCredentialUnusable",
+        series: &[(
+            "covenant_not_ready{pod='c',kind='PostgreSQLDatabase',reason='CredentialLost'}",
+            "0x10 1x60",
+        )],
+        at: "20m",
+        not_yet: "14m",
+        labels: &[("kind", "PostgreSQLDatabase"), ("reason", "CredentialLost")],
+    },
+    Case {
+        alert: "CovenantCredentialUnusable",
+        series: &[(
+            "covenant_not_ready{pod='c',kind='PostgreSQLInstance',reason='CredentialRefused'}",
+            "0x10 1x60",
+        )],
+        at: "20m",
+        not_yet: "14m",
+        labels: &[("kind", "PostgreSQLInstance"), ("reason", "CredentialRefused")],
+    },
+    Case {
+        alert: "CovenantCredentialUnusable",
+        series: &[(
+            "covenant_not_ready{pod='c',kind='PostgreSQLInstance',reason='CredentialNotFound'}",
+            "0x10 1x60",
+        )],
+        at: "20m",
+        not_yet: "14m",
+        labels: &[("kind", "PostgreSQLInstance"), ("reason", "CredentialNotFound")],
+    },
+    Case {
+        alert: "CovenantContractNotReady",
+        series: &[("covenant_contracts{pod='c',ready='False'}", "0x10 1x60")],
+        at: "45m",
+        not_yet: "35m",
+        labels: &[],
+    },
+    Case {
+        alert: "CovenantContractNotReady",
+        series: &[("covenant_contracts{pod='c',ready='Unknown'}", "0x10 1x60")],
+        at: "45m",
+        not_yet: "35m",
+        labels: &[],
     },
     Case {
         alert: "CovenantTenantLost",
