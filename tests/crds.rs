@@ -92,9 +92,12 @@ fn every_field_is_described() {
 fn nothing_is_null_or_open_and_every_format_is_known() {
     for kind in Kind::ALL {
         each_node(kind, |path, node| {
-            for keyword in ["nullable", "anyOf", "oneOf", "allOf", "not", "additionalProperties", "pattern"] {
+            for keyword in ["nullable", "anyOf", "oneOf", "allOf", "not", "pattern"] {
                 assert!(node[keyword].is_null(), "{path} has {keyword}");
             }
+            let entry = &node["additionalProperties"];
+            let is_bounded_map = entry["maxLength"].is_i64() && node["maxProperties"].is_i64();
+            assert!(entry.is_null() || is_bounded_map, "{path} is an open map");
             assert!(node["x-kubernetes-preserve-unknown-fields"].is_null(), "{path}");
             if let Some(format) = node["format"].as_str() {
                 assert!(["int32", "int64", "date-time"].contains(&format), "{path} has format {format}");

@@ -201,6 +201,15 @@ crds/postgresqldatabases.yaml: |
             spec:
               description: The database on the server, its source, its Tenant and its reclaim policy.
               properties:
+                connectionLimit:
+                  description: >-
+                    Maximum number of connections of the login role, at least 1. The team cannot
+                    raise it. Can be changed at any time. Forbidden with source Import. Omitted:
+                    Covenant sets no limit.
+                  format: int32
+                  maximum: 262143
+                  minimum: 1
+                  type: integer
                 credentialRef:
                   description: >-
                     Where the credential of an imported database is stored. Required with source
@@ -267,6 +276,47 @@ crds/postgresqldatabases.yaml: |
                       must not be a database that the server has for itself: 'postgres', 'template0',
                       'template1'
                     rule: "!(self in ['postgres', 'template0', 'template1'])"
+                encoding:
+                  description: >-
+                    Encoding of the database, such as UTF8; it must match the locale. Omitted: the
+                    server's default. Forbidden with source Import. Immutable once the database was
+                    observed or bound.
+                  enum:
+                  - UTF8
+                  - SQL_ASCII
+                  - EUC_CN
+                  - EUC_JIS_2004
+                  - EUC_JP
+                  - EUC_KR
+                  - EUC_TW
+                  - ISO_8859_5
+                  - ISO_8859_6
+                  - ISO_8859_7
+                  - ISO_8859_8
+                  - KOI8R
+                  - KOI8U
+                  - LATIN1
+                  - LATIN2
+                  - LATIN3
+                  - LATIN4
+                  - LATIN5
+                  - LATIN6
+                  - LATIN7
+                  - LATIN8
+                  - LATIN9
+                  - LATIN10
+                  - WIN866
+                  - WIN874
+                  - WIN1250
+                  - WIN1251
+                  - WIN1252
+                  - WIN1253
+                  - WIN1254
+                  - WIN1255
+                  - WIN1256
+                  - WIN1257
+                  - WIN1258
+                  type: string
                 instanceRef:
                   description: The Instance that the database is on. Required and immutable.
                   properties:
@@ -290,6 +340,20 @@ crds/postgresqldatabases.yaml: |
                   - message: "is immutable: a Database never moves to another Instance"
                     reason: FieldValueForbidden
                     rule: self == oldSelf
+                locale:
+                  description: >-
+                    Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the
+                    server must have it. With locale or encoding, the database is copied from
+                    template0 instead of template1. Omitted: the server's default. Forbidden with source
+                    Import. Immutable once the database was observed or bound.
+                  maxLength: 63
+                  minLength: 1
+                  type: string
+                  x-kubernetes-validations:
+                  - message: >-
+                      must be the name of a locale: letters, digits, '_', '.', '@' and '-' (e.g. 'C',
+                      'en_US.UTF-8')
+                    rule: self.matches('^[-._@a-zA-Z0-9]+$')
                 loginRole:
                   description: >-
                     Name on the server of the one role that owns the database and logs in to it.
@@ -400,6 +464,36 @@ crds/postgresqldatabases.yaml: |
                   self.?source.orValue('') != 'Provision' || !has(self.credentialRef) ||
                   (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Provision' &&
                   has(oldSelf.value().credentialRef))
+              - fieldPath: .locale
+                message: >-
+                  may not be set with source Import, because Covenant does not change an imported
+                  database; remove it
+                optionalOldSelf: true
+                reason: FieldValueForbidden
+                rule: >-
+                  !(self.?source.orValue('') == 'Import' && has(self.locale)) ||
+                  (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
+                  has(oldSelf.value().locale))
+              - fieldPath: .encoding
+                message: >-
+                  may not be set with source Import, because Covenant does not change an imported
+                  database; remove it
+                optionalOldSelf: true
+                reason: FieldValueForbidden
+                rule: >-
+                  !(self.?source.orValue('') == 'Import' && has(self.encoding)) ||
+                  (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
+                  has(oldSelf.value().encoding))
+              - fieldPath: .connectionLimit
+                message: >-
+                  may not be set with source Import, because Covenant does not change an imported
+                  database; remove it
+                optionalOldSelf: true
+                reason: FieldValueForbidden
+                rule: >-
+                  !(self.?source.orValue('') == 'Import' && has(self.connectionLimit)) ||
+                  (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
+                  has(oldSelf.value().connectionLimit))
               - fieldPath: .tenantRef
                 message: may be set where there is none and removed as a whole, but never changed
                 reason: FieldValueForbidden
@@ -473,6 +567,10 @@ crds/postgresqldatabases.yaml: |
                   x-kubernetes-list-map-keys:
                   - type
                   x-kubernetes-list-type: map
+                connectionLimit:
+                  description: The connection limit that Covenant has set on the login role.
+                  format: int32
+                  type: integer
                 credentialURL:
                   description: >-
                     The entry in OpenBao that holds the credential; absent if it is stored in the
@@ -662,6 +760,22 @@ crds/postgresqldatabases.yaml: |
               !oldSelf.?spec.?tenantRef.hasValue()) || !has(self.spec) || !has(oldSelf.spec) ||
               (has(self.spec.credentialRef) == has(oldSelf.spec.credentialRef) && (!has(self.spec.credentialRef) ||
               self.spec.credentialRef == oldSelf.spec.credentialRef))
+          - fieldPath: .spec.locale
+            message: cannot be changed once the database was observed on its server or bound
+            reason: FieldValueForbidden
+            rule: >-
+              (oldSelf.?status.?instanceUID.orValue('') == '' &&
+              !oldSelf.?spec.?tenantRef.hasValue()) || !has(self.spec) || !has(oldSelf.spec) || (has(self.spec.locale) ==
+              has(oldSelf.spec.locale) && (!has(self.spec.locale) || self.spec.locale ==
+              oldSelf.spec.locale))
+          - fieldPath: .spec.encoding
+            message: cannot be changed once the database was observed on its server or bound
+            reason: FieldValueForbidden
+            rule: >-
+              (oldSelf.?status.?instanceUID.orValue('') == '' &&
+              !oldSelf.?spec.?tenantRef.hasValue()) || !has(self.spec) || !has(oldSelf.spec) || (has(self.spec.encoding) ==
+              has(oldSelf.spec.encoding) && (!has(self.spec.encoding) || self.spec.encoding ==
+              oldSelf.spec.encoding))
           - fieldPath: .spec.reclaimPolicy
             message: >-
               cannot be changed while the database is being released; it can be once it was
@@ -787,11 +901,40 @@ crds/postgresqlinstances.yaml: |
                   required:
                   - name
                   type: object
+                defaults:
+                  description: >-
+                    Values that are copied into each PostgreSQLDatabase that Covenant creates for a
+                    Tenant. A change does not affect Databases that exist.
+                  properties:
+                    connectionLimit:
+                      description: "Maximum number of connections of each login role, at least 1. Omitted: no limit."
+                      format: int32
+                      maximum: 262143
+                      minimum: 1
+                      type: integer
+                    reclaimPolicy:
+                      description: >-
+                        Retain, or Delete: Covenant drops the database and its data when the Tenant is
+                        deleted. Omitted: Retain.
+                      enum:
+                      - Retain
+                      - Delete
+                      type: string
+                  type: object
                 endpoint:
                   description: >-
                     Where the server listens and how its identity is verified. Required. After a
                     change the server is inspected again; no data is moved.
                   properties:
+                    addressPolicy:
+                      description: >-
+                        Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host at
+                        each connection, as libpq does; use it for a server whose address can change.
+                        Omitted: Pinned.
+                      enum:
+                      - Pinned
+                      - Resolve
+                      type: string
                     database:
                       default: postgres
                       description: >-
@@ -805,9 +948,9 @@ crds/postgresqlinstances.yaml: |
                         rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                     host:
                       description: >-
-                        DNS name of the server, in lower case and without a dot at the end. Required;
-                        at most 253 characters. With verify-full the server's certificate must cover it as
-                        a DNS name.
+                        DNS name of the server, in lower case and without a trailing dot; with
+                        addressPolicy Resolve also an IP address. Required; at most 253 characters. With
+                        verify-full the server's certificate must cover it.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -816,15 +959,12 @@ crds/postgresqlinstances.yaml: |
                           must be a DNS name in lower case: labels of at most 63 letters, digits and '-',
                           joined by '.', without a dot at the end (e.g. 'db.example.com')
                         rule: >-
-                          self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$')
-                      - message: >-
-                          must be a DNS name whose last label is not all digits; an address belongs in
-                          hostaddr
-                        rule: "!self.matches('(^|[.])[0-9]+$')"
+                          self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$') || isIP(self)
                     hostaddr:
                       description: >-
-                        The one IPv4 or IPv6 address to connect to; host is not resolved. Required.
-                        With verify-full the server's certificate must cover it as an IP address.
+                        The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned,
+                        forbidden with Resolve. With verify-full the server's certificate must cover it as
+                        an IP address.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -855,8 +995,27 @@ crds/postgresqlinstances.yaml: |
                       type: string
                   required:
                   - host
-                  - hostaddr
                   type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .host
+                    message: >-
+                      must be a DNS name whose last label is not all digits; an address belongs in
+                      hostaddr, or needs addressPolicy Resolve
+                    rule: >-
+                      !has(self.host) || (isIP(self.host) ? self.?addressPolicy.orValue('') ==
+                      'Resolve' : !self.host.matches('(^|[.])[0-9]+$'))
+                  - fieldPath: .hostaddr
+                    message: >-
+                      set the server's IP address, or set addressPolicy to Resolve to look up host at
+                      each connection
+                    reason: FieldValueRequired
+                    rule: has(self.hostaddr) || self.?addressPolicy.orValue('') == 'Resolve'
+                  - fieldPath: .hostaddr
+                    message: >-
+                      may not be set with addressPolicy Resolve, which looks up host; remove one of
+                      them
+                    reason: FieldValueForbidden
+                    rule: "!has(self.hostaddr) || !(self.?addressPolicy.orValue('') == 'Resolve')"
               required:
               - adminCredentialRef
               - endpoint
@@ -1052,6 +1211,50 @@ crds/postgresqltenants.yaml: |
                   required:
                   - name
                   type: object
+                delivery:
+                  description: >-
+                    Adapts the delivered Secret to the application. Can be changed at any time; the
+                    standard keys stay.
+                  properties:
+                    annotations:
+                      additionalProperties:
+                        maxLength: 4096
+                        type: string
+                      description: >-
+                        Annotations for the Secret, at most 32, each of at most 4096 characters.
+                        Setting them needs the permissions get and patch on the Secret. The prefixes of
+                        Kubernetes and Covenant are reserved.
+                      maxProperties: 32
+                      type: object
+                    caPath:
+                      description: >-
+                        Absolute path of the file `ca.crt` in the application's container, such as
+                        `/bindings/db/ca.crt`. If the Instance has a CA, the path is added to `uri` and
+                        `jdbc-url` as sslrootcert. At most 1024 characters.
+                      maxLength: 1024
+                      minLength: 1
+                      type: string
+                    keys:
+                      additionalProperties:
+                        maxLength: 4096
+                        type: string
+                      description: >-
+                        Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are
+                        replaced by the standard key of that name, and `${username-encoded}` and
+                        `${password-encoded}` by the percent-encoded forms. All other text is copied. A value has
+                        at most 4096 characters.
+                      maxProperties: 32
+                      type: object
+                    labels:
+                      additionalProperties:
+                        maxLength: 63
+                        type: string
+                      description: >-
+                        Labels for the Secret, at most 32. Setting them needs the permissions get and
+                        patch on the Secret. The prefixes of Kubernetes and Covenant are reserved.
+                      maxProperties: 32
+                      type: object
+                  type: object
                 extensions:
                   description: >-
                     The extensions to install in the database, as PostgreSQL names them; at most
@@ -1097,6 +1300,46 @@ crds/postgresqltenants.yaml: |
                           must not be a database that the server has for itself: 'postgres', 'template0',
                           'template1'
                         rule: "!(self in ['postgres', 'template0', 'template1'])"
+                    encoding:
+                      description: >-
+                        Encoding of the database, such as UTF8; it must match the locale. Omitted: the
+                        server's default.
+                      enum:
+                      - UTF8
+                      - SQL_ASCII
+                      - EUC_CN
+                      - EUC_JIS_2004
+                      - EUC_JP
+                      - EUC_KR
+                      - EUC_TW
+                      - ISO_8859_5
+                      - ISO_8859_6
+                      - ISO_8859_7
+                      - ISO_8859_8
+                      - KOI8R
+                      - KOI8U
+                      - LATIN1
+                      - LATIN2
+                      - LATIN3
+                      - LATIN4
+                      - LATIN5
+                      - LATIN6
+                      - LATIN7
+                      - LATIN8
+                      - LATIN9
+                      - LATIN10
+                      - WIN866
+                      - WIN874
+                      - WIN1250
+                      - WIN1251
+                      - WIN1252
+                      - WIN1253
+                      - WIN1254
+                      - WIN1255
+                      - WIN1256
+                      - WIN1257
+                      - WIN1258
+                      type: string
                     instanceRef:
                       description: >-
                         The Instance to create the database on. Required. Its name and the Tenant's may
@@ -1118,6 +1361,19 @@ crds/postgresqltenants.yaml: |
                       required:
                       - name
                       type: object
+                    locale:
+                      description: >-
+                        Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the
+                        server must have it. With locale or encoding, the database is copied from
+                        template0 instead of template1. Omitted: the server's default.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: >-
+                          must be the name of a locale: letters, digits, '_', '.', '@' and '-' (e.g. 'C',
+                          'en_US.UTF-8')
+                        rule: self.matches('^[-._@a-zA-Z0-9]+$')
                     loginRole:
                       description: >-
                         Name on the server of the role that owns the database and logs in to it; a
@@ -2998,6 +3254,8 @@ policies/kustomization.yaml: |
     - database-policy-binding.yaml
     - secrets.yaml
     - secrets-binding.yaml
+    - tenant-delivery.yaml
+    - tenant-delivery-binding.yaml
     - uninstall.yaml
     - uninstall-binding.yaml
 policies/secrets-binding.yaml: |
@@ -3068,6 +3326,57 @@ policies/secrets.yaml: |
           || variables.isInstalled
           || (variables.isTyped && (object == null || variables.isOwned[0]) && (oldObject == null || variables.wasOurs))
         message: the controller may write no Secret but those that it delivers to a PostgreSQLTenant
+        reason: Forbidden
+policies/tenant-delivery-binding.yaml: |
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata:
+    name: covenant-tenant-delivery
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    policyName: covenant-tenant-delivery
+    validationActions: [Deny]
+policies/tenant-delivery.yaml: |
+  # Other tools select and copy Secrets by their labels and annotations. So spec.delivery may carry labels or annotations only
+  # if its author could read the Secret and set them by hand.
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata:
+    name: covenant-tenant-delivery
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    failurePolicy: Fail
+    matchConstraints:
+      matchPolicy: Equivalent
+      resourceRules:
+        - apiGroups: [database.ayatori.ddupan.top]
+          apiVersions: [v1alpha1]
+          operations: [CREATE, UPDATE]
+          resources: [postgresqltenants]
+          scope: Namespaced
+    matchConditions:
+      - name: has-metadata
+        expression: size(object.?spec.?delivery.?labels.orValue({})) + size(object.?spec.?delivery.?annotations.orValue({})) > 0
+      - name: changes-the-secret
+        expression: >-
+          request.operation == 'CREATE' || object.?spec.?delivery != oldObject.?spec.?delivery
+          || object.?spec.?secretName != oldObject.?spec.?secretName || object.?spec.?provision != oldObject.?spec.?provision
+          || object.?spec.?databaseRef != oldObject.?spec.?databaseRef
+    variables:
+      # With databaseRef the default name is not known here. The empty name asks about every Secret of the namespace.
+      - name: secret
+        expression: >-
+          has(object.spec.secretName) ? string(object.spec.secretName)
+          : has(object.spec.provision) ? object.spec.provision.instanceRef.name + '-' + object.metadata.name + '-postgresql' : ''
+    validations:
+      - expression: >-
+          ['get', 'patch'].all(verb,
+          authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.secret).check(verb).allowed())
+        message: >-
+          spec.delivery with labels or annotations needs the permissions get and patch on the delivered Secret (with
+          databaseRef and without secretName: on all Secrets of the namespace)
         reason: Forbidden
 policies/uninstall-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
@@ -4060,6 +4369,9 @@ webhook/validating-webhook-configuration.yaml: |
   kind: ValidatingWebhookConfiguration
   metadata:
     name: covenant
+    annotations:
+      # Otherwise AKS adds a namespaceSelector each time that the controller has removed it.
+      admissions.enforcer/disabled: "true"
     labels:
       app.kubernetes.io/name: covenant
       app.kubernetes.io/component: webhook

@@ -59,6 +59,15 @@ spec:
           spec:
             description: The database on the server, its source, its Tenant and its reclaim policy.
             properties:
+              connectionLimit:
+                description: >-
+                  Maximum number of connections of the login role, at least 1. The team cannot
+                  raise it. Can be changed at any time. Forbidden with source Import. Omitted:
+                  Covenant sets no limit.
+                format: int32
+                maximum: 262143
+                minimum: 1
+                type: integer
               credentialRef:
                 description: >-
                   Where the credential of an imported database is stored. Required with source
@@ -125,6 +134,47 @@ spec:
                     must not be a database that the server has for itself: 'postgres', 'template0',
                     'template1'
                   rule: "!(self in ['postgres', 'template0', 'template1'])"
+              encoding:
+                description: >-
+                  Encoding of the database, such as UTF8; it must match the locale. Omitted: the
+                  server's default. Forbidden with source Import. Immutable once the database was
+                  observed or bound.
+                enum:
+                - UTF8
+                - SQL_ASCII
+                - EUC_CN
+                - EUC_JIS_2004
+                - EUC_JP
+                - EUC_KR
+                - EUC_TW
+                - ISO_8859_5
+                - ISO_8859_6
+                - ISO_8859_7
+                - ISO_8859_8
+                - KOI8R
+                - KOI8U
+                - LATIN1
+                - LATIN2
+                - LATIN3
+                - LATIN4
+                - LATIN5
+                - LATIN6
+                - LATIN7
+                - LATIN8
+                - LATIN9
+                - LATIN10
+                - WIN866
+                - WIN874
+                - WIN1250
+                - WIN1251
+                - WIN1252
+                - WIN1253
+                - WIN1254
+                - WIN1255
+                - WIN1256
+                - WIN1257
+                - WIN1258
+                type: string
               instanceRef:
                 description: The Instance that the database is on. Required and immutable.
                 properties:
@@ -148,6 +198,20 @@ spec:
                 - message: "is immutable: a Database never moves to another Instance"
                   reason: FieldValueForbidden
                   rule: self == oldSelf
+              locale:
+                description: >-
+                  Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the
+                  server must have it. With locale or encoding, the database is copied from
+                  template0 instead of template1. Omitted: the server's default. Forbidden with source
+                  Import. Immutable once the database was observed or bound.
+                maxLength: 63
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: >-
+                    must be the name of a locale: letters, digits, '_', '.', '@' and '-' (e.g. 'C',
+                    'en_US.UTF-8')
+                  rule: self.matches('^[-._@a-zA-Z0-9]+$')
               loginRole:
                 description: >-
                   Name on the server of the one role that owns the database and logs in to it.
@@ -258,6 +322,36 @@ spec:
                 self.?source.orValue('') != 'Provision' || !has(self.credentialRef) ||
                 (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Provision' &&
                 has(oldSelf.value().credentialRef))
+            - fieldPath: .locale
+              message: >-
+                may not be set with source Import, because Covenant does not change an imported
+                database; remove it
+              optionalOldSelf: true
+              reason: FieldValueForbidden
+              rule: >-
+                !(self.?source.orValue('') == 'Import' && has(self.locale)) ||
+                (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
+                has(oldSelf.value().locale))
+            - fieldPath: .encoding
+              message: >-
+                may not be set with source Import, because Covenant does not change an imported
+                database; remove it
+              optionalOldSelf: true
+              reason: FieldValueForbidden
+              rule: >-
+                !(self.?source.orValue('') == 'Import' && has(self.encoding)) ||
+                (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
+                has(oldSelf.value().encoding))
+            - fieldPath: .connectionLimit
+              message: >-
+                may not be set with source Import, because Covenant does not change an imported
+                database; remove it
+              optionalOldSelf: true
+              reason: FieldValueForbidden
+              rule: >-
+                !(self.?source.orValue('') == 'Import' && has(self.connectionLimit)) ||
+                (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
+                has(oldSelf.value().connectionLimit))
             - fieldPath: .tenantRef
               message: may be set where there is none and removed as a whole, but never changed
               reason: FieldValueForbidden
@@ -331,6 +425,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              connectionLimit:
+                description: The connection limit that Covenant has set on the login role.
+                format: int32
+                type: integer
               credentialURL:
                 description: >-
                   The entry in OpenBao that holds the credential; absent if it is stored in the
@@ -520,6 +618,22 @@ spec:
             !oldSelf.?spec.?tenantRef.hasValue()) || !has(self.spec) || !has(oldSelf.spec) ||
             (has(self.spec.credentialRef) == has(oldSelf.spec.credentialRef) && (!has(self.spec.credentialRef) ||
             self.spec.credentialRef == oldSelf.spec.credentialRef))
+        - fieldPath: .spec.locale
+          message: cannot be changed once the database was observed on its server or bound
+          reason: FieldValueForbidden
+          rule: >-
+            (oldSelf.?status.?instanceUID.orValue('') == '' &&
+            !oldSelf.?spec.?tenantRef.hasValue()) || !has(self.spec) || !has(oldSelf.spec) || (has(self.spec.locale) ==
+            has(oldSelf.spec.locale) && (!has(self.spec.locale) || self.spec.locale ==
+            oldSelf.spec.locale))
+        - fieldPath: .spec.encoding
+          message: cannot be changed once the database was observed on its server or bound
+          reason: FieldValueForbidden
+          rule: >-
+            (oldSelf.?status.?instanceUID.orValue('') == '' &&
+            !oldSelf.?spec.?tenantRef.hasValue()) || !has(self.spec) || !has(oldSelf.spec) || (has(self.spec.encoding) ==
+            has(oldSelf.spec.encoding) && (!has(self.spec.encoding) || self.spec.encoding ==
+            oldSelf.spec.encoding))
         - fieldPath: .spec.reclaimPolicy
           message: >-
             cannot be changed while the database is being released; it can be once it was

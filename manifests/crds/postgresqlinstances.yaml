@@ -106,11 +106,40 @@ spec:
                 required:
                 - name
                 type: object
+              defaults:
+                description: >-
+                  Values that are copied into each PostgreSQLDatabase that Covenant creates for a
+                  Tenant. A change does not affect Databases that exist.
+                properties:
+                  connectionLimit:
+                    description: "Maximum number of connections of each login role, at least 1. Omitted: no limit."
+                    format: int32
+                    maximum: 262143
+                    minimum: 1
+                    type: integer
+                  reclaimPolicy:
+                    description: >-
+                      Retain, or Delete: Covenant drops the database and its data when the Tenant is
+                      deleted. Omitted: Retain.
+                    enum:
+                    - Retain
+                    - Delete
+                    type: string
+                type: object
               endpoint:
                 description: >-
                   Where the server listens and how its identity is verified. Required. After a
                   change the server is inspected again; no data is moved.
                 properties:
+                  addressPolicy:
+                    description: >-
+                      Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host at
+                      each connection, as libpq does; use it for a server whose address can change.
+                      Omitted: Pinned.
+                    enum:
+                    - Pinned
+                    - Resolve
+                    type: string
                   database:
                     default: postgres
                     description: >-
@@ -124,9 +153,9 @@ spec:
                       rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                   host:
                     description: >-
-                      DNS name of the server, in lower case and without a dot at the end. Required;
-                      at most 253 characters. With verify-full the server's certificate must cover it as
-                      a DNS name.
+                      DNS name of the server, in lower case and without a trailing dot; with
+                      addressPolicy Resolve also an IP address. Required; at most 253 characters. With
+                      verify-full the server's certificate must cover it.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -135,15 +164,12 @@ spec:
                         must be a DNS name in lower case: labels of at most 63 letters, digits and '-',
                         joined by '.', without a dot at the end (e.g. 'db.example.com')
                       rule: >-
-                        self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$')
-                    - message: >-
-                        must be a DNS name whose last label is not all digits; an address belongs in
-                        hostaddr
-                      rule: "!self.matches('(^|[.])[0-9]+$')"
+                        self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$') || isIP(self)
                   hostaddr:
                     description: >-
-                      The one IPv4 or IPv6 address to connect to; host is not resolved. Required.
-                      With verify-full the server's certificate must cover it as an IP address.
+                      The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned,
+                      forbidden with Resolve. With verify-full the server's certificate must cover it as
+                      an IP address.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -174,8 +200,27 @@ spec:
                     type: string
                 required:
                 - host
-                - hostaddr
                 type: object
+                x-kubernetes-validations:
+                - fieldPath: .host
+                  message: >-
+                    must be a DNS name whose last label is not all digits; an address belongs in
+                    hostaddr, or needs addressPolicy Resolve
+                  rule: >-
+                    !has(self.host) || (isIP(self.host) ? self.?addressPolicy.orValue('') ==
+                    'Resolve' : !self.host.matches('(^|[.])[0-9]+$'))
+                - fieldPath: .hostaddr
+                  message: >-
+                    set the server's IP address, or set addressPolicy to Resolve to look up host at
+                    each connection
+                  reason: FieldValueRequired
+                  rule: has(self.hostaddr) || self.?addressPolicy.orValue('') == 'Resolve'
+                - fieldPath: .hostaddr
+                  message: >-
+                    may not be set with addressPolicy Resolve, which looks up host; remove one of
+                    them
+                  reason: FieldValueForbidden
+                  rule: "!has(self.hostaddr) || !(self.?addressPolicy.orValue('') == 'Resolve')"
             required:
             - adminCredentialRef
             - endpoint

@@ -80,6 +80,50 @@ spec:
                 required:
                 - name
                 type: object
+              delivery:
+                description: >-
+                  Adapts the delivered Secret to the application. Can be changed at any time; the
+                  standard keys stay.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      maxLength: 4096
+                      type: string
+                    description: >-
+                      Annotations for the Secret, at most 32, each of at most 4096 characters.
+                      Setting them needs the permissions get and patch on the Secret. The prefixes of
+                      Kubernetes and Covenant are reserved.
+                    maxProperties: 32
+                    type: object
+                  caPath:
+                    description: >-
+                      Absolute path of the file `ca.crt` in the application's container, such as
+                      `/bindings/db/ca.crt`. If the Instance has a CA, the path is added to `uri` and
+                      `jdbc-url` as sslrootcert. At most 1024 characters.
+                    maxLength: 1024
+                    minLength: 1
+                    type: string
+                  keys:
+                    additionalProperties:
+                      maxLength: 4096
+                      type: string
+                    description: >-
+                      Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are
+                      replaced by the standard key of that name, and `${username-encoded}` and
+                      `${password-encoded}` by the percent-encoded forms. All other text is copied. A value has
+                      at most 4096 characters.
+                    maxProperties: 32
+                    type: object
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      type: string
+                    description: >-
+                      Labels for the Secret, at most 32. Setting them needs the permissions get and
+                      patch on the Secret. The prefixes of Kubernetes and Covenant are reserved.
+                    maxProperties: 32
+                    type: object
+                type: object
               extensions:
                 description: >-
                   The extensions to install in the database, as PostgreSQL names them; at most
@@ -125,6 +169,46 @@ spec:
                         must not be a database that the server has for itself: 'postgres', 'template0',
                         'template1'
                       rule: "!(self in ['postgres', 'template0', 'template1'])"
+                  encoding:
+                    description: >-
+                      Encoding of the database, such as UTF8; it must match the locale. Omitted: the
+                      server's default.
+                    enum:
+                    - UTF8
+                    - SQL_ASCII
+                    - EUC_CN
+                    - EUC_JIS_2004
+                    - EUC_JP
+                    - EUC_KR
+                    - EUC_TW
+                    - ISO_8859_5
+                    - ISO_8859_6
+                    - ISO_8859_7
+                    - ISO_8859_8
+                    - KOI8R
+                    - KOI8U
+                    - LATIN1
+                    - LATIN2
+                    - LATIN3
+                    - LATIN4
+                    - LATIN5
+                    - LATIN6
+                    - LATIN7
+                    - LATIN8
+                    - LATIN9
+                    - LATIN10
+                    - WIN866
+                    - WIN874
+                    - WIN1250
+                    - WIN1251
+                    - WIN1252
+                    - WIN1253
+                    - WIN1254
+                    - WIN1255
+                    - WIN1256
+                    - WIN1257
+                    - WIN1258
+                    type: string
                   instanceRef:
                     description: >-
                       The Instance to create the database on. Required. Its name and the Tenant's may
@@ -146,6 +230,19 @@ spec:
                     required:
                     - name
                     type: object
+                  locale:
+                    description: >-
+                      Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the
+                      server must have it. With locale or encoding, the database is copied from
+                      template0 instead of template1. Omitted: the server's default.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: >-
+                        must be the name of a locale: letters, digits, '_', '.', '@' and '-' (e.g. 'C',
+                        'en_US.UTF-8')
+                      rule: self.matches('^[-._@a-zA-Z0-9]+$')
                   loginRole:
                     description: >-
                       Name on the server of the role that owns the database and logs in to it; a

@@ -11,5 +11,7 @@ resources:
   - database-policy-binding.yaml
   - secrets.yaml
   - secrets-binding.yaml
+  - tenant-delivery.yaml
+  - tenant-delivery-binding.yaml
   - uninstall.yaml
   - uninstall-binding.yaml

@@ -16,6 +16,9 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   name: covenant
+  annotations:
+    # Otherwise AKS adds a namespaceSelector each time that the controller has removed it.
+    admissions.enforcer/disabled: "true"
   labels:
     app.kubernetes.io/name: covenant
     app.kubernetes.io/component: webhook

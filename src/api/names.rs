@@ -76,6 +76,8 @@ pub const MANAGED_BY: &str = "covenant";
 pub const TENANT_UID_LABEL: &str = "database.ayatori.ddupan.top/tenant-uid";
 /// Label on what is delivered to a tenant: the UID of its `PostgreSQLDatabase`.
 pub const DATABASE_UID_LABEL: &str = "database.ayatori.ddupan.top/database-uid";
+/// On a delivered Secret: the labels and annotations that came from `spec.delivery`, so that they can be removed again.
+pub const DELIVERED_METADATA_ANNOTATION: &str = "database.ayatori.ddupan.top/delivered-metadata";
 
 /// Start of the name of a `PostgreSQLDatabase` that is made for a tenant; the tenant's UID follows.
 pub const TENANT_DATABASE_PREFIX: &str = "tenant-";

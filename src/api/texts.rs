@@ -19,6 +19,14 @@ pub const NOT_BOTH_SOURCES: Message = Message::new(
 pub const ONE_SOURCE: &str = "must have provision for a new database, or databaseRef for an existing one";
 /// The names of Instance and Tenant are too long together.
 pub const DELIVERED_NAME: &str = "must have at most 241 characters together with the name of the Tenant, because the delivered object is named '<instance>-<tenant>-postgresql'; use a shorter name for one of them";
+/// A text is not the name of a locale.
+pub const LOCALE_NAME: &str =
+    "must be the name of a locale: letters, digits, '_', '.', '@' and '-' (e.g. 'C', 'en_US.UTF-8')";
+/// An import has a setting that only applies to a database that Covenant creates.
+pub const IMPORT_FORBIDS_SETTINGS: Message = Message::new(
+    "may not be set with source Import, because Covenant does not change an imported database",
+    "remove it",
+);
 /// A text is no name of an extension.
 pub const EXTENSION_NAME: &str = "must be the name of an extension: letters, digits and '_', with single '-' between them (e.g. 'pg_trgm', 'uuid-ossp')";
 /// An import has no credential.
@@ -38,8 +46,13 @@ pub const LOGICAL_PATH: &str = "must be the path inside the mount as people writ
 /// A host is no DNS name.
 pub const HOST_IS_A_DNS_NAME: &str = "must be a DNS name in lower case: labels of at most 63 letters, digits and '-', joined by '.', without a dot at the end (e.g. 'db.example.com')";
 /// A host is an address.
-pub const HOST_IS_NOT_AN_ADDRESS: &str =
-    "must be a DNS name whose last label is not all digits; an address belongs in hostaddr";
+pub const HOST_IS_NOT_AN_ADDRESS: &str = "must be a DNS name whose last label is not all digits; an address belongs in hostaddr, or needs addressPolicy Resolve";
+/// An endpoint with the policy Pinned has no address.
+pub const PINNED_NEEDS_HOSTADDR: &str =
+    "set the server's IP address, or set addressPolicy to Resolve to look up host at each connection";
+/// An endpoint with the policy Resolve has an address.
+pub const RESOLVE_FORBIDS_HOSTADDR: Message =
+    Message::new("may not be set with addressPolicy Resolve, which looks up host", "remove one of them");
 /// An address is none.
 pub const HOSTADDR_IS_AN_ADDRESS: &str =
     "must be one IPv4 or IPv6 address, without brackets, port or zone (e.g. '192.0.2.10' or '2001:db8::10')";

@@ -143,7 +143,7 @@ impl PostgreSql {
     }
 
     /// The command that runs one of PostgreSQL's programs, as `nobody` if this process is root.
-    fn program(&self, name: &str) -> Command {
+    pub fn program(&self, name: &str) -> Command {
         let program = self.programs.join(name);
         if !runs_as_root() {
             return Command::new(program);

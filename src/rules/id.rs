@@ -96,6 +96,8 @@ rules! {
     TenantDeliveredName = "tenant/delivered-name", [Cel, Webhook, Controller], "The names of Instance and Tenant together leave a valid name for what is delivered.";
     TenantReferenceName = "tenant/reference-name", [Cel, Webhook, Controller], "The names that a Tenant refers to are names of the API's own grammar.";
     TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension's name is a PostgreSQL identifier that can be validated without a server.";
+    TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale has the form of a locale's name.";
+    TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
 
     TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "Once binding has begun, the target of a Tenant stays as it was written.";
     TenantInstalledExtensions = "tenant/installed-extensions", [Cel, Webhook], "An extension that is installed stays in the list.";
@@ -108,6 +110,7 @@ rules! {
     DatabaseCredentialPath = "database/credential-path", [Cel, Webhook, Controller], "The credential's mount and path are plain logical segments inside the installation's list.";
     DatabaseReferenceName = "database/reference-name", [Cel, Webhook, Controller], "The names that a Database refers to are names of the API's own grammar.";
     DatabaseTenantRef = "database/tenant-ref", [Cel, Webhook, Controller], "tenantRef is absent or complete.";
+    DatabaseSettings = "database/settings", [Cel, Webhook, Controller], "locale has the form of a locale's name; an import has no locale, encoding or connectionLimit.";
 
     DatabaseInstanceImmutable = "database/instance-immutable", [Cel, Webhook], "A Database never moves to another Instance.";
     DatabaseFrozen = "database/frozen", [Cel, Webhook], "What a Database stands for is fixed once it was observed or bound.";
@@ -120,8 +123,8 @@ rules! {
 
     InstanceOwnDatabase = "instance/own-database", [Webhook], "The database that an Instance connects to is no claim's.";
     InstanceDeletion = "instance/deletion", [Webhook, Controller], "An Instance that something refers to is not deleted.";
-    InstanceHost = "instance/host", [Cel, Webhook, Controller], "endpoint.host is a DNS name in lower case and no address.";
-    InstanceHostAddress = "instance/host-address", [Cel, Webhook, Controller], "endpoint.hostaddr is one IPv4 or IPv6 address.";
+    InstanceHost = "instance/host", [Cel, Webhook, Controller], "endpoint.host is a DNS name in lower case, or an address with addressPolicy Resolve.";
+    InstanceHostAddress = "instance/host-address", [Cel, Webhook, Controller], "endpoint.hostaddr is one IPv4 or IPv6 address, and is absent with addressPolicy Resolve.";
     InstanceDatabase = "instance/database", [Cel, Webhook, Controller], "endpoint.database is a name that PostgreSQL can hold whole.";
     InstanceAdminCredential = "instance/admin-credential", [Cel, Webhook, Controller], "adminCredentialRef names a Secret and keys that a Secret can have.";
     InstanceInsecureTransport = "instance/insecure-transport", [Webhook, Controller], "sslMode verifies the server.";

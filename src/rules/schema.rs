@@ -8,7 +8,7 @@ use std::cell::OnceCell;
 use std::collections::HashSet;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    JSONSchemaProps, JSONSchemaPropsOrArray,
+    JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
 use serde_json::{Map, Number, Value};
 
@@ -95,7 +95,10 @@ impl Place<'_> {
 
 fn value_of(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings: &mut Findings) {
     match (schema.type_.as_deref(), value) {
-        (Some("object"), Value::Object(fields)) => fields_of(schema, fields, Some(&place), findings),
+        (Some("object"), Value::Object(fields)) => match &schema.additional_properties {
+            Some(JSONSchemaPropsOrBool::Schema(entry)) => map_of(schema, entry, fields, &place, findings),
+            _ => fields_of(schema, fields, Some(&place), findings),
+        },
         (Some("array"), Value::Array(items)) => array_of(schema, items, &place, findings),
         (Some("string"), Value::String(text)) => text_of(schema, text, &place, findings),
         (Some("integer"), Value::Number(number)) if is_integer(number) => {
@@ -164,6 +167,25 @@ fn fields_of(
         let names = known.clone().map(|(name, _)| name.as_str());
         let nearest = if findings.len() < SUGGESTED { suggestion::nearest(name, names) } else { None };
         findings.push(Finding::unknown_field(below(name).path(), nearest));
+    }
+}
+
+/// Validates a map, whose keys the user chooses. The API server drops an entry whose value is null.
+fn map_of(
+    schema: &JSONSchemaProps,
+    schema_of_entry: &JSONSchemaProps,
+    entries: &Map<String, Value>,
+    place: &Place<'_>,
+    findings: &mut Findings,
+) {
+    if let Some(limit) = limit(schema.max_properties)
+        && entries.len() as u64 > limit
+    {
+        findings.push(Finding::too_many(RuleId::FieldBounds, place.path(), entries.len(), limit));
+        return;
+    }
+    for (key, value) in entries.iter().filter(|(_, value)| !value.is_null()) {
+        value_of(schema_of_entry, value, Place { above: Some(place), step: Step::Field(key) }, findings);
     }
 }
 
@@ -244,7 +266,10 @@ mod tests {
     fn judges_all_of(schema: &JSONSchemaProps) {
         let kind = schema.type_.as_deref().unwrap();
         assert!(["object", "array", "string", "integer", "boolean"].contains(&kind), "{kind}");
-        assert!(schema.pattern.is_none() && schema.additional_properties.is_none(), "{schema:?}");
+        assert!(schema.pattern.is_none(), "{schema:?}");
+        if let Some(JSONSchemaPropsOrBool::Schema(entry)) = &schema.additional_properties {
+            judges_all_of(entry);
+        }
         for field in schema.properties.iter().flat_map(|fields| fields.values()) {
             judges_all_of(field);
         }

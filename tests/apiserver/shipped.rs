@@ -169,6 +169,7 @@ fn the_policies_fit_the_definitions() {
         "covenant-database-policy",
         "covenant-database-reopen",
         "covenant-secrets",
+        "covenant-tenant-delivery",
     ] {
         let checked = eventually(&format!("{policy} is checked against the schemas"), || {
             let found = kubectl(&["get", "validatingadmissionpolicy", policy, "-o", "json"]).success();

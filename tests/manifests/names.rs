@@ -41,12 +41,14 @@ ValidatingAdmissionPolicy covenant-database-bind
 ValidatingAdmissionPolicy covenant-database-policy
 ValidatingAdmissionPolicy covenant-database-reopen
 ValidatingAdmissionPolicy covenant-secrets
+ValidatingAdmissionPolicy covenant-tenant-delivery
 ValidatingAdmissionPolicy covenant-uninstall
 ValidatingAdmissionPolicyBinding covenant-contract-author
 ValidatingAdmissionPolicyBinding covenant-database-bind
 ValidatingAdmissionPolicyBinding covenant-database-policy
 ValidatingAdmissionPolicyBinding covenant-database-reopen
 ValidatingAdmissionPolicyBinding covenant-secrets
+ValidatingAdmissionPolicyBinding covenant-tenant-delivery
 ValidatingAdmissionPolicyBinding covenant-uninstall
 ValidatingWebhookConfiguration covenant
 ";

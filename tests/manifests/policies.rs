@@ -4,12 +4,13 @@ use serde_json::{Value, json};
 
 use crate::support::{Document, documents, list, strings, text};
 
-const NAMES: [&str; 5] = [
+const NAMES: [&str; 6] = [
     "covenant-contract-author",
     "covenant-database-bind",
     "covenant-database-policy",
     "covenant-database-reopen",
     "covenant-secrets",
+    "covenant-tenant-delivery",
 ];
 
 fn policies(kind: &str) -> Vec<Document> {
@@ -64,6 +65,8 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
             assert_eq!(text(spec, "/matchConditions/0/expression"), condition, "nobody else's Secrets");
         } else if policy.name() == "covenant-contract-author" {
             assert_eq!(about, ["secrets.codepop.tech", "v1alpha1", "secretcontracts"]);
+        } else if policy.name() == "covenant-tenant-delivery" {
+            assert_eq!(about, ["database.ayatori.ddupan.top", "v1alpha1", "postgresqltenants"]);
         } else {
             assert_eq!(about, ["database.ayatori.ddupan.top", "v1alpha1", "postgresqldatabases"]);
         }

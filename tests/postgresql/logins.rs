@@ -27,7 +27,7 @@ async fn a_certificate_is_checked_as_far_as_the_mode_says() {
     for server in servers() {
         let right = server.endpoint();
         let other_host = Endpoint { host: "db.example.com".to_owned(), ..right.clone() };
-        let other_address = Endpoint { address: elsewhere, ..right.clone() };
+        let other_address = Endpoint { address: Some(elsewhere), ..right.clone() };
         let other_authority = Endpoint { authorities: stranger.clone(), ..right.clone() };
         let public_authorities = Endpoint { authorities: None, ..right.clone() };
         let no_authority = Endpoint { authorities: Some("no certificate".to_owned()), ..right.clone() };
@@ -36,10 +36,10 @@ async fn a_certificate_is_checked_as_far_as_the_mode_says() {
         let refusals = [
             (&other_host, full, "does not cover db.example.com, only localhost, 127.0.0.1"),
             (&other_address, full, "does not cover 127.0.0.2"),
-            (&other_authority, full, "not signed by a trusted authority"),
-            (&other_authority, SslMode::VerifyCa, "not signed by a trusted authority"),
-            (&public_authorities, full, "not signed by a trusted authority"),
-            (&no_authority, full, "the trusted authorities cannot be read"),
+            (&other_authority, full, "not signed by a trusted CA"),
+            (&other_authority, SslMode::VerifyCa, "not signed by a trusted CA"),
+            (&public_authorities, full, "not signed by a trusted CA"),
+            (&no_authority, full, "cannot be read"),
         ];
         for (endpoint, ssl_mode, words) in refusals {
             let fault = open(server, &Endpoint { ssl_mode, ..endpoint.clone() }).await.err().unwrap();

@@ -4,6 +4,7 @@
 #![cfg(all(feature = "controller", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
+mod certificates;
 mod dropping;
 mod extensions;
 mod logins;

@@ -1,4 +1,5 @@
 use covenant::controller::database::postgres::PgErrorKind;
+use covenant::controller::database::provision::Locale;
 use covenant::controller::database::provision::marker;
 
 use crate::server::{Names, kind, servers};
@@ -15,7 +16,7 @@ async fn a_database_is_made_closed_and_opened_to_its_owner_alone() {
         let missing = server.login(role, password, database).await;
         assert_eq!(kind(missing), PgErrorKind::Missing, "the password is right before there is a database");
 
-        administrator.create_database(database, role).await.unwrap();
+        administrator.create_database(database, role, &Locale::default()).await.unwrap();
         let closed = administrator.inspect(database, role, uid).await.unwrap().database.unwrap();
         assert!(!closed.allows_connections && closed.owner == *role);
         assert_eq!(kind(server.login(role, password, database).await), PgErrorKind::DatabaseClosed);
@@ -36,8 +37,14 @@ async fn a_database_is_made_closed_and_opened_to_its_owner_alone() {
 
         let again = administrator.create_role(role, password, &marker(uid)).await;
         assert_eq!(kind(again), PgErrorKind::Exists);
-        assert_eq!(kind(administrator.create_database(database, role).await), PgErrorKind::Exists);
-        assert_eq!(kind(administrator.create_database("made x", "nobody").await), PgErrorKind::Missing);
+        assert_eq!(
+            kind(administrator.create_database(database, role, &Locale::default()).await),
+            PgErrorKind::Exists
+        );
+        assert_eq!(
+            kind(administrator.create_database("made x", "nobody", &Locale::default()).await),
+            PgErrorKind::Missing
+        );
         administrator.open_database(database, &names.role).await.unwrap();
     }
 }

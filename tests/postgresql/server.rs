@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
+use covenant::controller::database::provision::Locale;
 use covenant::controller::database::provision::{Endpoint, marker};
 use covenant::controlplane::postgresql::PostgreSql;
 
@@ -51,7 +52,7 @@ impl Server {
     pub fn endpoint(&self) -> Endpoint {
         Endpoint {
             host: "localhost".to_owned(),
-            address: IpAddr::V4(Ipv4Addr::LOCALHOST),
+            address: Some(IpAddr::V4(Ipv4Addr::LOCALHOST)),
             port: self.port,
             ssl_mode: SslMode::VerifyFull,
             authorities: Some(self.authority.clone()),
@@ -82,7 +83,7 @@ impl Server {
     pub async fn provision(&self, administrator: &Session, names: &Names) -> ServerIdentity {
         let Names { database, role, uid, password } = names;
         administrator.create_role(role, password, &marker(uid)).await.unwrap();
-        administrator.create_database(database, role).await.unwrap();
+        administrator.create_database(database, role, &Locale::default()).await.unwrap();
         administrator.open_database(database, role).await.unwrap();
         let found = administrator.inspect(database, role, uid).await.unwrap();
         ServerIdentity {

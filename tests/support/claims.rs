@@ -2,6 +2,7 @@
 
 mod databases;
 mod instances;
+mod settings;
 mod tenants;
 
 use covenant::api::Kind;
@@ -105,6 +106,7 @@ pub fn cases() -> Vec<Case> {
         tenants::cases(),
         tenants::names(),
         tenants::edits(),
+        settings::cases(),
     ];
     parts.into_iter().flatten().collect()
 }

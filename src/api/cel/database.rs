@@ -71,6 +71,22 @@ pub fn credential_is_frozen() -> Rule {
     frozen_unless(NEITHER_OBSERVED_NOR_BOUND, "credentialRef", texts::FROZEN_CREDENTIAL)
 }
 
+/// The field `name` of `spec` is fixed once the database was observed or bound.
+pub fn setting_is_frozen(name: &str) -> Rule {
+    frozen_unless(NEITHER_OBSERVED_NOR_BOUND, name, texts::FROZEN_FIELD)
+}
+
+/// An import does not have the field `name`.
+pub fn import_forbids(name: &str) -> Rule {
+    let breaks = |spec: &str| format!("{spec}.?source.orValue('') == 'Import' && has({spec}.{name})");
+    let expression =
+        format!("!({}) || (oldSelf.hasValue() && {})", breaks("self"), breaks("oldSelf.value()"));
+    rule(expression, texts::IMPORT_FORBIDS_SETTINGS)
+        .optional_old_self(true)
+        .field_path(format!(".{name}"))
+        .reason(Reason::FieldValueForbidden)
+}
+
 /// `spec.reclaimPolicy` is fixed from the release on. For a database that is being deleted an admission policy says the
 /// same: CEL cannot see a deletion.
 pub fn policy_is_frozen() -> Rule {

@@ -1,19 +1,40 @@
-//! The rules of a `PostgreSQLInstance`: each validates one field.
+//! The CEL rules of a `PostgreSQLInstance`.
 
-use kube::core::Rule;
+use kube::core::{Reason, Rule};
 
 use super::rule;
 use crate::api::texts;
 
-/// `spec.endpoint.host` is a DNS name: lower case, labels of at most 63 characters.
+/// The endpoint has the address policy Resolve.
+const RESOLVES: &str = "self.?addressPolicy.orValue('') == 'Resolve'";
+
+/// `spec.endpoint.host` is an address, or a DNS name: lower case, labels of at most 63 characters.
 pub fn host_is_a_dns_name() -> Rule {
     const LABEL: &str = "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?";
-    rule(format!("self.matches('^{LABEL}([.]{LABEL})*$')"), texts::HOST_IS_A_DNS_NAME)
+    rule(format!("self.matches('^{LABEL}([.]{LABEL})*$') || isIP(self)"), texts::HOST_IS_A_DNS_NAME)
 }
 
-/// `spec.endpoint.host` is not an address.
+/// `spec.endpoint.host` looks like an address only if it is one and is resolved. A rule for `spec.endpoint`.
 pub fn host_is_not_an_address() -> Rule {
-    rule("!self.matches('(^|[.])[0-9]+$')", texts::HOST_IS_NOT_AN_ADDRESS)
+    rule(
+        format!("!has(self.host) || (isIP(self.host) ? {RESOLVES} : !self.host.matches('(^|[.])[0-9]+$'))"),
+        texts::HOST_IS_NOT_AN_ADDRESS,
+    )
+    .field_path(".host")
+}
+
+/// The policy Pinned needs `hostaddr`. A rule for `spec.endpoint`.
+pub fn pinned_needs_hostaddr() -> Rule {
+    rule(format!("has(self.hostaddr) || {RESOLVES}"), texts::PINNED_NEEDS_HOSTADDR)
+        .field_path(".hostaddr")
+        .reason(Reason::FieldValueRequired)
+}
+
+/// The policy Resolve has no `hostaddr`. A rule for `spec.endpoint`.
+pub fn resolve_forbids_hostaddr() -> Rule {
+    rule(format!("!has(self.hostaddr) || !({RESOLVES})"), texts::RESOLVE_FORBIDS_HOSTADDR)
+        .field_path(".hostaddr")
+        .reason(Reason::FieldValueForbidden)
 }
 
 /// `spec.endpoint.hostaddr` is an IP address. `isIP` refuses IPv4-mapped IPv6, which is legal here; the exact parse is

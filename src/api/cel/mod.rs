@@ -89,6 +89,11 @@ pub fn secret_key() -> Rule {
     rule("self.matches('^[-._a-zA-Z0-9]+$') && self != '.' && !self.startsWith('..')", texts::SECRET_KEY)
 }
 
+/// The field holds the name of a locale. Only the server knows whether it has that locale.
+pub fn locale() -> Rule {
+    rule("self.matches('^[-._@a-zA-Z0-9]+$')", texts::LOCALE_NAME)
+}
+
 /// The field holds a name on the server that fits [`IDENTIFIER`]; the message proposes one.
 pub fn identifier() -> Rule {
     rule_saying(

@@ -22,6 +22,12 @@ pub struct EffectiveDatabase<'a> {
     pub credential: Option<EffectiveCredential<'a>>,
     /// `reclaimPolicy`, by default Retain.
     pub reclaim_policy: ReclaimPolicy<'a>,
+    /// `locale`, if set.
+    pub locale: Option<&'a str>,
+    /// `encoding`, if set.
+    pub encoding: Option<&'a str>,
+    /// `connectionLimit`, if set.
+    pub connection_limit: Option<i64>,
     /// `tenantRef`, if there is one.
     pub tenant: Option<EffectiveTenantRef<'a>>,
 }
@@ -94,6 +100,9 @@ impl<'a> EffectiveDatabase<'a> {
             }),
             reclaim_policy: raw::text(spec, "reclaimPolicy")
                 .map_or(ReclaimPolicy::Retain, ReclaimPolicy::from_word),
+            locale: raw::text(spec, "locale"),
+            encoding: raw::text(spec, "encoding"),
+            connection_limit: raw::integer(spec, "connectionLimit"),
             tenant: raw::object(spec, "tenantRef").map(|tenant| EffectiveTenantRef {
                 namespace: raw::text(Some(tenant), "namespace"),
                 name: raw::text(Some(tenant), "name"),

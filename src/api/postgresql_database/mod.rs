@@ -14,6 +14,44 @@ use super::cel::database as rules;
 use super::conditions::Condition;
 use super::refs::{InstanceRef, TenantIdentity, TenantRef};
 
+/// The encodings that a database can have and that a UTF-8 client can connect to.
+pub const ENCODINGS: &[&str] = &[
+    "UTF8",
+    "SQL_ASCII",
+    "EUC_CN",
+    "EUC_JIS_2004",
+    "EUC_JP",
+    "EUC_KR",
+    "EUC_TW",
+    "ISO_8859_5",
+    "ISO_8859_6",
+    "ISO_8859_7",
+    "ISO_8859_8",
+    "KOI8R",
+    "KOI8U",
+    "LATIN1",
+    "LATIN2",
+    "LATIN3",
+    "LATIN4",
+    "LATIN5",
+    "LATIN6",
+    "LATIN7",
+    "LATIN8",
+    "LATIN9",
+    "LATIN10",
+    "WIN866",
+    "WIN874",
+    "WIN1250",
+    "WIN1251",
+    "WIN1252",
+    "WIN1253",
+    "WIN1254",
+    "WIN1255",
+    "WIN1256",
+    "WIN1257",
+    "WIN1258",
+];
+
 /// The database on the server, its source, its Tenant and its reclaim policy.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -35,6 +73,8 @@ use super::refs::{InstanceRef, TenantIdentity, TenantRef};
     validation = rules::login_role_is_frozen(),
     validation = rules::source_is_frozen(),
     validation = rules::credential_is_frozen(),
+    validation = rules::setting_is_frozen("locale"),
+    validation = rules::setting_is_frozen("encoding"),
     validation = rules::policy_is_frozen(),
     printcolumn(name = "Instance", type_ = "string", json_path = ".spec.instanceRef.name"),
     printcolumn(name = "Database", type_ = "string", json_path = ".spec.database"),
@@ -54,6 +94,9 @@ use super::refs::{InstanceRef, TenantIdentity, TenantRef};
 #[x_kube(
     validation = rules::import_needs_a_credential(),
     validation = rules::provision_forbids_a_credential(),
+    validation = rules::import_forbids("locale"),
+    validation = rules::import_forbids("encoding"),
+    validation = rules::import_forbids("connectionLimit"),
     validation = rules::tenant_is_set_or_removed_whole()
 )]
 pub struct PostgreSQLDatabaseSpec {
@@ -85,6 +128,23 @@ pub struct PostgreSQLDatabaseSpec {
     #[serde(default = "default_reclaim_policy")]
     #[schemars(extend("enum" = ReclaimPolicy::VALUES))]
     pub reclaim_policy: String,
+    /// Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the server must have it. With locale
+    /// or encoding, the database is copied from template0 instead of template1. Omitted: the server's default.
+    /// Forbidden with source Import. Immutable once the database was observed or bound.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    #[x_kube(validation = cel::locale())]
+    pub locale: Option<String>,
+    /// Encoding of the database, such as UTF8; it must match the locale. Omitted: the server's default.
+    /// Forbidden with source Import. Immutable once the database was observed or bound.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ENCODINGS))]
+    pub encoding: Option<String>,
+    /// Maximum number of connections of the login role, at least 1. The team cannot raise it. Can be changed at any time.
+    /// Forbidden with source Import. Omitted: Covenant sets no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 262_143))]
+    pub connection_limit: Option<i32>,
     /// The Tenant that the database is bound to, written by Covenant. It can be set or removed, but not modified. Removing
     /// it re-opens a Released database and requires the verb `reopen`. Omitted: not bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -151,6 +211,9 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
+    /// The connection limit that Covenant has set on the login role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub connection_limit: Option<i32>,
     /// The entry in OpenBao that holds the credential; absent if it is stored in the cluster. It contains no password and
     /// no token.
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]

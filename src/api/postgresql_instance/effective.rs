@@ -23,7 +23,9 @@ pub struct EffectiveInstance<'a> {
     pub name: Option<&'a str>,
     /// `endpoint.host`; absent only in an invalid Instance.
     pub host: Option<&'a str>,
-    /// `endpoint.hostaddr`; absent only in an invalid Instance.
+    /// `endpoint.addressPolicy`, by default Pinned.
+    pub address_policy: AddressPolicy<'a>,
+    /// `endpoint.hostaddr`; absent with the policy Resolve.
     pub hostaddr: Option<&'a str>,
     /// `endpoint.port`, by default 5432.
     pub port: i64,
@@ -39,6 +41,16 @@ pub struct EffectiveInstance<'a> {
     pub password_key: &'a str,
     /// `adminCredentialRef.caKey` as written; [`EffectiveInstance::ca_key`] fills in the default.
     pub declared_ca_key: Option<&'a str>,
+}
+
+open_words! {
+    /// How the server's address is found.
+    pub enum AddressPolicy {
+        /// It is `hostaddr`.
+        Pinned = "Pinned",
+        /// `host` is resolved at each connection.
+        Resolve = "Resolve",
+    }
 }
 
 open_words! {
@@ -69,6 +81,8 @@ impl<'a> EffectiveInstance<'a> {
         Self {
             name,
             host: raw::text(endpoint, "host"),
+            address_policy: raw::text(endpoint, "addressPolicy")
+                .map_or(AddressPolicy::Pinned, AddressPolicy::from_word),
             hostaddr: raw::text(endpoint, "hostaddr"),
             port: raw::integer(endpoint, "port").unwrap_or(i64::from(DEFAULT_PORT)),
             database: raw::text(endpoint, "database").unwrap_or(DEFAULT_DATABASE),

@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 
 pub use effective::EffectiveInstance;
 
-use self::effective::SslMode;
+use self::effective::{AddressPolicy, SslMode};
 use super::cel;
 use super::cel::instance as rules;
 use super::conditions::Condition;
+use super::postgresql_database::effective::ReclaimPolicy;
 
 /// How to reach the server and with which credential to manage it.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
@@ -49,19 +50,48 @@ pub struct PostgreSQLInstanceSpec {
     /// The Secret with the administrator's credential, in the namespace of the Covenant controller. Required. The
     /// controller reconnects when it changes; without it Ready is False.
     pub admin_credential_ref: AdminCredentialRef,
+    /// Values that are copied into each PostgreSQLDatabase that Covenant creates for a Tenant. A change does not affect
+    /// Databases that exist.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub defaults: Option<DatabaseDefaults>,
+}
+
+/// Values for the PostgreSQLDatabases that Covenant creates for Tenants.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct DatabaseDefaults {
+    /// Retain, or Delete: Covenant drops the database and its data when the Tenant is deleted. Omitted: Retain.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ReclaimPolicy::VALUES))]
+    pub reclaim_policy: Option<String>,
+    /// Maximum number of connections of each login role, at least 1. Omitted: no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 262_143))]
+    pub connection_limit: Option<i32>,
 }
 
 /// Where the server listens and how its identity is verified.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[x_kube(
+    validation = rules::host_is_not_an_address(),
+    validation = rules::pinned_needs_hostaddr(),
+    validation = rules::resolve_forbids_hostaddr()
+)]
 pub struct Endpoint {
-    /// DNS name of the server, in lower case and without a dot at the end. Required; at most 253 characters. With
-    /// verify-full the server's certificate must cover it as a DNS name.
+    /// DNS name of the server, in lower case and without a trailing dot; with addressPolicy Resolve also an IP address.
+    /// Required; at most 253 characters. With verify-full the server's certificate must cover it.
     #[schemars(length(min = 1, max = 253))]
-    #[x_kube(validation = rules::host_is_a_dns_name(), validation = rules::host_is_not_an_address())]
+    #[x_kube(validation = rules::host_is_a_dns_name())]
     pub host: String,
-    /// The one IPv4 or IPv6 address to connect to; host is not resolved. Required. With verify-full the server's
-    /// certificate must cover it as an IP address.
+    /// Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host at each connection, as libpq does; use
+    /// it for a server whose address can change. Omitted: Pinned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = AddressPolicy::VALUES))]
+    pub address_policy: Option<String>,
+    /// The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned, forbidden with Resolve. With
+    /// verify-full the server's certificate must cover it as an IP address.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(min = 1, max = 64))]
     #[x_kube(validation = rules::hostaddr_is_an_address())]
     pub hostaddr: String,

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::EXTENSIONS;
+use super::delivery::STANDARD_KEYS;
 use crate::api::names::DELIVERY_SUFFIX;
 use crate::api::raw::{self, Indexed};
 
@@ -19,6 +20,8 @@ pub struct EffectiveTenant<'a> {
     pub extensions: Vec<Indexed<&'a str>>,
     /// `secretName` as written; [`EffectiveTenant::secret_name`] fills in the default.
     pub declared_secret_name: Option<&'a str>,
+    /// `delivery` as written.
+    pub delivery: Option<&'a Value>,
 }
 
 /// Where a Tenant's database comes from. A valid Tenant has exactly one source.
@@ -48,6 +51,10 @@ pub struct EffectiveProvision<'a> {
     pub database: Option<&'a str>,
     /// `loginRole` as written; [`EffectiveTenant::login_role`] fills in the default.
     pub login_role: Option<&'a str>,
+    /// `locale`, if set.
+    pub locale: Option<&'a str>,
+    /// `encoding`, if set.
+    pub encoding: Option<&'a str>,
 }
 
 impl<'a> TenantSource<'a> {
@@ -89,6 +96,8 @@ impl<'a> EffectiveTenant<'a> {
             instance: raw::text(raw::object(Some(provision), "instanceRef"), "name"),
             database: raw::text(Some(provision), "database"),
             login_role: raw::text(Some(provision), "loginRole"),
+            locale: raw::text(Some(provision), "locale"),
+            encoding: raw::text(Some(provision), "encoding"),
         });
         let database_ref =
             raw::object(spec, "databaseRef").map(|reference| raw::text(Some(reference), "name"));
@@ -106,6 +115,7 @@ impl<'a> EffectiveTenant<'a> {
                 .take_while(|extension| extension.index < EXTENSIONS)
                 .collect(),
             declared_secret_name: raw::text(spec, "secretName"),
+            delivery: raw::object(spec, "delivery"),
         }
     }
 
@@ -136,10 +146,10 @@ impl<'a> EffectiveTenant<'a> {
         self.declared_secret_name.map(str::to_owned).or_else(|| self.delivery_name(instance))
     }
 
-    /// Every key that the delivered Secret may have; it has `ca.crt` only if the Instance has a CA.
+    /// Every key that the delivered Secret may have: the [`STANDARD_KEYS`] and those in `delivery.keys`.
     pub fn secret_keys(&self) -> impl Iterator<Item = &'a str> + use<'a> {
-        let address = ["host", "hostaddr", "port", "database", "sslmode", "ca.crt"];
-        ["type", "provider", "username", "password", "uri", "jdbc-url"].into_iter().chain(address)
+        let added = raw::object(self.delivery, "keys").and_then(Value::as_object);
+        STANDARD_KEYS.into_iter().chain(added.into_iter().flatten().map(|(key, _)| key.as_str()))
     }
 }
 

@@ -1,5 +1,6 @@
 //! `PostgreSQLTenant`: a team's claim for a database, delivered as a Secret in its namespace.
 
+pub mod delivery;
 pub mod effective;
 
 use kube::{CustomResource, KubeSchema};
@@ -8,9 +9,11 @@ use serde::{Deserialize, Serialize};
 
 pub use effective::EffectiveTenant;
 
+use self::delivery::DeliverySpec;
 use super::cel;
 use super::cel::tenant as rules;
 use super::conditions::Condition;
+use super::postgresql_database::ENCODINGS;
 use super::refs::{DatabaseIdentity, DatabaseRef, InstanceRef};
 
 /// Most entries in `spec.extensions`.
@@ -79,6 +82,9 @@ pub struct PostgreSQLTenantSpec {
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("Secret"))]
     pub secret_name: Option<String>,
+    /// Adapts the delivered Secret to the application. Can be changed at any time; the standard keys stay.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delivery: Option<DeliverySpec>,
 }
 
 /// A database to create for the Tenant.
@@ -100,6 +106,16 @@ pub struct Provision {
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::role_not_reserved())]
     pub login_role: Option<String>,
+    /// Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the server must have it. With locale
+    /// or encoding, the database is copied from template0 instead of template1. Omitted: the server's default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    #[x_kube(validation = cel::locale())]
+    pub locale: Option<String>,
+    /// Encoding of the database, such as UTF8; it must match the locale. Omitted: the server's default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ENCODINGS))]
+    pub encoding: Option<String>,
 }
 
 /// Observed state of the binding and the delivered Secret. Only Covenant writes it.

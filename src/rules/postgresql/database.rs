@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{invalid, reference};
+use super::{invalid, locale, reference};
 use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
 use crate::api::texts;
 use crate::format::dns_label;
@@ -25,6 +25,9 @@ pub const ORDER: &[&str] = &[
     "spec.credentialRef.mount",
     "spec.credentialRef.path",
     "spec.reclaimPolicy",
+    "spec.locale",
+    "spec.encoding",
+    "spec.connectionLimit",
     "spec.tenantRef",
     "spec.tenantRef.namespace",
     "spec.tenantRef.name",
@@ -46,8 +49,23 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
     }
     credential(object, &database, &mut findings);
     credential_place(&database, installation, &mut findings);
+    settings(&database, &mut findings);
     tenant(&database, &mut findings);
     findings
+}
+
+fn settings(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
+    let rule = RuleId::DatabaseSettings;
+    locale(rule, database.locale, "spec.locale", findings);
+    for (is_set, field) in [
+        (database.locale.is_some(), "spec.locale"),
+        (database.encoding.is_some(), "spec.encoding"),
+        (database.connection_limit.is_some(), "spec.connectionLimit"),
+    ] {
+        if is_set && database.source == Some(Source::Import) {
+            findings.push(Finding::forbidden(rule, FieldPath::dotted(field), texts::IMPORT_FORBIDS_SETTINGS));
+        }
+    }
 }
 
 fn credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut Findings) {

@@ -5,10 +5,11 @@ use std::net::IpAddr;
 use serde_json::Value;
 
 use super::{invalid, reference};
-use crate::api::postgresql_instance::effective::{EffectiveInstance, SslMode};
+use crate::api::postgresql_instance::effective::{AddressPolicy, EffectiveInstance, SslMode};
 use crate::api::{Message, texts};
 use crate::format::{dns_label, secret_key};
-use crate::rules::finding::Findings;
+use crate::rules::field::FieldPath;
+use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
@@ -18,6 +19,7 @@ pub const ORDER: &[&str] = &[
     "spec",
     "spec.endpoint",
     "spec.endpoint.host",
+    "spec.endpoint.addressPolicy",
     "spec.endpoint.hostaddr",
     "spec.endpoint.port",
     "spec.endpoint.database",
@@ -27,6 +29,9 @@ pub const ORDER: &[&str] = &[
     "spec.adminCredentialRef.usernameKey",
     "spec.adminCredentialRef.passwordKey",
     "spec.adminCredentialRef.caKey",
+    "spec.defaults",
+    "spec.defaults.reclaimPolicy",
+    "spec.defaults.connectionLimit",
     "status",
 ];
 
@@ -35,6 +40,7 @@ pub fn shape(object: &Value) -> Findings {
     let instance = EffectiveInstance::of_object(object);
     let mut findings = Findings::new();
     endpoint(&instance, &mut findings);
+    findings.extend(address_policy(object, &instance).into_iter().collect());
     transport(&instance, &mut findings);
     let rule = RuleId::InstanceAdminCredential;
     reference(rule, instance.credential_name, "Secret", "spec.adminCredentialRef.name", &mut findings);
@@ -51,10 +57,28 @@ pub fn shape(object: &Value) -> Findings {
     findings
 }
 
+/// `hostaddr` is set with the policy Pinned, and only with it. The schema reports a missing endpoint.
+fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Finding> {
+    let endpoint = object.pointer("/spec/endpoint")?.as_object()?;
+    let has_address = endpoint.get("hostaddr").is_some_and(|address| !address.is_null());
+    let (rule, field) = (RuleId::InstanceHostAddress, FieldPath::dotted("spec.endpoint.hostaddr"));
+    match (instance.address_policy, has_address) {
+        (AddressPolicy::Pinned, false) => Some(Finding::required(rule, field, texts::PINNED_NEEDS_HOSTADDR)),
+        (AddressPolicy::Resolve, true) => {
+            Some(Finding::forbidden(rule, field, texts::RESOLVE_FORBIDS_HOSTADDR))
+        }
+        _ => None,
+    }
+}
+
 fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     let mut refuse =
         |rule, field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));
-    if let Some(host) = instance.host.filter(|host| !host.is_empty()) {
+    if let Some(host) = instance.host.filter(|host| host.parse::<IpAddr>().is_ok()) {
+        if instance.address_policy != AddressPolicy::Resolve {
+            refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_NOT_AN_ADDRESS);
+        }
+    } else if let Some(host) = instance.host.filter(|host| !host.is_empty()) {
         if !host.split('.').all(|label| dns_label(label).is_empty()) {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_A_DNS_NAME);
         }

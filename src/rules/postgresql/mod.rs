@@ -3,6 +3,7 @@
 
 mod among;
 pub mod database;
+mod delivery;
 mod identifier;
 pub mod instance;
 pub mod protection;
@@ -64,5 +65,13 @@ fn reference(rule: RuleId, name: Option<&str>, kind: &str, field: &'static str, 
     let Some(name) = name else { return };
     if !grammar(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {
         findings.push(invalid(rule, field, name, texts::dns_subdomain(kind)));
+    }
+}
+
+/// Validates the name of a locale.
+fn locale(rule: RuleId, name: Option<&str>, field: &'static str, findings: &mut Findings) {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-._@".contains(&byte);
+    if let Some(name) = name.filter(|name| !name.bytes().all(is_allowed)) {
+        findings.push(invalid(rule, field, name, texts::LOCALE_NAME));
     }
 }

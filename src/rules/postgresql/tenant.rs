@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::reference;
+use super::{delivery, locale, reference};
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::texts;
 use crate::rules::field::FieldPath;
@@ -20,10 +20,17 @@ pub const ORDER: &[&str] = &[
     "spec.provision.instanceRef.name",
     "spec.provision.database",
     "spec.provision.loginRole",
+    "spec.provision.locale",
+    "spec.provision.encoding",
     "spec.databaseRef",
     "spec.databaseRef.name",
     "spec.extensions",
     "spec.secretName",
+    "spec.delivery",
+    "spec.delivery.caPath",
+    "spec.delivery.keys",
+    "spec.delivery.labels",
+    "spec.delivery.annotations",
     "status",
 ];
 
@@ -41,6 +48,7 @@ pub fn shape(object: &Value) -> Findings {
         reference(RuleId::TenantReferenceName, name, kind, field, &mut findings);
     }
     extensions(&tenant, &mut findings);
+    delivery::validate(tenant.delivery, &mut findings);
     findings
 }
 
@@ -74,6 +82,7 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
             identifier::check_default(purpose, default, field, findings);
         }
     }
+    locale(RuleId::TenantLocale, provision.locale, "spec.provision.locale", findings);
     delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
 }
 

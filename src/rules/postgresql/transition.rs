@@ -79,6 +79,8 @@ pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
         ("spec.database", texts::FROZEN_DATABASE),
         ("spec.loginRole", texts::FROZEN_FIELD),
         ("spec.source", texts::FROZEN_FIELD),
+        ("spec.locale", texts::FROZEN_FIELD),
+        ("spec.encoding", texts::FROZEN_FIELD),
         ("spec.credentialRef", texts::FROZEN_CREDENTIAL),
     ] {
         if changes(object, old, path) && stored::is_fixed_database(old) {

@@ -9,6 +9,8 @@ mod observability;
 mod rotation;
 mod rules;
 mod scale;
+mod settings;
+mod upgrade;
 mod user_errors;
 pub mod wire;
 pub mod world;

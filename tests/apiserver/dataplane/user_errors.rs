@@ -29,7 +29,7 @@ fn a_wrong_instance_names_the_cause() {
     let foreign = json!({"username": "administrator", "password": "x", "ca.crt": other.authority});
     world.admin_secret("wrong-authority", &foreign);
     for (name, wrong, reason, hint) in [
-        ("port", json!({"/endpoint/port": 1}), "ServerUnreachable", "spec.endpoint.hostaddr and port"),
+        ("port", json!({"/endpoint/port": 1}), "ServerUnreachable", "correct spec.endpoint"),
         ("host", json!({"/endpoint/host": "db.example.com"}), "ConnectionNotSecure", "db.example.com"),
         ("secret", json!({"/adminCredentialRef/name": "none"}), "CredentialNotFound", "does not exist"),
         (

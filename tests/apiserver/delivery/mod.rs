@@ -10,6 +10,7 @@ mod store;
 use std::sync::LazyLock;
 
 use covenant::api::postgresql_instance::effective::SslMode;
+use covenant::api::postgresql_tenant::delivery::DeliverySpec;
 use covenant::cluster::client;
 use covenant::controller::database::credentials::{Credential, CredentialStore, Password};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
@@ -24,9 +25,10 @@ use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_
 
 const SECRET: &str = "main-orders-postgresql";
 
+static STANDARD_SHAPE: LazyLock<DeliverySpec> = LazyLock::new(DeliverySpec::default);
 static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
     host: "main.db.example.com".to_owned(),
-    address: "192.0.2.1".parse().unwrap(),
+    address: Some("192.0.2.1".parse().unwrap()),
     port: 5432,
     ssl_mode: SslMode::VerifyFull,
     authorities: Some("the authority".to_owned()),
@@ -76,6 +78,7 @@ impl Team {
             endpoint: &ENDPOINT,
             database: "orders",
             credential,
+            spec: &STANDARD_SHAPE,
         }
     }
 

@@ -95,7 +95,7 @@ impl Operator {
     }
 }
 
-/// Plays the operator for one round. Of its template language it knows only the two expressions that Covenant uses.
+/// Plays the operator for one round. Of its template language it knows only the three expressions that Covenant uses.
 async fn stand_in(client: &Client, namespace: &str, vault: &Vault) {
     let path = objects::external_secrets("external-secrets.io/v1", namespace);
     let secrets = format!("/api/v1/namespaces/{namespace}/secrets");
@@ -112,11 +112,17 @@ async fn stand_in(client: &Client, namespace: &str, vault: &Vault) {
         if let Some(password) = password {
             let template = &object["spec"]["target"]["template"];
             let mut secret = json!({"type": template["type"], "metadata": template["metadata"]});
+            let render = |value: &Value| {
+                let text = value.as_str().unwrap_or_default().replace("{{ .password }}", password);
+                let text =
+                    text.replace(r#"{{ .password | urlquery | replace "+" "%20" }}"#, &escape(password));
+                Value::from(text.replace(r#"{{ "{" }}"#, "{"))
+            };
             for (key, value) in template["data"].as_object().unwrap() {
-                let value = value.as_str().unwrap_or_default().replace("{{ .password }}", password);
-                secret["stringData"][key] = value
-                    .replace(r#"{{ .password | urlquery | replace "+" "%20" }}"#, &escape(password))
-                    .into();
+                secret["stringData"][key] = render(value);
+            }
+            for (key, value) in template["metadata"]["annotations"].as_object().unwrap() {
+                secret["metadata"]["annotations"][key] = render(value);
             }
             let mut owners = found["metadata"]["ownerReferences"].as_array().cloned().unwrap_or_default();
             owners.retain(|owner| owner["kind"] != "ExternalSecret");

@@ -79,6 +79,19 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
 }
 
 #[test]
+fn the_operator_delivers_added_keys_and_metadata_as_text() {
+    let platform = Platform::new("bao-shape");
+    let _operator = platform.operator();
+    let mut spec = new_database();
+    spec["delivery"] = json!({"keys": {"text": "{{ .password }}{${password}}"},
+        "labels": {"team": "shop"}, "annotations": {"note": "{{ .password }}"}});
+    let secret = platform.world.tenant("shop", &spec);
+    assert_eq!(secret["text"], ["{{ .password }}{", secret["password"].as_str().unwrap(), "}"].concat());
+    let metadata = &platform.object("secret", DELIVERED)["metadata"];
+    assert_eq!([&metadata["labels"]["team"], &metadata["annotations"]["note"]], ["shop", "{{ .password }}"]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
     let platform = Platform::new("bao-store");

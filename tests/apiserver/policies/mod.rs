@@ -4,4 +4,5 @@
 mod contract_author;
 mod database;
 mod required_keys;
+mod tenant_delivery;
 mod use_policy;

@@ -66,7 +66,7 @@ pub fn cases() -> Vec<Case> {
             "an import without a credential",
             kind,
             database(json!({"source": "Import"})),
-            &[("spec.credentialRef", "Required value: source Import needs the place")],
+            &[("spec.credentialRef", "Required value: source Import needs the location")],
         ),
         case(
             "a credential for a database to make",

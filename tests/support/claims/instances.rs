@@ -15,6 +15,9 @@ pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLInstance;
     let host = |host: &str| instance(json!({"endpoint": {"host": host}}));
     let hostaddr = |hostaddr: &str| instance(json!({"endpoint": {"hostaddr": hostaddr}}));
+    let resolved = |host: &str| {
+        instance(json!({"endpoint": {"host": host, "addressPolicy": "Resolve", "hostaddr": null}}))
+    };
     let credential = |change: Value| instance(json!({"adminCredentialRef": change}));
     let mut cases = vec![
         case("the smallest Instance", kind, instance(json!({})), &[]),
@@ -24,7 +27,23 @@ pub fn cases() -> Vec<Case> {
         case("a label of 64", kind, host(&"a".repeat(64)), &[HOST]),
         case("a label of 63", kind, host(&"a".repeat(63)), &[]),
         case("a label that looks like a number", kind, host("1e3"), &[]),
-        case("IPv6 as host", kind, host("::1"), &[HOST]),
+        case("IPv6 as host", kind, host("::1"), &[LAST_LABEL]),
+        case(
+            "no hostaddr",
+            kind,
+            instance(json!({"endpoint": {"hostaddr": null}})),
+            &[("spec.endpoint.hostaddr", "set addressPolicy to Resolve")],
+        ),
+        case("a name to resolve", kind, resolved("db.example.com"), &[]),
+        case("IPv4 to resolve", kind, resolved("10.0.0.1"), &[]),
+        case("IPv6 to resolve", kind, resolved("2001:db8::1"), &[]),
+        case("three numbers to resolve", kind, resolved("1.2.3"), &[LAST_LABEL]),
+        case(
+            "Resolve with hostaddr",
+            kind,
+            instance(json!({"endpoint": {"addressPolicy": "Resolve"}})),
+            &[("spec.endpoint.hostaddr", "may not be set with addressPolicy Resolve")],
+        ),
         case("IPv4 as host", kind, host("10.0.0.1"), &[LAST_LABEL]),
         case("three numbers as host", kind, host("1.2.3"), &[LAST_LABEL]),
         case(

@@ -4,7 +4,7 @@ use kube::Client;
 
 use super::Unusable;
 use crate::api::conditions::InstanceReason;
-use crate::api::postgresql_instance::effective::{DEFAULT_CA_KEY, SslMode};
+use crate::api::postgresql_instance::effective::{AddressPolicy, DEFAULT_CA_KEY, SslMode};
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::binding::Instance;
 use crate::controller::database::credentials::Password;
@@ -64,7 +64,8 @@ impl Access {
         if !missing.is_empty() {
             return Err(not_found(format!("{place} has no text in {}", missing.join(" and "))));
         }
-        let address = endpoint.hostaddr.parse().map_err(|_| {
+        let is_pinned = endpoint.address_policy.as_deref() != Some(AddressPolicy::Resolve.as_str());
+        let address = is_pinned.then(|| endpoint.hostaddr.parse()).transpose().map_err(|_| {
             not_found(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
         })?;
         // A word that this version does not know gets the strictest mode.

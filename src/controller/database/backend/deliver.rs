@@ -55,6 +55,7 @@ impl PostgresBackend {
             endpoint: &access.endpoint,
             database: &database.database,
             credential: &stored.credential,
+            spec: &tenant.delivery,
         };
         match self.write_secret(tenant, &ExternalSecret { name: &name, delivery: &delivery }, &stored).await {
             Ok(is_new) => {

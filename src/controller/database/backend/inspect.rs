@@ -6,9 +6,10 @@ use super::access::Access;
 use super::pool::Pool;
 use super::{Inspection, PostgresBackend, Unusable};
 use crate::api::conditions::InstanceReason;
+use crate::cluster::fence::Fence;
 use crate::controller::database::binding::Instance;
 use crate::controller::database::postgres::{PgError, PgErrorKind};
-use crate::controller::database::provision::{ServerInfo, server_faults};
+use crate::controller::database::provision::{ServerInfo, roles_without_admin_option, server_faults};
 
 impl PostgresBackend {
     /// See [`Backend::inspect`](super::Backend::inspect).
@@ -16,7 +17,7 @@ impl PostgresBackend {
         let pool = self.pool(instance);
         let (access, result) = match Access::read(&self.client, &self.namespace, instance).await.map(Arc::new)
         {
-            Ok(access) => (Some(access.clone()), server_info(&pool, access).await),
+            Ok(access) => (Some(access.clone()), server_info(&pool, access, instance, &self.fence).await),
             Err(unusable) => (None, Err(unusable)),
         };
         let endpoint = access.as_ref().map(|access| access.endpoint.clone());
@@ -25,12 +26,28 @@ impl PostgresBackend {
     }
 }
 
-async fn server_info(pool: &Pool, access: Arc<Access>) -> Result<ServerInfo, Unusable> {
+async fn server_info(
+    pool: &Pool,
+    access: Arc<Access>,
+    instance: &Instance,
+    fence: &Fence,
+) -> Result<ServerInfo, Unusable> {
     let mut connection = pool.connection_to_inspect(access).await;
     let session = connection.administrator().await.map_err(refused)?;
     let info = session.server_info().await.map_err(refused)?;
     let faults = server_faults(&info);
-    let Some(&(reason, _)) = faults.first() else { return Ok(info) };
+    let Some(&(reason, _)) = faults.first() else {
+        if fence.is_open() && instance.status.system_identifier.as_deref().unwrap_or_default() == info.server
+        {
+            for role in roles_without_admin_option(&info) {
+                // The server is usable without it, and the next inspection tries again.
+                if let Err(error) = session.grant_admin_option(role).await {
+                    tracing::warn!(instance = instance.metadata.name, %error, "not manageable after pg_upgrade");
+                }
+            }
+        }
+        return Ok(info);
+    };
     // A session keeps the settings that it began with.
     connection.close().await;
     let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
@@ -40,10 +57,20 @@ async fn server_info(pool: &Pool, access: Arc<Access>) -> Result<ServerInfo, Unu
 /// Why the administrator's session could not be opened, with what to do.
 fn refused(error: PgError) -> Unusable {
     let (reason, remedy) = match error.kind {
-        PgErrorKind::Certificate => (
-            InstanceReason::ConnectionNotSecure,
-            "put the authority that signs the server's certificate into ca.crt of the administrator's Secret, and see that \
-             the certificate covers spec.endpoint.host and hostaddr",
+        PgErrorKind::Certificate => {
+            return Unusable {
+                reason: InstanceReason::ConnectionNotSecure,
+                message: format!("{}.", error.message),
+            };
+        }
+        PgErrorKind::Unresolved => (
+            InstanceReason::ServerUnreachable,
+            "correct spec.endpoint.host, and check that the controller can reach the cluster's DNS",
+        ),
+        PgErrorKind::Pooler => (
+            InstanceReason::ServerUnreachable,
+            "a connection pooler answers there; register the server itself, and give applications the pooler's address with \
+             spec.delivery.keys of their Tenant",
         ),
         PgErrorKind::NoTls => (
             InstanceReason::ConnectionNotSecure,
@@ -73,7 +100,7 @@ fn refused(error: PgError) -> Unusable {
         }
         _ => (
             InstanceReason::ServerUnreachable,
-            "correct spec.endpoint.hostaddr and port, and see that the server runs and the network lets the controller reach it",
+            "correct spec.endpoint, and see that the server runs and the network lets the controller reach it",
         ),
     };
     Unusable { reason, message: format!("{}: {remedy}.", error.message) }

@@ -11,6 +11,7 @@ mod inspect;
 mod job;
 mod pool;
 mod provision;
+mod settings;
 mod stop;
 
 use std::collections::HashMap;

@@ -57,6 +57,7 @@ impl Worker<'_> {
             };
             let action = Wanted { former_uid, ..wanted }.next(&state, &found);
             let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
+            self.check_locale(&mut connection, &found).await?;
             if action != Action::LogIn && state.evidence.is_none() && database.status.attempt.is_none() {
                 return Ok(Observation::Clear);
             }
@@ -95,7 +96,7 @@ impl Worker<'_> {
                     self.changed(ChangeKind::RoleCreated, format!("Created role {role:?}"));
                 }
                 (Action::CreateDatabase, _) => {
-                    connection.administrator().await?.create_database(name, role).await?;
+                    connection.administrator().await?.create_database(name, role, &database.locale).await?;
                     self.changed(
                         ChangeKind::DatabaseCreated,
                         format!("Created database {name:?} for role {role:?}"),
@@ -196,7 +197,13 @@ impl Worker<'_> {
         former_uid: Option<&str>,
     ) -> Result<Observation, Stop> {
         let credential = &stored.credential;
-        let (extensions, missing_extensions) = self.log_in(connection, credential, true).await?;
+        self.apply_connection_limit(connection, found).await?;
+        let mut verification = self.log_in(connection, credential, true).await?;
+        let is_new = credential.evidence.is_none() && self.database.status.identity.is_none();
+        if is_new && verification.note.is_some() {
+            self.grant_public_schema(connection).await?;
+            verification = self.log_in(connection, credential, true).await?;
+        }
         let identity = found.identity();
         if credential.evidence.as_ref() != Some(&identity) {
             let credential = Credential { evidence: Some(identity.clone()), ..credential.clone() };
@@ -210,8 +217,8 @@ impl Worker<'_> {
             identity: Some(identity),
             rotation: credential.rotation.clone(),
             credential_url: stored.url(),
-            extensions,
-            missing_extensions,
+            connection_limit: self.database.connection_limit,
+            ..verification
         }))
     }
 
@@ -264,29 +271,31 @@ impl Worker<'_> {
         if !faults.is_empty() {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
-        let (extensions, missing_extensions) = self.log_in(&mut connection, credential, false).await?;
+        let verification = self.log_in(&mut connection, credential, false).await?;
         Ok(self.verified(Verification {
             identity: Some(found.identity()),
             rotation: None,
             credential_url: stored.url(),
-            extensions,
-            missing_extensions,
+            ..verification
         }))
     }
 
-    /// Verifies the credential. Returns the wanted extensions that are installed, and a message about the others.
+    /// Verifies the credential. Returns the wanted extensions that are installed, and a message about the others. The note
+    /// is set if the role cannot create a table.
     async fn log_in(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
         adds: bool,
-    ) -> Result<(Vec<String>, Option<String>), Stop> {
+    ) -> Result<Verification, Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
         let opened = connection.log_in(&login).await;
         let session = opened.map_err(|error| Stop::login(error, self.database))?;
+        let note =
+            (!session.can_create_tables(&credential.username).await?).then(|| self.cannot_create_tables());
         if self.extensions.is_empty() {
-            return Ok((Vec::new(), None));
+            return Ok(Verification { note, ..Verification::default() });
         }
         let installed = session.installed_extensions().await?;
         let is_missing = |name: &&String| !installed.contains(*name);
@@ -330,7 +339,12 @@ impl Worker<'_> {
         let there = self.extensions.iter().filter(is_there).cloned().collect();
         let text = errors.iter().map(|(name, error)| missing_extension(name, error, database));
         let text = text.collect::<Vec<_>>().join("; ");
-        Ok((there, (!text.is_empty()).then_some(text)))
+        Ok(Verification {
+            extensions: there,
+            missing_extensions: (!text.is_empty()).then_some(text),
+            note,
+            ..Verification::default()
+        })
     }
 }
 

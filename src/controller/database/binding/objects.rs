@@ -5,9 +5,11 @@ use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
 use crate::controller::ObjectName;
+use crate::controller::database::provision::Locale;
 
 /// The kinds of object that the protocol reads and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -121,6 +123,10 @@ pub struct Tenant {
     pub extensions: Vec<String>,
     /// `spec.secretName`.
     pub secret_name: Option<String>,
+    /// `spec.provision.locale` and `spec.provision.encoding`.
+    pub locale: Locale,
+    /// `spec.delivery`.
+    pub delivery: DeliverySpec,
     /// Whether it has the annotation that asks for a new password, which works only on a Database.
     pub asks_for_rotation: bool,
     /// What SHAPE refuses of it, as one text.
@@ -144,6 +150,10 @@ pub struct Database {
     pub source: String,
     /// `spec.credentialRef`.
     pub credential: Option<CredentialRef>,
+    /// `spec.locale` and `spec.encoding`.
+    pub locale: Locale,
+    /// `spec.connectionLimit`.
+    pub connection_limit: Option<i32>,
     /// `spec.reclaimPolicy`; an unknown value is read as Retain.
     pub reclaim_policy: ReclaimPolicy<'static>,
     /// `spec.tenantRef`; a part that is missing is empty.

@@ -47,6 +47,16 @@ pub enum Observation {
 }
 
 impl Observation {
+    /// A message followed by the note of the last verification, if there is one.
+    pub(super) fn with_note(&self, message: &str) -> String {
+        match self {
+            Self::Verified { proof: Verification { note: Some(note), .. }, .. } => {
+                format!("{message} Note: {note}")
+            }
+            _ => message.to_owned(),
+        }
+    }
+
     /// Whether the database was verified in its present generation and on this Instance.
     pub(super) fn verifies(&self, database: &Database, instance: &Instance) -> bool {
         matches!(self, Self::Verified { generation, instance_uid, .. }
@@ -67,6 +77,10 @@ pub struct Verification {
     pub extensions: Vec<String>,
     /// Why others are not, for a person.
     pub missing_extensions: Option<String>,
+    /// The connection limit that Covenant has set on its role.
+    pub connection_limit: Option<i32>,
+    /// A warning for the Ready condition.
+    pub note: Option<String>,
 }
 
 /// What is known of an Instance's server.

@@ -11,6 +11,7 @@ use crate::api::postgresql_instance::effective::EffectiveInstance;
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::refs::TenantRef;
 use crate::api::{names, raw};
+use crate::controller::database::provision::Locale;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 
@@ -61,6 +62,15 @@ impl Tenant {
             metadata: Metadata::of_object(Resource::Tenant, object)?,
             extensions: effective.extensions.iter().map(|extension| extension.value.to_owned()).collect(),
             secret_name: effective.declared_secret_name.map(str::to_owned),
+            locale: effective
+                .source
+                .provision()
+                .map(|new| locale(new.locale, new.encoding))
+                .unwrap_or_default(),
+            delivery: effective
+                .delivery
+                .and_then(|spec| Deserialize::deserialize(spec).ok())
+                .unwrap_or_default(),
             asks_for_rotation: annotation(object, names::ROTATE_ANNOTATION).is_some(),
             fault: fault(findings).or_else(unread),
             target,
@@ -88,6 +98,8 @@ impl Database {
             credential: object
                 .pointer("/spec/credentialRef")
                 .and_then(|found| CredentialRef::deserialize(found).ok()),
+            locale: locale(effective.locale, effective.encoding),
+            connection_limit: effective.connection_limit.and_then(|limit| limit.try_into().ok()),
             reclaim_policy: if effective.reclaim_policy == ReclaimPolicy::Delete {
                 ReclaimPolicy::Delete
             } else {
@@ -121,6 +133,10 @@ impl Instance {
             status: status(object),
         })
     }
+}
+
+fn locale(name: Option<&str>, encoding: Option<&str>) -> Locale {
+    Locale { name: name.map(str::to_owned), encoding: encoding.map(str::to_owned) }
 }
 
 pub(super) fn annotation(object: &Value, name: &str) -> Option<String> {

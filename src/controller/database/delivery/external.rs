@@ -5,6 +5,7 @@
 use kube::Client;
 use serde_json::{Map, Value, json};
 
+use super::content::Piece;
 use super::guard::check_policy;
 use super::secret::{Step, TYPE, is_owned};
 use super::write::{read_secret, to_error};
@@ -46,6 +47,7 @@ pub struct ExternalSecret<'a> {
 impl ExternalSecret<'_> {
     /// Has the operator deliver the password in `entry`; succeeds once it has.
     pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryError> {
+        let data = self.delivery.data()?;
         let secret = read_secret(client, self.delivery).await?;
         let found = self.read(client).await?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
@@ -55,7 +57,7 @@ impl ExternalSecret<'_> {
             )));
         }
         // The operator would take over a Secret that is not ours.
-        if let Step::Leave(why) = self.delivery.step(secret.as_ref())
+        if let Step::Leave(why) = self.delivery.step(secret.as_ref(), &data)
             && !secret
                 .as_ref()
                 .zip(found.as_ref())
@@ -63,12 +65,12 @@ impl ExternalSecret<'_> {
         {
             return Err(DeliveryError::NameTaken(why));
         }
-        let wanted = self.manifest(entry);
+        let wanted = self.manifest(entry)?;
         let current = found.as_ref().filter(|found| is_current(found, &wanted));
         if current.is_none() {
             self.write(client, &wanted, found.as_ref()).await?;
         }
-        if secret.is_some_and(|secret| self.delivery.is_held_by(&secret)) {
+        if secret.is_some_and(|secret| self.delivery.is_held_by(&secret, &data)) {
             return Ok(());
         }
         let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
@@ -141,20 +143,18 @@ impl ExternalSecret<'_> {
         check_policy(client, POLICY, "manifests/openbao/policy.yaml", &self.collection(), &forbidden).await
     }
 
-    fn manifest(&self, entry: &Entry) -> Value {
+    fn manifest(&self, entry: &Entry) -> Result<Value, DeliveryError> {
         let delivery = self.delivery;
-        let mut data = Map::new();
-        for (key, value) in
-            delivery.data_with("{{ .password }}", r#"{{ .password | urlquery | replace "+" "%20" }}"#)
-        {
-            let is_template = matches!(key, "password" | "uri");
-            let value = if is_template { value } else { value.replace("{{", r#"{{ "{{" }}"#) };
-            data.insert(key.to_owned(), value.into());
-        }
-        json!({
+        let content = delivery.content()?.into_iter();
+        let data: Map<_, _> =
+            content.map(|(key, pieces)| (key.to_owned(), template(&pieces).into())).collect();
+        // The operator runs these as templates too. A label's value cannot hold a brace.
+        let annotations: Map<_, _> =
+            delivery.annotations().into_iter().map(|(key, value)| (key, literal(&value).into())).collect();
+        Ok(json!({
             "apiVersion": API_VERSION,
             "kind": "ExternalSecret",
-            "metadata": {"name": self.name, "labels": delivery.labels(), "ownerReferences": [delivery.owner()]},
+            "metadata": {"name": self.name, "labels": delivery.own_labels(), "ownerReferences": [delivery.owner()]},
             "spec": {
                 "secretStoreRef": {"kind": "ClusterSecretStore", "name": STORE},
                 // With the version, a new password changes the spec and is synced at once, and an ExternalSecret that outlives
@@ -169,12 +169,12 @@ impl ExternalSecret<'_> {
                     "deletionPolicy": "Retain",
                     "template": {
                         "type": TYPE,
-                        "metadata": {"labels": delivery.labels(), "annotations": delivery.annotations()},
+                        "metadata": {"labels": delivery.labels(), "annotations": annotations},
                         "data": data,
                     },
                 },
             },
-        })
+        }))
     }
 
     fn is_ours(&self, found: &Value) -> bool {
@@ -194,6 +194,21 @@ impl std::fmt::Display for ExternalSecret<'_> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(formatter, "ExternalSecret {}/{}", self.delivery.namespace, self.name)
     }
+}
+
+/// The Go template that the operator renders to this value.
+fn template(pieces: &[Piece]) -> String {
+    let parts = pieces.iter().map(|piece| match piece {
+        Piece::Text(text) => literal(text),
+        Piece::Password => "{{ .password }}".to_owned(),
+        Piece::EncodedPassword => r#"{{ .password | urlquery | replace "+" "%20" }}"#.to_owned(),
+    });
+    parts.collect()
+}
+
+/// The Go template that renders to `text`. Every brace is quoted, because a single one could join the next piece's.
+fn literal(text: &str) -> String {
+    text.replace('{', r#"{{ "{" }}"#)
 }
 
 fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
@@ -217,8 +232,9 @@ fn updated(found: &Value, wanted: &Value) -> Value {
 }
 
 fn is_current(found: &Value, wanted: &Value) -> bool {
-    let keys = "/spec/target/template/data";
-    contains(found, wanted) && found.pointer(keys) == wanted.pointer(keys)
+    let exact =
+        ["data", "metadata/labels", "metadata/annotations"].map(|map| format!("/spec/target/template/{map}"));
+    contains(found, wanted) && exact.iter().all(|map| found.pointer(map) == wanted.pointer(map))
 }
 
 /// Whether `found` has all that is `wanted`. It has more, because the API server fills in defaults.
@@ -232,5 +248,19 @@ fn contains(found: &Value, wanted: &Value) -> bool {
                 && found.iter().zip(wanted).all(|(found, wanted)| contains(found, wanted))
         }
         _ => found == wanted,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_never_becomes_an_action_of_the_template() {
+        let text = |text: &str| Piece::Text(text.to_owned());
+        assert_eq!(
+            template(&[text("{"), text("{ .a }} {"), Piece::Password]),
+            r#"{{ "{" }}{{ "{" }} .a }} {{ "{" }}{{ .password }}"#
+        );
     }
 }

@@ -4,6 +4,7 @@
 //! after [`check_guard`] has found that the API server restricts the controller to such Secrets. For a credential in OpenBao,
 //! the controller writes an [`ExternalSecret`].
 
+mod content;
 mod external;
 mod guard;
 mod secret;

@@ -1,18 +1,17 @@
-//! What the Secret that is delivered to a PostgreSQLTenant must hold, and what is to be done about the one that is there.
-//! No I/O.
-//!
-//! The keys are those of the Service Binding specification, so that frameworks bind without configuration, and `sslmode`,
-//! `hostaddr` and `ca.crt`, which libpq knows under the same names.
+//! The metadata of the Secret that is delivered to a PostgreSQLTenant, and what to do about the Secret that exists. No I/O.
 
-use serde_json::{Value, json};
-use zeroize::Zeroizing;
+use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use super::content::Data;
+use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::{Kind, names};
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::Credential;
 use crate::controller::database::credentials::metadata::Metadata;
 use crate::controller::database::provision::Endpoint;
-use crate::format::uri::escape;
 
 /// The type of the Secret.
 pub(super) const TYPE: &str = "servicebinding.io/postgresql";
@@ -38,6 +37,16 @@ pub struct Delivery<'a> {
     pub database: &'a str,
     /// The login.
     pub credential: &'a Credential,
+    /// The Tenant's `spec.delivery`.
+    pub spec: &'a DeliverySpec,
+}
+
+/// The names of the labels and annotations that came from `spec.delivery`. Those that others have set are never removed.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+struct DeliveredMetadata {
+    labels: Vec<String>,
+    annotations: Vec<String>,
 }
 
 /// What to do next about the Secret.
@@ -58,63 +67,72 @@ pub(super) enum Step {
 }
 
 impl Delivery<'_> {
-    /// Every key with its value.
-    pub(super) fn data(&self) -> Vec<(&'static str, Zeroizing<Vec<u8>>)> {
-        let password = self.credential.password.expose();
-        let data = self.data_with(password, &escape(password));
-        data.into_iter().map(|(key, value)| (key, Zeroizing::new(value.into_bytes()))).collect()
-    }
-
-    /// The same with these texts for the password, as it is and as it stands in a URI.
-    pub(super) fn data_with(&self, password: &str, escaped: &str) -> Vec<(&'static str, String)> {
-        let username = &self.credential.username;
-        let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;
-        let server =
-            format!("{host}:{port}/{}?sslmode={}", escape(self.database).as_str(), ssl_mode.as_str());
-        let uri = ["postgresql://", &escape(username), ":", escaped, "@", &server].concat();
-        let mut data = vec![
-            ("type", "postgresql".to_owned()),
-            ("provider", "covenant".to_owned()),
-            ("host", host.clone()),
-            ("port", port.to_string()),
-            ("database", self.database.to_owned()),
-            ("username", username.clone()),
-            ("password", password.to_owned()),
-            ("uri", uri),
-            ("jdbc-url", format!("jdbc:postgresql://{server}")),
-            ("sslmode", ssl_mode.as_str().to_owned()),
-            ("hostaddr", address.to_string()),
-        ];
-        data.extend(authorities.clone().map(|authorities| ("ca.crt", authorities)));
-        data
-    }
-
-    /// Whether a Secret has exactly these keys and values.
-    pub(super) fn is_held_by(&self, secret: &StoredSecret) -> bool {
-        let data = self.data();
+    /// Whether a Secret has exactly this data, and the labels and annotations.
+    pub(super) fn is_held_by(&self, secret: &StoredSecret, data: &Data<'_>) -> bool {
+        let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
         secret.keys().count() == data.len()
             && data.iter().all(|(key, value)| secret.value(key) == Some(value.as_slice()))
+            && self.spec.labels.iter().all(|(key, value)| metadata.labels.get(key) == Some(value))
+            && self
+                .spec
+                .annotations
+                .iter()
+                .all(|(key, value)| metadata.annotation(key).as_ref() == Some(value))
     }
 
-    /// The metadata, which keeps the owners that others have added to `found`.
+    /// The metadata to create the Secret with, or to merge into `found`. Owners that others have added stay.
     pub(super) fn metadata(&self, found: Option<&StoredSecret>) -> Value {
-        let mut owners =
-            found.and_then(StoredSecret::metadata::<Metadata<'_>>).unwrap_or_default().owner_references;
+        let found = found.and_then(StoredSecret::metadata::<Metadata<'_>>).unwrap_or_default();
+        let mut before = DeliveredMetadata::default();
+        if let Some(record) = found.annotation(names::DELIVERED_METADATA_ANNOTATION) {
+            before = serde_json::from_str(&record).unwrap_or_default();
+            before.annotations.push(names::DELIVERED_METADATA_ANNOTATION.to_owned());
+        }
+        let mut annotations = self.annotations();
+        annotations
+            .extend(self.record().map(|record| (names::DELIVERED_METADATA_ANNOTATION.to_owned(), record)));
+        // In a merge patch, null removes an entry.
+        let patch = |before: Vec<String>, wanted: BTreeMap<String, String>| -> Map<String, Value> {
+            let removed = before.into_iter().map(|key| (key, Value::Null));
+            removed.chain(wanted.into_iter().map(|(key, value)| (key, value.into()))).collect()
+        };
+        let mut owners = found.owner_references;
         owners.retain(|owner| owner["uid"] != self.tenant_uid);
         owners.push(self.owner());
-        json!({"labels": self.labels(), "annotations": self.annotations(), "ownerReferences": owners})
-    }
-
-    pub(super) fn labels(&self) -> Value {
         json!({
-            names::MANAGED_BY_LABEL: names::MANAGED_BY,
-            names::TENANT_UID_LABEL: self.tenant_uid,
-            names::DATABASE_UID_LABEL: self.database_uid,
+            "labels": patch(before.labels, self.labels()),
+            "annotations": patch(before.annotations, annotations),
+            "ownerReferences": owners,
         })
     }
 
-    pub(super) fn annotations(&self) -> Value {
-        json!({names::ROTATED_AT_ANNOTATION: self.credential.changed_at.to_string()})
+    /// The [`DeliveredMetadata`] as JSON; none if `spec.delivery` has no labels and annotations.
+    fn record(&self) -> Option<String> {
+        let DeliverySpec { labels, annotations, .. } = self.spec;
+        let record = DeliveredMetadata {
+            labels: labels.keys().cloned().collect(),
+            annotations: annotations.keys().cloned().collect(),
+        };
+        (!labels.is_empty() || !annotations.is_empty()).then(|| json!(record).to_string())
+    }
+
+    /// The labels by which Covenant finds what it has delivered.
+    pub(super) fn own_labels(&self) -> BTreeMap<String, String> {
+        let labels = [
+            (names::MANAGED_BY_LABEL, names::MANAGED_BY),
+            (names::TENANT_UID_LABEL, self.tenant_uid),
+            (names::DATABASE_UID_LABEL, self.database_uid),
+        ];
+        labels.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+    }
+
+    pub(super) fn labels(&self) -> BTreeMap<String, String> {
+        self.spec.labels.clone().into_iter().chain(self.own_labels()).collect()
+    }
+
+    pub(super) fn annotations(&self) -> BTreeMap<String, String> {
+        let own = (names::ROTATED_AT_ANNOTATION.to_owned(), self.credential.changed_at.to_string());
+        self.spec.annotations.clone().into_iter().chain([own]).collect()
     }
 
     /// The Tenant is not the Secret's controller: others refuse to fill a Secret that has one.
@@ -134,7 +152,7 @@ impl Delivery<'_> {
     }
 
     /// What to do about the Secret that was found under the name.
-    pub(super) fn step(&self, found: Option<&StoredSecret>) -> Step {
+    pub(super) fn step(&self, found: Option<&StoredSecret>, data: &Data<'_>) -> Step {
         let Some(found) = found else { return Step::Create };
         let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
         let label = |name| metadata.labels.get(name).map(String::as_str);
@@ -152,7 +170,8 @@ impl Delivery<'_> {
             && metadata.annotation(names::ROTATED_AT_ANNOTATION)
                 == Some(self.credential.changed_at.to_string())
             && metadata.owner_references.contains(&self.owner())
-            && self.is_held_by(found);
+            && metadata.annotation(names::DELIVERED_METADATA_ANNOTATION) == self.record()
+            && self.is_held_by(found, data);
         match (is_same, found.immutable) {
             (true, false) => Step::Keep,
             (false, false) => Step::Change,
@@ -183,141 +202,4 @@ pub(super) fn is_owned(secret: &StoredSecret, uid: &str) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-    use std::sync::LazyLock;
-
-    use base64::Engine as _;
-    use base64::engine::general_purpose::STANDARD;
-
-    use super::*;
-    use crate::api::postgresql_instance::effective::SslMode;
-    use crate::controller::database::credentials::Password;
-
-    static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
-        host: "main.db.example.com".to_owned(),
-        address: "2001:db8::1".parse().unwrap(),
-        port: 5433,
-        ssl_mode: SslMode::VerifyFull,
-        authorities: None,
-    });
-
-    fn credential(password: &str) -> Credential {
-        Credential {
-            username: "shop@eu".into(),
-            password: Password::new(password.into()),
-            next: None,
-            rotation: None,
-            evidence: None,
-            changed_at: "2026-12-24T18:00:00Z".parse().unwrap(),
-        }
-    }
-
-    fn delivery(credential: &Credential) -> Delivery<'_> {
-        Delivery {
-            namespace: "shop",
-            tenant: "orders",
-            tenant_uid: "t-uid",
-            former_tenant_uid: None,
-            secret: "main-orders-postgresql",
-            database_uid: "d-uid",
-            endpoint: &ENDPOINT,
-            database: "shop/1",
-            credential,
-        }
-    }
-
-    /// The Secret as the API server gives it back, with a manual change.
-    fn stored(delivery: &Delivery<'_>, change: impl FnOnce(&mut Value)) -> StoredSecret {
-        let data: BTreeMap<_, _> =
-            delivery.data().into_iter().map(|(key, value)| (key, STANDARD.encode(&value))).collect();
-        let mut secret = json!({"metadata": delivery.metadata(None), "type": TYPE, "data": data});
-        secret["metadata"]["uid"] = json!("s-uid");
-        secret["metadata"]["resourceVersion"] = json!("1");
-        change(&mut secret);
-        StoredSecret::of_json(secret.to_string().as_bytes(), delivery.namespace, delivery.secret).unwrap()
-    }
-
-    #[test]
-    fn the_keys_are_those_of_the_specification_and_every_part_is_escaped() {
-        let credential = credential("p:w/d?");
-        let endpoint = Endpoint { authorities: Some("PEM".to_owned()), ..ENDPOINT.clone() };
-        let data = Delivery { endpoint: &endpoint, ..delivery(&credential) }.data();
-        let data: Vec<_> =
-            data.iter().map(|(key, value)| (*key, std::str::from_utf8(value).unwrap())).collect();
-        assert_eq!(
-            data,
-            [
-                ("type", "postgresql"),
-                ("provider", "covenant"),
-                ("host", "main.db.example.com"),
-                ("port", "5433"),
-                ("database", "shop/1"),
-                ("username", "shop@eu"),
-                ("password", "p:w/d?"),
-                (
-                    "uri",
-                    "postgresql://shop%40eu:p%3Aw%2Fd%3F@main.db.example.com:5433/shop%2F1?sslmode=verify-full"
-                ),
-                ("jdbc-url", "jdbc:postgresql://main.db.example.com:5433/shop%2F1?sslmode=verify-full"),
-                ("sslmode", "verify-full"),
-                ("hostaddr", "2001:db8::1"),
-                ("ca.crt", "PEM"),
-            ]
-        );
-    }
-
-    #[test]
-    fn manual_changes_are_reverted() {
-        let credential = credential("one");
-        let delivery = delivery(&credential);
-        let step = |change: fn(&mut Value)| delivery.step(Some(&stored(&delivery, change)));
-        assert_eq!(step(|_| ()), Step::Keep);
-        assert_eq!(step(|secret| secret["metadata"]["labels"]["team"] = json!("shop")), Step::Keep);
-        assert_eq!(step(|secret| secret["data"]["password"] = json!("eA==")), Step::Change);
-        assert_eq!(step(|secret| secret["data"]["more"] = json!("")), Step::Change);
-        assert_eq!(step(|secret| drop(secret["data"].as_object_mut().unwrap().remove("uri"))), Step::Change);
-        assert_eq!(step(|secret| secret["metadata"]["annotations"] = json!({})), Step::Change);
-        assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), Step::Change);
-        assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), Step::Change);
-        assert_eq!(step(|secret| secret["immutable"] = json!(true)), Step::Renew);
-        let going =
-            |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
-        assert_eq!(step(going), Step::Wait);
-        assert_eq!(delivery.step(None), Step::Create);
-    }
-
-    #[test]
-    fn a_foreign_secret_is_not_changed() {
-        let credential = credential("one");
-        let delivery = delivery(&credential);
-        let why = |change: fn(&mut Value)| match delivery.step(Some(&stored(&delivery, change))) {
-            Step::Leave(why) => why,
-            other => panic!("{other:?}"),
-        };
-        assert!(
-            why(|secret| secret["metadata"] = json!({"uid": "u", "resourceVersion": "1"}))
-                .contains("not made by")
-        );
-        assert!(
-            why(|secret| secret["type"] = json!("Opaque"))
-                .contains("kubectl delete secret main-orders-postgresql")
-        );
-        let other = |secret: &mut Value| {
-            secret["metadata"]["ownerReferences"] = json!([]);
-            secret["metadata"]["labels"][names::TENANT_UID_LABEL] = json!("another");
-        };
-        assert!(why(other).contains("another PostgreSQLTenant"));
-    }
-
-    #[test]
-    fn owners_of_others_stay() {
-        let credential = credential("one");
-        let delivery = delivery(&credential);
-        let other = json!({"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": "x"});
-        let found = stored(&delivery, |secret| {
-            secret["metadata"]["ownerReferences"].as_array_mut().unwrap().push(other.clone());
-        });
-        assert_eq!(delivery.metadata(Some(&found))["ownerReferences"], json!([other, delivery.owner()]));
-    }
-}
+mod tests;

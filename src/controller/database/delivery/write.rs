@@ -3,6 +3,7 @@
 
 use kube::Client;
 
+use super::content::Data;
 use super::secret::{Delivery, Step, TYPE};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
@@ -35,23 +36,24 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
 /// The same, and returns whether the Secret had to be written.
 pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<bool, DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
+    let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
-    let written = match (delivery.step(found.as_ref()), &found) {
+    let written = match (delivery.step(found.as_ref(), &data), &found) {
         (Step::Keep, _) => return Ok(false),
         (Step::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (Step::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it holds that up");
             return Err(DeliveryError::Unavailable(text));
         }
-        (Step::Change, Some(found)) => change(client, delivery, found).await,
+        (Step::Change, Some(found)) => change(client, delivery, &data, found).await,
         (Step::Renew, Some(found)) => match delete(client, delivery, found).await {
-            Ok(()) => create(client, delivery).await,
+            Ok(()) => create(client, delivery, &data).await,
             Err(refusal) => Err(refusal),
         },
-        (Step::Create | Step::Change | Step::Renew, _) => create(client, delivery).await,
+        (Step::Create | Step::Change | Step::Renew, _) => create(client, delivery, &data).await,
     };
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
-    if delivery.step(Some(&stored)) == Step::Keep {
+    if delivery.step(Some(&stored), &data) == Step::Keep {
         return Ok(true);
     }
     Err(DeliveryError::Refused(format!(
@@ -76,8 +78,11 @@ pub(super) async fn read_secret(
     }
 }
 
-async fn create(client: &Client, delivery: &Delivery<'_>) -> Result<StoredSecret, RequestError> {
-    let data = delivery.data();
+async fn create(
+    client: &Client,
+    delivery: &Delivery<'_>,
+    data: &Data<'_>,
+) -> Result<StoredSecret, RequestError> {
     let data: Vec<_> = data.iter().map(|(key, value)| (*key, Some(value.as_slice()))).collect();
     let place = (delivery.namespace, delivery.secret);
     stored_secret::create(client, place, delivery.metadata(None), TYPE, &data).await
@@ -86,9 +91,9 @@ async fn create(client: &Client, delivery: &Delivery<'_>) -> Result<StoredSecret
 async fn change(
     client: &Client,
     delivery: &Delivery<'_>,
+    data: &Data<'_>,
     found: &StoredSecret,
 ) -> Result<StoredSecret, RequestError> {
-    let data = delivery.data();
     let superfluous = found.keys().filter(|key| data.iter().all(|(wanted, _)| wanted != key));
     let mut changes: Vec<_> = superfluous.map(|key| (key, None)).collect();
     changes.extend(data.iter().map(|(key, value)| (*key, Some(value.as_slice()))));

@@ -1,52 +1,204 @@
-//! Checks the certificate of a server. The authority is checked once, then the host and the address on the same certificate.
+//! Verifies the certificate of a server as libpq does, and explains a refusal with the fix that fits it.
 
 use std::io;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use rustls::{CertificateError, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme};
+use x509_parser::prelude::{X509Certificate, X509Version};
 
+use super::x509::{self, Names};
 use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::provision::Endpoint;
 
-/// Checks as much of a certificate as the mode asks for. A server must prove that it has the key in every mode.
+/// Where the CAs come from, as messages name it.
+const CA_FILE: &str = "ca.crt of the administrator's Secret";
+
+/// Verifies as much of a certificate as the mode asks for. In every mode the server must show that it has the key.
 #[derive(Debug)]
 pub struct ServerVerifier {
-    mode: SslMode<'static>,
-    address: IpAddr,
-    roots: RootCertStore,
-    provider: Arc<CryptoProvider>,
+    endpoint: Endpoint,
+    /// The endpoint's own CAs. If there are none, the public CAs are trusted.
+    cas: Vec<CertificateDer<'static>>,
+    algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl ServerVerifier {
-    /// Reads the trusted authorities of the endpoint.
-    pub fn new(endpoint: &Endpoint, provider: &Arc<CryptoProvider>) -> Result<Self, PgError> {
-        let mut roots = RootCertStore::empty();
-        match &endpoint.authorities {
-            None => roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned()),
-            Some(pem) => {
-                for certificate in CertificateDer::pem_slice_iter(pem.as_bytes()) {
-                    let certificate = certificate.map_err(|error| unreadable(&error.to_string()))?;
-                    roots.add(certificate).map_err(|error| unreadable(&error.to_string()))?;
-                }
-                if roots.is_empty() {
-                    return Err(unreadable("no certificate in PEM is in them"));
-                }
+    /// Reads the CAs of the endpoint.
+    pub fn new(endpoint: &Endpoint, algorithms: WebPkiSupportedAlgorithms) -> Result<Self, PgError> {
+        let mut cas = Vec::new();
+        if let Some(pem) = &endpoint.authorities {
+            cas =
+                CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>().unwrap_or_default();
+            if cas.is_empty() || cas.iter().any(|ca| x509::parse(ca).is_none()) {
+                return Err(refused(&format!(
+                    "{CA_FILE} cannot be read: it must hold certificates in PEM, each from its BEGIN CERTIFICATE line to its \
+                     END CERTIFICATE line"
+                )));
             }
         }
-        Ok(Self { mode: endpoint.ssl_mode, address: endpoint.address, roots, provider: Arc::clone(provider) })
+        Ok(Self { endpoint: endpoint.clone(), cas, algorithms })
+    }
+
+    /// When the last of the endpoint's CAs that issued one of these certificates expires, in seconds since 1970. None if the
+    /// mode uses no CA.
+    pub fn ca_expiry(&self, presented: &[CertificateDer<'_>]) -> Option<i64> {
+        if self.endpoint.ssl_mode == SslMode::Require {
+            return None;
+        }
+        let presented: Vec<_> = presented.iter().filter_map(|der| x509::parse(der)).collect();
+        let cas = self.cas.iter().filter_map(|der| x509::parse(der));
+        let issuers = cas.filter(|ca| presented.iter().any(|issued| x509::names_issuer(issued, ca)));
+        issuers.map(|ca| ca.validity().not_after.timestamp()).max()
+    }
+
+    fn verify(
+        &self,
+        leaf: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), PgError> {
+        let certificate = x509::parse(leaf)
+            .ok_or_else(|| refused("the server's certificate is not valid X.509: issue a new one"))?;
+        let seconds = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+        if !x509::is_current(&certificate, seconds) {
+            return Err(refused(
+                "the server's certificate has expired or is not valid yet: renew it and reload the server, or correct the clock",
+            ));
+        }
+        // webpki ignores the dates of a trust anchor. OpenSSL does not, so applications would fail where Covenant succeeds.
+        let is_current =
+            |ca: &&CertificateDer<'_>| x509::parse(ca).is_some_and(|ca| x509::is_current(&ca, seconds));
+        let cas: Vec<_> = self.cas.iter().filter(is_current).collect();
+        let names = Names::of(&certificate);
+        let is_full = self.endpoint.ssl_mode != SslMode::VerifyCa;
+
+        let is_listed = cas.iter().any(|ca| ca.as_ref() == leaf.as_ref());
+        if !is_listed {
+            let is_version_1 = certificate.version() == X509Version::V1;
+            if !is_version_1 {
+                self.verify_with_webpki(leaf, chain, &cas, now)
+                    .map_err(|error| self.explain(&error, &certificate, chain, seconds))?;
+            }
+            // webpki does not read version 1, and does not apply a CA's name constraints to a common name.
+            if (is_version_1 || (is_full && names.uses_common_name(&self.endpoint.host)))
+                && !x509::has_unconstrained_path(&certificate, chain, &cas, seconds, self.algorithms.all)
+            {
+                return Err(self.untrusted(&certificate, chain, seconds));
+            }
+        }
+        if is_full { self.verify_names(&names) } else { Ok(()) }
+    }
+
+    fn verify_with_webpki(
+        &self,
+        leaf: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        cas: &[&CertificateDer<'static>],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let mut roots = RootCertStore::empty();
+        if self.cas.is_empty() {
+            roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+        }
+        roots.add_parsable_certificates(cas.iter().map(|&ca| ca.clone()));
+        let leaf = ParsedCertificate::try_from(leaf)?;
+        verify_server_cert_signed_by_trust_anchor(&leaf, &roots, chain, now, self.algorithms.all)
+    }
+
+    fn verify_names(&self, names: &Names) -> Result<(), PgError> {
+        let host = &self.endpoint.host;
+        if !names.covers_host(host) {
+            return Err(refused(&format!(
+                "the server's certificate does not cover {host}, only {names}: use one of these as spec.endpoint.host, or set \
+                 spec.endpoint.sslMode to verify-ca if the CA signs for this server alone"
+            )));
+        }
+        match self.endpoint.address {
+            Some(address) if !names.covers_address(address) => Err(refused(&format!(
+                "the server's certificate does not cover {address}, only {names}: remove spec.endpoint.hostaddr and set \
+                 spec.endpoint.addressPolicy to Resolve, or add the address to the certificate"
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    fn explain(
+        &self,
+        error: &Error,
+        leaf: &X509Certificate<'_>,
+        chain: &[CertificateDer<'_>],
+        now: i64,
+    ) -> PgError {
+        use CertificateError as Cause;
+        let Error::InvalidCertificate(cause) = error else { return self.untrusted(leaf, chain, now) };
+        refused(match cause {
+            _ if x509::names_issuer(leaf, leaf) => return self.untrusted(leaf, chain, now),
+            Cause::UnknownIssuer | Cause::BadSignature => return self.untrusted(leaf, chain, now),
+            Cause::Expired
+            | Cause::ExpiredContext { .. }
+            | Cause::NotValidYet
+            | Cause::NotValidYetContext { .. } => {
+                "an intermediate certificate that the server sends has expired or is not valid yet: replace it in the server's \
+                 ssl_cert_file"
+            }
+            Cause::InvalidPurpose | Cause::InvalidPurposeContext { .. } => {
+                "the server's certificate is not meant for a server: issue one with the extended key usage serverAuth"
+            }
+            Cause::UnsupportedSignatureAlgorithmContext { .. }
+            | Cause::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
+                "the server's certificate has a signature that is not supported, such as SHA-1: issue one with SHA-256"
+            }
+            _ if leaf.is_ca() => {
+                "the server's certificate is that of a CA: issue one with basicConstraints=CA:FALSE, or add it to ca.crt of the \
+                 administrator's Secret"
+            }
+            _ => {
+                "the server's certificate breaks a constraint of its CA or has an unsupported extension: `openssl verify -CAfile \
+                 ca.crt server.crt` shows which; issue a new one"
+            }
+        })
+    }
+
+    /// No trusted CA signed the certificate.
+    fn untrusted(&self, leaf: &X509Certificate<'_>, chain: &[CertificateDer<'_>], now: i64) -> PgError {
+        let intermediates: Vec<_> = chain.iter().filter_map(|der| x509::parse(der)).collect();
+        let is_issuer = |ca: &X509Certificate<'_>| {
+            x509::names_issuer(leaf, ca) || intermediates.iter().any(|issued| x509::names_issuer(issued, ca))
+        };
+        let issuers: Vec<_> = self.cas.iter().filter_map(|der| x509::parse(der)).filter(is_issuer).collect();
+        let issuer = leaf.issuer();
+        refused(&if !issuers.is_empty() && !issuers.iter().any(|ca| x509::is_current(ca, now)) {
+            format!(
+                "the CA of the server's certificate has expired or is not valid yet: put the current one into {CA_FILE}"
+            )
+        } else if x509::names_issuer(leaf, leaf) {
+            format!(
+                "the server's certificate is self-signed and not trusted: put that certificate into {CA_FILE}"
+            )
+        } else {
+            format!(
+                "the server's certificate was not signed by a trusted CA: put the certificate of its issuer ({issuer}) into \
+                 {CA_FILE}"
+            )
+        })
     }
 }
 
-fn unreadable(why: &str) -> PgError {
-    PgError::new(PgErrorKind::Certificate, &format!("the trusted authorities cannot be read: {why}"))
+fn refused(message: &str) -> PgError {
+    PgError::new(PgErrorKind::Certificate, message)
+}
+
+/// The key of a certificate of any X.509 version; the helpers of rustls read only version 3.
+fn public_key<'a>(certificate: &'a CertificateDer<'_>) -> Result<SubjectPublicKeyInfoDer<'a>, Error> {
+    let parsed = x509::parse(certificate).ok_or(CertificateError::BadEncoding)?;
+    Ok(parsed.tbs_certificate.subject_pki.raw.into())
 }
 
 impl ServerCertVerifier for ServerVerifier {
@@ -54,18 +206,13 @@ impl ServerCertVerifier for ServerVerifier {
         &self,
         leaf: &CertificateDer<'_>,
         chain: &[CertificateDer<'_>],
-        host: &ServerName<'_>,
+        _host: &ServerName<'_>,
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        if self.mode != SslMode::Require {
-            let certificate = ParsedCertificate::try_from(leaf)?;
-            let algorithms = self.provider.signature_verification_algorithms.all;
-            verify_server_cert_signed_by_trust_anchor(&certificate, &self.roots, chain, now, algorithms)?;
-            if self.mode != SslMode::VerifyCa {
-                verify_server_name(&certificate, host)?;
-                verify_server_name(&certificate, &self.address.to_canonical().into())?;
-            }
+        if self.endpoint.ssl_mode != SslMode::Require {
+            self.verify(leaf, chain, now)
+                .map_err(|error| CertificateError::Other(OtherError(Arc::new(error))))?;
         }
         Ok(ServerCertVerified::assertion())
     }
@@ -76,12 +223,12 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(
-            message,
-            certificate,
-            signature,
-            &self.provider.signature_verification_algorithms,
-        )
+        let scheme = self.algorithms.mapping.iter().find(|(scheme, _)| *scheme == signature.scheme);
+        let algorithms = scheme.map(|(_, algorithms)| *algorithms).unwrap_or_default();
+        if x509::is_signed(&public_key(certificate)?, message, signature.signature(), algorithms) {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        Err(CertificateError::BadSignature.into())
     }
 
     fn verify_tls13_signature(
@@ -90,44 +237,32 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(
-            message,
-            certificate,
-            signature,
-            &self.provider.signature_verification_algorithms,
-        )
+        verify_tls13_signature_with_raw_key(message, &public_key(certificate)?, signature, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
+        self.algorithms.supported_schemes()
     }
 }
 
-/// The names in a certificate, which rustls gives as `DnsName("db.example.com")` and `IpAddress(192.0.2.1)`.
-fn plain(presented: &[String]) -> String {
-    let names = presented.iter().filter_map(|name| name.split(['(', ')']).nth(1));
-    let names: Vec<_> = names.map(|name| name.trim_matches('"')).collect();
-    if names.is_empty() { "an empty list of names".to_owned() } else { names.join(", ") }
-}
-
-/// Why a TLS handshake failed, in words that do not change from try to try.
-pub fn refusal(error: &io::Error) -> PgError {
+/// Why a TLS handshake failed. The text is the same at each attempt.
+pub fn handshake_error(error: &io::Error) -> PgError {
     let Some(tls) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
         return PgError::broken(PgErrorKind::Unreachable, error);
     };
-    let Error::InvalidCertificate(why) = tls else {
-        return PgError::new(PgErrorKind::NoTls, &format!("the TLS handshake failed: {tls}"));
-    };
-    let why = match why {
-        CertificateError::UnknownIssuer => "was not signed by a trusted authority".to_owned(),
-        CertificateError::Expired | CertificateError::ExpiredContext { .. } => "has expired".to_owned(),
-        CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-            "is not valid yet".to_owned()
+    if let Error::InvalidCertificate(CertificateError::Other(OtherError(cause))) = tls
+        && let Some(explained) = cause.downcast_ref::<PgError>()
+    {
+        return explained.clone();
+    }
+    refused(match tls {
+        Error::InvalidCertificate(_) => {
+            "the key of the server's certificate cannot be verified: issue a certificate with an RSA key of at least 2048 bits, \
+             or with an ECDSA or Ed25519 key"
         }
-        CertificateError::NotValidForNameContext { expected, presented } => {
-            format!("does not cover {}, only {}", expected.to_str(), plain(presented))
+        _ => {
+            "the TLS handshake failed: the server must offer TLS 1.2 or 1.3 with ECDHE and AES-GCM or ChaCha20; check its \
+             ssl_max_protocol_version and ssl_ciphers, and its log"
         }
-        other => format!("is refused: {other}"),
-    };
-    PgError::new(PgErrorKind::Certificate, &format!("the server's certificate {why}"))
+    })
 }

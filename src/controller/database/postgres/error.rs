@@ -13,11 +13,15 @@ const LONGEST_MESSAGE: usize = 1024;
 pub enum PgErrorKind {
     /// No connection to the address and port, or the server closed it before the login was done.
     Unreachable,
+    /// The host name has no address.
+    Unresolved,
+    /// A connection pooler answers instead of the server.
+    Pooler,
     /// No answer in time. The statement was cancelled, and the session is closed.
     TimedOut,
-    /// TLS is wanted, and the server does not offer it, or no version of it that we speak.
+    /// TLS is required, and the server does not offer it.
     NoTls,
-    /// The server's certificate is not trusted, or the trusted authorities cannot be read.
+    /// The TLS handshake failed, or the CAs cannot be read. The message includes the fix.
     Certificate,
     /// The server asks for the password in clear text, or for none at all. A login there would not verify the password.
     ClearPassword,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use jiff::Timestamp;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, GenericClient, Row};
 
@@ -33,6 +34,9 @@ impl Session {
                 may_create_databases: server.try_get(6)?,
                 may_create_roles: server.try_get(7)?,
                 inherits: server.try_get(8)?,
+                default_encoding: server.try_get(9)?,
+                is_behind_pooler: server.try_get(10)?,
+                ca_expiry: self.ca_expiry.and_then(|seconds| Timestamp::from_second(seconds).ok()),
                 extensions: extensions.iter().map(available_extension).collect::<Result<_, _>>()?,
                 databases: databases.iter().map(listed_database).collect::<Result<_, _>>()?,
                 roles: roles.iter().map(marked_role).collect::<Result<_, _>>()?,
@@ -111,7 +115,12 @@ fn listed_database(row: &Row) -> Result<(String, i64), tokio_postgres::Error> {
 }
 
 fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {
-    Ok(MarkedRole { name: row.try_get(0)?, comment: row.try_get(1)?, is_manageable: row.try_get(2)? })
+    Ok(MarkedRole {
+        name: row.try_get(0)?,
+        comment: row.try_get(1)?,
+        is_manageable: row.try_get(2)?,
+        lacks_admin_option: row.try_get(3)?,
+    })
 }
 
 fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {
@@ -122,6 +131,7 @@ fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {
         can_login: row.try_get(2)?,
         is_expired: row.try_get(3)?,
         is_privileged: row.try_get(4)?,
+        connection_limit: row.try_get(12)?,
     }))
 }
 

@@ -9,18 +9,19 @@ use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::provision::{FoundDatabase, FoundRole, drop_name, marker};
+use crate::controller::database::provision::{FoundDatabase, FoundRole, Locale, drop_name, marker};
 
 impl Session {
     /// Makes a role that may log in, and writes the marker as its comment. The server gets a verifier in place of the password.
     pub async fn create_role(&self, role: &str, password: &str, marker: &str) -> Result<(), PgError> {
-        let sql = statements::create_role(role, &scram_sha_256(password.as_bytes()), marker);
+        let membership = self.membership(role).await?;
+        let sql = statements::create_role(role, &scram_sha_256(password.as_bytes()), marker, &membership);
         self.run(SHORT, &format!("cannot create role \"{role}\""), &sql).await
     }
 
     /// Makes a database that takes no connections until [`Self::open_database`].
-    pub async fn create_database(&self, database: &str, role: &str) -> Result<(), PgError> {
-        let sql = statements::create_database(database, role);
+    pub async fn create_database(&self, database: &str, role: &str, locale: &Locale) -> Result<(), PgError> {
+        let sql = statements::create_database(database, role, locale);
         self.run(LONG, &format!("cannot create database \"{database}\""), &sql).await
     }
 

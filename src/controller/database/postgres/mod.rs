@@ -9,8 +9,10 @@ mod error;
 mod inspect;
 mod manage;
 mod session;
+mod settings;
 mod statements;
 mod stream;
+mod x509;
 
 pub use error::{PgError, PgErrorKind};
 pub use session::Session;

@@ -1,5 +1,6 @@
 //! One login to a server. Every statement has a time limit, and one that is given up is cancelled on the server.
 
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -21,6 +22,9 @@ pub(super) const SHORT: Duration = Duration::from_secs(10);
 /// How long a statement may take that copies or deletes files.
 pub(super) const LONG: Duration = Duration::from_mins(2);
 
+/// How PgBouncer and RDS Proxy refuse the options that each session starts with.
+const POOLER_REPLIES: [&str; 2] = ["unsupported startup parameter", "RDS Proxy"];
+
 /// A connection that is logged in. It ends when it is dropped.
 ///
 /// Callers may share it: their statements run one after another.
@@ -29,7 +33,11 @@ pub struct Session {
     pub(super) client: Mutex<Client>,
     /// The server's system identifier, once it was asked for.
     pub(super) server: OnceCell<String>,
+    /// When the CA that the server was verified with expires, in seconds since 1970.
+    pub(super) ca_expiry: Option<i64>,
     endpoint: Endpoint,
+    /// A cancel request must reach this server, even if the name resolves to another one by then.
+    peer: SocketAddr,
     cancel: CancelToken,
     connection: JoinHandle<()>,
     /// Whether a statement was given up.
@@ -56,10 +64,13 @@ impl Session {
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;
+        let (peer, ca_expiry) = (stream.peer, stream.ca_expiry);
         let (client, connection) = config.connect_raw(stream, Connected).await.map_err(|error| {
             let error = PgError::from(error);
             if error.kind == PgErrorKind::Closed {
                 PgError { kind: PgErrorKind::Unreachable, ..error }
+            } else if POOLER_REPLIES.iter().any(|reply| error.message.contains(reply)) {
+                PgError { kind: PgErrorKind::Pooler, ..error }
             } else {
                 error
             }
@@ -70,7 +81,9 @@ impl Session {
         Ok(Self {
             client: Mutex::new(client),
             server: OnceCell::new(),
+            ca_expiry,
             endpoint: endpoint.clone(),
+            peer,
             cancel,
             connection,
             is_abandoned: AtomicBool::new(false),
@@ -135,8 +148,9 @@ impl Drop for InFlight<'_> {
         // A server does not notice the end of the connection before the statement is done.
         if let Ok(runtime) = Handle::try_current() {
             let (endpoint, cancel) = (self.session.endpoint.clone(), self.session.cancel.clone());
+            let peer = self.session.peer;
             runtime.spawn(timeout(SHORT, async move {
-                if let Ok(stream) = Stream::connect(&endpoint).await {
+                if let Ok(stream) = Stream::connect_to(&endpoint, peer).await {
                     drop(cancel.cancel_query_raw(stream, Connected).await);
                 }
             }));

@@ -4,7 +4,7 @@
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
-use crate::controller::database::provision::drop_name;
+use crate::controller::database::provision::{Locale, drop_name};
 
 /// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
 /// time limit is for a statement that can no longer be cancelled.
@@ -17,7 +17,9 @@ pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_cont
 pub const SERVER: &str = "
 SELECT current_setting('server_version'), current_setting('server_version_num')::int4,
        pg_is_in_recovery(), current_setting('transaction_read_only')::bool,
-       rolname::text, rolsuper, rolcreatedb, rolcreaterole, rolinherit
+       rolname::text, rolsuper, rolcreatedb, rolcreaterole, rolinherit,
+       (SELECT pg_encoding_to_char(encoding)::text FROM pg_database WHERE datname = 'template1'),
+       current_setting('search_path') <> 'pg_catalog'
   FROM pg_roles WHERE rolname = current_user";
 
 /// The extensions that the server has on offer, as many as the status of an Instance holds.
@@ -34,11 +36,12 @@ pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 pub const DATABASES: &str = "SELECT datname::text, oid::int8 FROM pg_database";
 
 /// The roles whose comment starts with `$1`, and whether the connected role may manage them. From PostgreSQL 16 on, that
-/// takes the ADMIN OPTION.
+/// takes the ADMIN OPTION. The last column says whether it is a member without that option.
 pub const MARKED_ROLES: &str = "
 SELECT rolname::text, comment,
        pg_has_role(oid, 'USAGE') AND (current_setting('server_version_num')::int4 < 160000
-                                      OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION'))
+                                      OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION')),
+       pg_has_role(oid, 'USAGE') AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')
   FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
@@ -48,7 +51,8 @@ pub const FIND: &str = "
 SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
        d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
-       coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2
+       coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2,
+       nullif(r.rolconnlimit, -1)
   FROM (VALUES (1, $1, $2), (2, $3, $3)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
@@ -67,21 +71,72 @@ pub const CONNECTED_ROLES: &str = "
 SELECT DISTINCT quote_ident(usename) FROM pg_stat_activity
  WHERE datname = $1 AND usename IS NOT NULL AND pid <> pg_backend_pid() ORDER BY 1";
 
-/// Makes a role that may log in, with its marker, and lets the connected role act for it: it could not give it a database
-/// otherwise.
-pub fn create_role(role: &str, verifier: &str, marker: &str) -> String {
+/// The connected role, and whether it needs to be granted the ADMIN OPTION: from PostgreSQL 16 on, it has that option on the
+/// roles that it creates, and the server refuses to grant it again.
+pub const GRANTEE: &str = "SELECT current_user::text, current_setting('server_version_num')::int4 < 160000";
+
+/// Whether the role `$1` can create a table in a schema of the default `search_path`.
+pub const CAN_CREATE_TABLES: &str = "
+SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname IN ('public', $1)
+                  AND has_schema_privilege($1::name, oid, 'USAGE') AND has_schema_privilege($1::name, oid, 'CREATE'))";
+
+/// Creates a login role with its marker. `membership` comes from [`grant_role`].
+pub fn create_role(role: &str, verifier: &str, marker: &str, membership: &str) -> String {
     let role = name(role);
     format!(
-        "CREATE ROLE {role} LOGIN PASSWORD {}; COMMENT ON ROLE {role} IS {}; GRANT {role} TO CURRENT_USER",
+        "CREATE ROLE {role} LOGIN PASSWORD {}; COMMENT ON ROLE {role} IS {}; {membership}",
         text(verifier),
         text(marker)
     )
 }
 
-/// Makes a database that takes no connections yet. It runs alone, and uses the template that the server's administrator has
-/// prepared.
-pub fn create_database(database: &str, role: &str) -> String {
-    format!("CREATE DATABASE {} OWNER {} ALLOW_CONNECTIONS false", name(database), name(role))
+/// Makes the administrator a member of a role, which it must be to give the role a database. The grantee is named because
+/// `CURRENT_USER` crashes servers with supautils up to 3.2.2. The ADMIN OPTION keeps the role manageable after `pg_upgrade`.
+pub fn grant_role(role: &str, grantee: &str, with_admin_option: bool) -> String {
+    let option = if with_admin_option { " WITH ADMIN OPTION" } else { "" };
+    format!("GRANT {} TO {}{option}", name(role), name(grantee))
+}
+
+/// Creates a database that accepts no connections yet. It cannot run in a transaction.
+pub fn create_database(database: &str, role: &str, locale: &Locale) -> String {
+    format!(
+        "CREATE DATABASE {} OWNER {} ALLOW_CONNECTIONS false{}",
+        name(database),
+        name(role),
+        locale_options(locale)
+    )
+}
+
+/// Always fails. The server validates locale and encoding before the name, so "already exists" means that they are valid.
+pub fn probe_locale(locale: &Locale) -> String {
+    format!("CREATE DATABASE template0{}", locale_options(locale))
+}
+
+/// Only `template0` can be copied with another locale or encoding. Otherwise `template1` is used, which the server's
+/// administrator may have prepared.
+fn locale_options(locale: &Locale) -> String {
+    let option = |keyword, value: Option<&str>| {
+        value.map(|value| format!(" {keyword} {}", text(value))).unwrap_or_default()
+    };
+    let template = if locale.is_default() { "" } else { " TEMPLATE template0" };
+    format!(
+        "{template}{}{}",
+        option("LOCALE", locale.name.as_deref()),
+        option("ENCODING", locale.encoding.as_deref())
+    )
+}
+
+/// Sets or removes the connection limit of a role. The role cannot change it, unlike the limit of its database.
+pub fn set_connection_limit(role: &str, limit: Option<i32>) -> String {
+    format!("ALTER ROLE {} CONNECTION LIMIT {}", name(role), limit.unwrap_or(-1))
+}
+
+/// Lets a role create tables in the schema `public`, which a template may lack.
+pub fn grant_public_schema(role: &str) -> String {
+    let role = name(role);
+    format!(
+        "CREATE SCHEMA IF NOT EXISTS public AUTHORIZATION {role}; GRANT USAGE, CREATE ON SCHEMA public TO {role}"
+    )
 }
 
 /// Opens a database to its owner alone. The owner does it itself: for others REVOKE can fail without an error.

@@ -2,19 +2,23 @@
 
 use std::future::{Ready, ready};
 use std::io;
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use aws_lc_rs::digest;
 use rustls::ClientConfig;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, ServerName};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
+use tokio::time::timeout;
 use tokio_postgres::tls::{ChannelBinding, TlsConnect, TlsStream};
 use tokio_rustls::TlsConnector;
 
-use super::certificate::{ServerVerifier, refusal};
+use super::certificate::{ServerVerifier, handshake_error};
 use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::provision::Endpoint;
@@ -24,6 +28,9 @@ const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
 /// How many bytes say what a server asks for: `R`, a length, a code.
 const AUTHENTICATION_REQUEST: usize = 9;
+
+/// How long one of several addresses has to accept the connection before the next one is tried.
+const PER_ADDRESS: Duration = Duration::from_secs(2);
 
 trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
@@ -35,19 +42,42 @@ pub struct Stream {
     binding: Option<Vec<u8>>,
     /// The start of the server's first answer.
     answer: Vec<u8>,
+    /// The address that answered.
+    pub peer: SocketAddr,
+    /// When the CA that the server was verified with expires, in seconds since 1970.
+    pub ca_expiry: Option<i64>,
 }
 
 impl Stream {
-    /// Connects, and checks the certificate as the endpoint asks.
+    /// Connects to the first address of the endpoint that accepts, and verifies the certificate as the endpoint asks.
     pub async fn connect(endpoint: &Endpoint) -> Result<Self, PgError> {
-        let unreachable = |error: io::Error| PgError::broken(PgErrorKind::Unreachable, &error);
-        let mut tcp = TcpStream::connect((endpoint.address, endpoint.port)).await.map_err(unreachable)?;
+        let addresses = resolve(endpoint).await;
+        let Some((last, others)) = addresses.split_last() else {
+            return Err(PgError::new(PgErrorKind::Unresolved, "the name does not resolve to an address"));
+        };
+        for address in others {
+            if let Ok(Ok(tcp)) = timeout(PER_ADDRESS, TcpStream::connect(address)).await {
+                return Self::negotiate(endpoint, tcp).await;
+            }
+        }
+        Self::connect_to(endpoint, *last).await
+    }
+
+    /// The same for one address.
+    pub async fn connect_to(endpoint: &Endpoint, address: SocketAddr) -> Result<Self, PgError> {
+        Self::negotiate(endpoint, TcpStream::connect(address).await.map_err(unreachable)?).await
+    }
+
+    async fn negotiate(endpoint: &Endpoint, mut tcp: TcpStream) -> Result<Self, PgError> {
         tcp.set_nodelay(true).map_err(unreachable)?;
+        let peer = tcp.peer_addr().map_err(unreachable)?;
         if endpoint.ssl_mode == SslMode::Disable {
-            return Ok(Self { transport: Box::new(tcp), binding: None, answer: Vec::new() });
+            return Ok(Self::plain(Box::new(tcp), peer));
         }
 
-        let connector = TlsConnector::from(Arc::new(client_config(endpoint)?));
+        let provider = rustls::crypto::aws_lc_rs::default_provider();
+        let verifier = Arc::new(ServerVerifier::new(endpoint, provider.signature_verification_algorithms)?);
+        let connector = TlsConnector::from(Arc::new(client_config(provider, verifier.clone())?));
         tcp.write_all(&SSL_REQUEST).await.map_err(unreachable)?;
         match tcp.read_u8().await.map_err(unreachable)? {
             b'S' => {}
@@ -57,13 +87,17 @@ impl Stream {
         let host = ServerName::try_from(endpoint.host.clone()).map_err(|_| {
             PgError::new(
                 PgErrorKind::Certificate,
-                "no certificate can cover the host, for it is not a DNS name",
+                "the host is not a valid DNS name: correct spec.endpoint.host",
             )
         })?;
-        let tls = connector.connect(host, tcp).await.map_err(|error| refusal(&error))?;
-        let certificate = tls.get_ref().1.peer_certificates().and_then(<[_]>::first);
-        let binding = certificate.and_then(end_point);
-        Ok(Self { transport: Box::new(tls), binding, answer: Vec::new() })
+        let tls = connector.connect(host, tcp).await.map_err(|error| handshake_error(&error))?;
+        let presented = tls.get_ref().1.peer_certificates().unwrap_or_default();
+        let (binding, ca_expiry) = (presented.first().and_then(end_point), verifier.ca_expiry(presented));
+        Ok(Self { binding, ca_expiry, ..Self::plain(Box::new(tls), peer) })
+    }
+
+    fn plain(transport: Box<dyn Transport>, peer: SocketAddr) -> Self {
+        Self { transport, binding: None, answer: Vec::new(), peer, ca_expiry: None }
     }
 
     /// Checks the first bytes that the server sends in the protocol.
@@ -85,13 +119,23 @@ impl Stream {
     }
 }
 
-fn client_config(endpoint: &Endpoint) -> Result<ClientConfig, PgError> {
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let verifier = ServerVerifier::new(endpoint, &provider)?;
-    let config = ClientConfig::builder_with_provider(provider)
+fn unreachable(error: io::Error) -> PgError {
+    PgError::broken(PgErrorKind::Unreachable, &error)
+}
+
+/// The addresses of the endpoint; none if its name does not resolve.
+async fn resolve(endpoint: &Endpoint) -> Vec<SocketAddr> {
+    match endpoint.address {
+        Some(address) => vec![(address, endpoint.port).into()],
+        None => lookup_host((endpoint.host.as_str(), endpoint.port)).await.into_iter().flatten().collect(),
+    }
+}
+
+fn client_config(provider: CryptoProvider, verifier: Arc<ServerVerifier>) -> Result<ClientConfig, PgError> {
+    let config = ClientConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()
         .map_err(|error| PgError::new(PgErrorKind::Other, &error.to_string()))?;
-    Ok(config.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
+    Ok(config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
 
 /// What RFC 5929 calls `tls-server-end-point`: the certificate under the digest of its signature. Servers do not offer it for
@@ -174,8 +218,7 @@ mod tests {
     use super::*;
 
     fn first_answer(parts: &[&[u8]]) -> io::Result<()> {
-        let mut stream =
-            Stream { transport: Box::new(tokio::io::empty()), binding: None, answer: Vec::new() };
+        let mut stream = Stream::plain(Box::new(tokio::io::empty()), ([127, 0, 0, 1], 5432).into());
         parts.iter().try_for_each(|part| stream.check_answer(part))
     }
 

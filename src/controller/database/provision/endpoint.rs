@@ -8,10 +8,10 @@ use crate::api::postgresql_instance::effective::SslMode;
 /// Where a server listens, and how its identity is checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
-    /// The DNS name that the certificate must cover. It is not looked up.
+    /// The DNS name or address that the certificate must cover.
     pub host: String,
-    /// The address to connect to.
-    pub address: IpAddr,
+    /// The address to connect to, which the certificate must cover too. Without it, `host` is resolved at each connection.
+    pub address: Option<IpAddr>,
     /// The port to connect to.
     pub port: u16,
     /// How the connection is protected.
@@ -22,6 +22,9 @@ pub struct Endpoint {
 
 impl fmt::Display for Endpoint {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} at {} port {}", self.host, self.address, self.port)
+        match self.address {
+            Some(address) => write!(formatter, "{} at {address} port {}", self.host, self.port),
+            None => write!(formatter, "{} port {}", self.host, self.port),
+        }
     }
 }

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
+
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 
@@ -39,6 +41,8 @@ pub struct FoundRole {
     pub is_expired: bool,
     /// Whether it has one of the attributes that reach beyond a database: SUPERUSER, REPLICATION, BYPASSRLS.
     pub is_privileged: bool,
+    /// Its connection limit.
+    pub connection_limit: Option<i32>,
 }
 
 /// A database as the server's catalogue has it.
@@ -109,6 +113,12 @@ pub struct ServerInfo {
     pub may_create_roles: bool,
     /// Whether the administrator has INHERIT: without it, it cannot use the permissions of the roles that it creates.
     pub inherits: bool,
+    /// The encoding of `template1`.
+    pub default_encoding: Option<String>,
+    /// Whether the session's startup options were dropped on the way, as a pooler does.
+    pub is_behind_pooler: bool,
+    /// When the CA that the server was verified with expires.
+    pub ca_expiry: Option<Timestamp>,
     /// The extensions on offer, by name.
     pub extensions: Vec<AvailableExtension>,
     /// The OID of every database, by its name.
@@ -126,4 +136,6 @@ pub struct MarkedRole {
     pub comment: String,
     /// Whether the administrator may act for it, change it and drop it.
     pub is_manageable: bool,
+    /// Whether the administrator is a member without the ADMIN OPTION.
+    pub lacks_admin_option: bool,
 }

@@ -9,7 +9,9 @@ mod endpoint;
 mod ensure;
 mod facts;
 mod import;
+mod notes;
 mod server;
+mod settings;
 #[cfg(test)]
 mod tests;
 
@@ -18,4 +20,6 @@ pub use endpoint::Endpoint;
 pub use ensure::{Action, Blocker, StoredState, Wanted};
 pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marked_uid, marker};
 pub use import::{import_faults, is_still_imported};
+pub use notes::setup_notes;
 pub use server::{server_faults, server_notes};
+pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};

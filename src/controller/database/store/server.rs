@@ -8,7 +8,8 @@ use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{
     Instance, InstanceObservation, Observation, Verification, tenant_key,
 };
-use crate::controller::database::provision::{Endpoint, ServerInfo, server_notes};
+use crate::controller::database::provision::{Endpoint, ServerInfo, server_notes, setup_notes};
+use crate::process::clock;
 
 /// The last inspection of a server.
 #[derive(Default)]
@@ -71,7 +72,10 @@ impl Store {
             }
             Ok(info) => {
                 let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
-                let notes = server_notes(info, &known, &server.markers);
+                let mut notes = server_notes(info, &known, &server.markers);
+                notes.extend(
+                    server.endpoint.iter().flat_map(|endpoint| setup_notes(info, endpoint, clock::now())),
+                );
                 server.markers = info.roles.iter().map(|role| role.comment.clone()).collect();
                 InstanceObservation::Ready {
                     generation: instance.metadata.generation,

@@ -52,7 +52,7 @@ impl Backend for FakeBackend {
             // To the controller the server has moved when the state changes, so it checks all databases again.
             let endpoint = Endpoint {
                 host: self.servers.state(),
-                address: [192, 0, 2, 1].into(),
+                address: None,
                 port: 5432,
                 ssl_mode: SslMode::Disable,
                 authorities: None,

@@ -186,6 +186,7 @@ impl<'a> Planner<'a> {
                 rotation: proof.rotation.clone().or(fields.rotation),
                 credential_url: proof.credential_url.clone(),
                 hand_back_pending: None,
+                connection_limit: proof.connection_limit,
                 ..fields
             },
             _ => fields,
@@ -220,6 +221,7 @@ impl<'a> Planner<'a> {
 
     /// A message, with a note on why the new password that was asked for is not set.
     fn with_rotation(&self, message: &str) -> String {
+        let message = &self.context.observation.with_note(message);
         let note = match &self.context.observation {
             _ if !self.wants_rotation() => return message.to_owned(),
             _ if self.database.credential.is_some() => texts::IMPORT_IS_NOT_ROTATED.to_owned(),

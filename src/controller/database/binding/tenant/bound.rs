@@ -109,7 +109,9 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     let mut ready = match (missing, planner.tenant.extensions.iter().find(is_missing)) {
         (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
         (None, Some(name)) => Ready::no(TenantReason::ExtensionNotAvailable, texts::extension_to_come(name)),
-        (None, None) => Ready::yes(TenantReason::Ready, texts::delivered(secret)),
+        (None, None) => {
+            Ready::yes(TenantReason::Ready, context.observation.with_note(&texts::delivered(secret)))
+        }
     };
     // The webhook is not asked about annotations, so it cannot warn.
     if planner.tenant.asks_for_rotation {

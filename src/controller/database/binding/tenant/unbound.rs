@@ -72,7 +72,7 @@ fn new<'a>(
         return Err(planner.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
     let no = |reason, message| Err(planner.pending(reason, message));
-    match planner.graph.instance(instance_name) {
+    let defaults = match planner.graph.instance(instance_name) {
         None => return no(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
         Some(instance) if instance.metadata.is_deleting => {
             return no(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
@@ -85,10 +85,25 @@ fn new<'a>(
             if let Some(fault) = reserved_by(&instance.own_database, name, rule, field) {
                 return no(TenantReason::InvalidSpec, fault.line());
             }
+            instance.spec.defaults.clone().unwrap_or_default()
         }
-    }
+    };
     if let Some(claim) = planner.taken_claim() {
         return Err(planner.name_is_taken(claim));
+    }
+    let mut spec = json!({
+        "instanceRef": {"name": instance_name},
+        "database": name,
+        "loginRole": login_role,
+        "source": Source::Provision.as_str(),
+        "reclaimPolicy": defaults.reclaim_policy.as_deref().unwrap_or(ReclaimPolicy::Retain.as_str()),
+        "locale": planner.tenant.locale.name,
+        "encoding": planner.tenant.locale.encoding,
+        "connectionLimit": defaults.connection_limit,
+        "tenantRef": planner.tenant.identity(),
+    });
+    if let Some(fields) = spec.as_object_mut() {
+        fields.retain(|_, value| !value.is_null());
     }
     let body = json!({
         "apiVersion": Kind::PostgreSQLDatabase.api_version(),
@@ -101,14 +116,7 @@ fn new<'a>(
             },
             "finalizers": [names::DATABASE_FINALIZER],
         },
-        "spec": {
-            "instanceRef": {"name": instance_name},
-            "database": name,
-            "loginRole": login_role,
-            "source": Source::Provision.as_str(),
-            "reclaimPolicy": ReclaimPolicy::Retain.as_str(),
-            "tenantRef": planner.tenant.identity(),
-        },
+        "spec": spec,
     });
     let write =
         Step::write(StepName::CreateDatabase, Operation::Create { resource: Resource::Database, body });

@@ -9,12 +9,14 @@ pub(super) use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
 use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{
     Database, Instance, Metadata, Observation, Operation, Outcome, Resource, Status, Step, StepName, Target,
     Tenant, Tried, Verification, Write,
 };
+use crate::controller::database::provision::Locale;
 
 pub(super) fn now() -> Timestamp {
     "2026-10-10T08:30:00Z".parse().unwrap()
@@ -62,6 +64,8 @@ pub(super) fn tenant() -> Tenant {
         },
         extensions: Vec::new(),
         secret_name: None,
+        locale: Locale::default(),
+        delivery: DeliverySpec::default(),
         asks_for_rotation: false,
         fault: None,
         status: PostgreSQLTenantStatus::default(),
@@ -150,6 +154,8 @@ pub(super) fn made() -> Database {
         fault: None,
         confirmed_instance: None,
         credential: None,
+        locale: Locale::default(),
+        connection_limit: None,
         rotation: None,
         former_uid: None,
         is_abandoned: false,

@@ -1,0 +1,66 @@
+//! Applies the settings of a database, and verifies that its role can create a table.
+
+use super::job::Worker;
+use super::pool::Connection;
+use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
+use crate::controller::database::postgres::PgErrorKind;
+use crate::controller::database::provision::{Found, needs_connection_limit};
+
+impl Worker<'_> {
+    /// Fails before the role is created if the database could not be created after it.
+    pub(super) async fn check_locale(
+        &self,
+        connection: &mut Connection<'_>,
+        found: &Found,
+    ) -> Result<(), Stop> {
+        let locale = &self.database.locale;
+        if found.role.is_some() || locale.is_default() {
+            return Ok(());
+        }
+        connection.administrator().await?.check_locale(locale).await.map_err(|error| match error.kind {
+            PgErrorKind::Other | PgErrorKind::Missing => Stop::Failed(
+                DatabaseReason::Provisioning,
+                format!(
+                    "{}. Nothing was created. Create the PostgreSQLTenant again with a locale that the server has (SELECT \
+                     collcollate FROM pg_collation) and an encoding that matches it",
+                    error.message
+                ),
+            ),
+            _ => error.into(),
+        })
+    }
+
+    /// Sets the role's connection limit if it differs.
+    pub(super) async fn apply_connection_limit(
+        &self,
+        connection: &mut Connection<'_>,
+        found: &Found,
+    ) -> Result<(), Stop> {
+        let (wanted, applied) = (self.database.connection_limit, self.database.status.connection_limit);
+        if found.role.as_ref().is_some_and(|role| needs_connection_limit(wanted, applied, role)) {
+            connection.administrator().await?.set_connection_limit(&self.database.login_role, wanted).await?;
+        }
+        Ok(())
+    }
+
+    /// Lets the role of a new database create tables, or fails with the statement that would.
+    pub(super) async fn grant_public_schema(&self, connection: &mut Connection<'_>) -> Result<(), Stop> {
+        self.check_leadership()?;
+        let (access, role) = (connection.access.clone(), &self.database.login_role);
+        let session = connection.log_in(&access.administrator(&self.database.database)).await?;
+        match session.grant_public_schema(role).await {
+            Err(error) if error.kind != PgErrorKind::NotPermitted => Err(error.into()),
+            _ if session.can_create_tables(role).await? => Ok(()),
+            _ => Err(Stop::Failed(DatabaseReason::Provisioning, self.cannot_create_tables())),
+        }
+    }
+
+    pub(super) fn cannot_create_tables(&self) -> String {
+        let (role, database) = (&self.database.login_role, &self.database.database);
+        format!(
+            "The role {role:?} cannot create tables in the schema public. To allow it, the schema's owner or a superuser runs \
+             in the database {database:?}: GRANT USAGE, CREATE ON SCHEMA public TO {role:?}"
+        )
+    }
+}

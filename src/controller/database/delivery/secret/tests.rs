@@ -1,0 +1,171 @@
+use std::sync::LazyLock;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::*;
+use crate::api::postgresql_instance::effective::SslMode;
+use crate::api::postgresql_tenant::delivery::STANDARD_KEYS;
+use crate::controller::database::credentials::Password;
+
+static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
+    host: "main.db.example.com".to_owned(),
+    address: "2001:db8::1".parse().ok(),
+    port: 5433,
+    ssl_mode: SslMode::VerifyFull,
+    authorities: None,
+});
+
+static STANDARD_SHAPE: LazyLock<DeliverySpec> = LazyLock::new(DeliverySpec::default);
+
+fn credential(password: &str) -> Credential {
+    Credential {
+        username: "shop@eu".into(),
+        password: Password::new(password.into()),
+        next: None,
+        rotation: None,
+        evidence: None,
+        changed_at: "2026-12-24T18:00:00Z".parse().unwrap(),
+    }
+}
+
+fn delivery(credential: &Credential) -> Delivery<'_> {
+    Delivery {
+        namespace: "shop",
+        tenant: "orders",
+        tenant_uid: "t-uid",
+        former_tenant_uid: None,
+        secret: "main-orders-postgresql",
+        database_uid: "d-uid",
+        endpoint: &ENDPOINT,
+        database: "shop/1",
+        credential,
+        spec: &STANDARD_SHAPE,
+    }
+}
+
+/// The Secret as the API server gives it back, with a manual change.
+fn stored(delivery: &Delivery<'_>, change: impl FnOnce(&mut Value)) -> StoredSecret {
+    let data: BTreeMap<_, _> =
+        delivery.data().unwrap().into_iter().map(|(key, value)| (key, STANDARD.encode(&value))).collect();
+    let mut secret = json!({"metadata": delivery.metadata(None), "type": TYPE, "data": data});
+    secret["metadata"]["uid"] = json!("s-uid");
+    secret["metadata"]["resourceVersion"] = json!("1");
+    change(&mut secret);
+    StoredSecret::of_json(secret.to_string().as_bytes(), delivery.namespace, delivery.secret).unwrap()
+}
+
+#[test]
+fn the_keys_are_those_of_the_specification_and_every_part_is_escaped() {
+    let credential = credential("p:w/d?");
+    let endpoint = Endpoint { authorities: Some("PEM".to_owned()), ..ENDPOINT.clone() };
+    let data = Delivery { endpoint: &endpoint, ..delivery(&credential) }.data().unwrap();
+    let data: Vec<_> = data.iter().map(|(key, value)| (*key, std::str::from_utf8(value).unwrap())).collect();
+    assert_eq!(
+        data,
+        [
+            ("type", "postgresql"),
+            ("provider", "covenant"),
+            ("host", "main.db.example.com"),
+            ("port", "5433"),
+            ("database", "shop/1"),
+            ("username", "shop@eu"),
+            ("password", "p:w/d?"),
+            (
+                "uri",
+                "postgresql://shop%40eu:p%3Aw%2Fd%3F@main.db.example.com:5433/shop%2F1?sslmode=verify-full"
+            ),
+            ("jdbc-url", "jdbc:postgresql://main.db.example.com:5433/shop%2F1?sslmode=verify-full"),
+            ("sslmode", "verify-full"),
+            ("hostaddr", "2001:db8::1"),
+            ("ca.crt", "PEM"),
+            ("root.crt", "PEM"),
+            ("sslrootcert", "ca.crt"),
+        ]
+    );
+    assert!(data.iter().map(|(key, _)| *key).eq(STANDARD_KEYS));
+}
+
+#[test]
+fn manual_changes_are_reverted() {
+    let credential = credential("one");
+    let delivery = delivery(&credential);
+    let step =
+        |change: fn(&mut Value)| delivery.step(Some(&stored(&delivery, change)), &delivery.data().unwrap());
+    assert_eq!(step(|_| ()), Step::Keep);
+    assert_eq!(step(|secret| secret["metadata"]["labels"]["team"] = json!("shop")), Step::Keep);
+    assert_eq!(step(|secret| secret["data"]["password"] = json!("eA==")), Step::Change);
+    assert_eq!(step(|secret| secret["data"]["more"] = json!("")), Step::Change);
+    assert_eq!(step(|secret| drop(secret["data"].as_object_mut().unwrap().remove("uri"))), Step::Change);
+    assert_eq!(step(|secret| secret["metadata"]["annotations"] = json!({})), Step::Change);
+    assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), Step::Change);
+    assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), Step::Change);
+    assert_eq!(step(|secret| secret["immutable"] = json!(true)), Step::Renew);
+    let going = |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
+    assert_eq!(step(going), Step::Wait);
+    assert_eq!(delivery.step(None, &Vec::new()), Step::Create);
+}
+
+#[test]
+fn a_foreign_secret_is_not_changed() {
+    let credential = credential("one");
+    let delivery = delivery(&credential);
+    let why = |change: fn(&mut Value)| match delivery
+        .step(Some(&stored(&delivery, change)), &delivery.data().unwrap())
+    {
+        Step::Leave(why) => why,
+        other => panic!("{other:?}"),
+    };
+    assert!(
+        why(|secret| secret["metadata"] = json!({"uid": "u", "resourceVersion": "1"}))
+            .contains("not made by")
+    );
+    assert!(
+        why(|secret| secret["type"] = json!("Opaque"))
+            .contains("kubectl delete secret main-orders-postgresql")
+    );
+    let other = |secret: &mut Value| {
+        secret["metadata"]["ownerReferences"] = json!([]);
+        secret["metadata"]["labels"][names::TENANT_UID_LABEL] = json!("another");
+    };
+    assert!(why(other).contains("another PostgreSQLTenant"));
+}
+
+#[test]
+fn owners_of_others_stay() {
+    let credential = credential("one");
+    let delivery = delivery(&credential);
+    let other = json!({"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": "x"});
+    let found = stored(&delivery, |secret| {
+        secret["metadata"]["ownerReferences"].as_array_mut().unwrap().push(other.clone());
+    });
+    assert_eq!(delivery.metadata(Some(&found))["ownerReferences"], json!([other, delivery.owner()]));
+}
+
+#[test]
+fn added_keys_are_filled_in_once() {
+    let credential = credential("${host} &");
+    let endpoint = Endpoint {
+        host: "::1".to_owned(),
+        address: None,
+        authorities: Some("P".repeat(9000)),
+        ..ENDPOINT.clone()
+    };
+    let render = |value: &str| {
+        let spec =
+            serde_json::from_value(json!({"caPath": "/my db/ca.crt", "keys": {"key": value}})).unwrap();
+        let data = Delivery { endpoint: &endpoint, spec: &spec, ..delivery(&credential) }.data();
+        data.map_or_else(
+            |error| error.to_string(),
+            |data| String::from_utf8(data.last().unwrap().1.to_vec()).unwrap(),
+        )
+    };
+    assert_eq!(render("$${password} {{ .a }}"), "$${host} & {{ .a }}");
+    assert_eq!(render("${username-encoded}:${password-encoded}"), "shop%40eu:%24%7Bhost%7D%20%26");
+    assert_eq!(
+        render("${jdbc-url}"),
+        "jdbc:postgresql://[::1]:5433/shop%2F1?sslmode=verify-full&sslrootcert=/my%20db/ca.crt"
+    );
+    assert!(render("${hostaddr}").contains("has no such value"));
+    assert!(render(&"${ca.crt}".repeat(200)).contains("larger than 1 MiB"));
+}

@@ -1,0 +1,58 @@
+//! What makes a database usable and keeps it manageable: locale, connection limit, schema permissions, the ADMIN OPTION.
+
+use tokio_postgres::types::Type;
+
+use super::session::{LONG, SHORT, Session};
+use super::{PgError, PgErrorKind, statements};
+use crate::controller::database::provision::Locale;
+
+impl Session {
+    /// Fails if the server would refuse a database with this locale and encoding. It creates nothing.
+    pub async fn check_locale(&self, locale: &Locale) -> Result<(), PgError> {
+        let action = "the server refuses the locale or the encoding";
+        match self.run(LONG, action, &statements::probe_locale(locale)).await {
+            Err(error) if error.kind != PgErrorKind::Exists => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// Sets the connection limit of a role, or removes it.
+    pub async fn set_connection_limit(&self, role: &str, limit: Option<i32>) -> Result<(), PgError> {
+        let action = format!("cannot set the connection limit of role \"{role}\"");
+        self.run(SHORT, &action, &statements::set_connection_limit(role, limit)).await
+    }
+
+    /// Whether a role can create a table in the connected database with the default `search_path`.
+    pub async fn can_create_tables(&self, role: &str) -> Result<bool, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            Ok(client
+                .query_typed_one(statements::CAN_CREATE_TABLES, &[(&role, Type::TEXT)])
+                .await?
+                .try_get(0)?)
+        };
+        self.within(SHORT, "cannot read the permissions on schema public", work).await
+    }
+
+    /// Lets a role create tables in the schema `public` of the connected database. Without the permission to do so, the
+    /// server may only warn: ask [`Self::can_create_tables`] afterwards.
+    pub async fn grant_public_schema(&self, role: &str) -> Result<(), PgError> {
+        self.run(SHORT, "cannot grant schema public", &statements::grant_public_schema(role)).await
+    }
+
+    /// Gives the connected role the ADMIN OPTION on a role. Only for PostgreSQL 14 and 15.
+    pub async fn grant_admin_option(&self, role: &str) -> Result<(), PgError> {
+        let sql = self.membership(role).await?;
+        self.run(SHORT, &format!("cannot take the ADMIN OPTION on role \"{role}\""), &sql).await
+    }
+
+    /// The statement that makes the connected role a member of `role` on this server.
+    pub(super) async fn membership(&self, role: &str) -> Result<String, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let row = client.query_typed_one(statements::GRANTEE, &[]).await?;
+            Ok(statements::grant_role(role, row.try_get(0)?, row.try_get(1)?))
+        };
+        self.within(SHORT, "cannot read the server's version", work).await
+    }
+}

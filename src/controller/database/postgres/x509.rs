@@ -1,0 +1,175 @@
+//! What libpq accepts and webpki does not: X.509 version 1, and a host in the common name. The commands in the PostgreSQL
+//! manual create such certificates.
+
+use std::fmt;
+use std::net::IpAddr;
+
+use rustls::pki_types::{CertificateDer, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer};
+use webpki::RawPublicKeyEntity;
+use x509_parser::prelude::{GeneralName, ParsedExtension, X509Certificate, X509Version};
+
+type Algorithms<'a> = &'a [&'static dyn SignatureVerificationAlgorithm];
+
+/// How many of the intermediate certificates that a server sends are considered.
+const MAX_INTERMEDIATES: u32 = 6;
+
+pub fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
+    x509_parser::parse_x509_certificate(der).ok().map(|(_, certificate)| certificate)
+}
+
+/// Whether a certificate is valid at `now`, in seconds since 1970.
+pub fn is_current(certificate: &X509Certificate<'_>, now: i64) -> bool {
+    let validity = certificate.validity();
+    (validity.not_before.timestamp()..=validity.not_after.timestamp()).contains(&now)
+}
+
+/// Whether `certificate` names `ca` as its issuer. This does not verify the signature.
+pub fn names_issuer(certificate: &X509Certificate<'_>, ca: &X509Certificate<'_>) -> bool {
+    certificate.issuer().as_raw() == ca.subject().as_raw()
+}
+
+/// Whether `key` has signed `message` with one of the algorithms.
+pub fn is_signed(
+    key: &SubjectPublicKeyInfoDer<'_>,
+    message: &[u8],
+    signature: &[u8],
+    algorithms: Algorithms<'_>,
+) -> bool {
+    RawPublicKeyEntity::try_from(key).is_ok_and(|key| {
+        algorithms.iter().any(|algorithm| key.verify_signature(*algorithm, message, signature).is_ok())
+    })
+}
+
+/// Whether signatures lead from `leaf` to one of `cas`, through CAs without constraints that this function would have to
+/// apply. The caller has checked the dates of `leaf` and `cas`.
+pub fn has_unconstrained_path(
+    leaf: &X509Certificate<'_>,
+    chain: &[CertificateDer<'_>],
+    cas: &[&CertificateDer<'_>],
+    now: i64,
+    algorithms: Algorithms<'_>,
+) -> bool {
+    let cas: Vec<_> = cas.iter().filter_map(|der| parse(der)).collect();
+    let intermediates = chain.iter().zip(0..MAX_INTERMEDIATES).filter_map(|(der, _)| parse(der));
+    let intermediates: Vec<_> = intermediates.filter(|ca| ca.is_ca() && is_current(ca, now)).collect();
+    let mut current = leaf;
+    for depth in 0..=MAX_INTERMEDIATES {
+        let has_issued = |ca: &&X509Certificate<'_>| {
+            let (signed, signature) = (current.tbs_certificate.as_ref(), &current.signature_value.data);
+            names_issuer(current, ca)
+                && may_issue(ca, depth)
+                && is_signed(&ca.public_key().raw.into(), signed, signature, algorithms)
+        };
+        if cas.iter().any(|ca| has_issued(&ca)) {
+            return true;
+        }
+        let Some(issuer) = intermediates.iter().find(has_issued) else { return false };
+        current = issuer;
+    }
+    false
+}
+
+/// Whether a CA may have `depth` other CAs below it, and issue a server's certificate for any name.
+fn may_issue(ca: &X509Certificate<'_>, depth: u32) -> bool {
+    (ca.is_ca() || ca.version() == X509Version::V1)
+        && ca.extensions().iter().all(|extension| match extension.parsed_extension() {
+            ParsedExtension::BasicConstraints(basic) => {
+                basic.path_len_constraint.is_none_or(|max| depth <= max)
+            }
+            ParsedExtension::KeyUsage(usage) => usage.key_cert_sign(),
+            ParsedExtension::ExtendedKeyUsage(usage) => usage.server_auth,
+            ParsedExtension::NameConstraints(_) | ParsedExtension::ParseError { .. } => false,
+            _ => !extension.critical,
+        })
+}
+
+/// The names and addresses that a certificate is for.
+#[derive(Debug, Default)]
+pub struct Names {
+    dns: Vec<String>,
+    addresses: Vec<IpAddr>,
+    common: Option<String>,
+}
+
+impl Names {
+    pub fn of(certificate: &X509Certificate<'_>) -> Self {
+        // A list that cannot be read must not make the common name count.
+        let Ok(alternative) = certificate.subject_alternative_name() else { return Self::default() };
+        let common = certificate.subject().iter_common_name().next().and_then(|name| name.as_str().ok());
+        let mut names = Self { common: common.map(str::to_owned), ..Self::default() };
+        for name in alternative.iter().flat_map(|extension| &extension.value.general_names) {
+            match *name {
+                GeneralName::DNSName(name) => names.dns.push(name.to_owned()),
+                GeneralName::IPAddress(bytes) => {
+                    names.addresses.extend(<[u8; 4]>::try_from(bytes).ok().map(IpAddr::from));
+                    names.addresses.extend(<[u8; 16]>::try_from(bytes).ok().map(IpAddr::from));
+                }
+                _ => {}
+            }
+        }
+        names
+    }
+
+    /// Whether the host is covered by the common name alone. It counts only without an alternative name of the host's type.
+    pub fn uses_common_name(&self, host: &str) -> bool {
+        let has_alternative =
+            if host.parse::<IpAddr>().is_ok() { !self.addresses.is_empty() } else { !self.dns.is_empty() };
+        !has_alternative && self.common.as_ref().is_some_and(|name| matches(name, host))
+    }
+
+    pub fn covers_host(&self, host: &str) -> bool {
+        self.uses_common_name(host)
+            || match host.parse() {
+                Ok(address) => self.covers_address(address),
+                Err(_) => self.dns.iter().any(|name| matches(name, host)),
+            }
+    }
+
+    pub fn covers_address(&self, address: IpAddr) -> bool {
+        self.addresses.contains(&address.to_canonical())
+    }
+}
+
+impl fmt::Display for Names {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let common = self.common.iter().filter(|_| self.dns.is_empty());
+        let addresses = self.addresses.iter().map(IpAddr::to_string);
+        // A few, so that the fix still fits into the message.
+        let names: Vec<_> = self.dns.iter().chain(common).cloned().chain(addresses).take(6).collect();
+        formatter.write_str(&if names.is_empty() {
+            "an empty list of names".to_owned()
+        } else {
+            names.join(", ")
+        })
+    }
+}
+
+/// A leading `*` stands for exactly one label of a DNS name.
+fn matches(pattern: &str, host: &str) -> bool {
+    match (pattern.strip_prefix("*."), host.split_once('.')) {
+        (Some(parent), Some((_, rest))) => {
+            host.parse::<IpAddr>().is_err() && parent.eq_ignore_ascii_case(rest)
+        }
+        _ => pattern.eq_ignore_ascii_case(host),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wildcard_covers_one_label() {
+        assert!(matches("*.Example.com", "db.example.com"));
+        assert!(!matches("*.example.com", "a.db.example.com"));
+        assert!(!matches("*.example.com", "example.com"));
+        assert!(!matches("*.0.0.1", "10.0.0.1"));
+    }
+
+    #[test]
+    fn the_common_name_counts_only_without_alternative_names() {
+        let common = Names { common: Some("db".to_owned()), ..Names::default() };
+        assert!(common.covers_host("db"));
+        assert!(!Names { dns: vec!["other".to_owned()], ..common }.covers_host("db"));
+    }
+}

@@ -1,0 +1,85 @@
+//! Warnings about a server that works, but is set up in a way that will cause trouble.
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{Endpoint, ServerInfo};
+use crate::api::postgresql_instance::effective::SslMode;
+
+/// How long before its expiry a CA is reported.
+const CA_NOTICE: SignedDuration = SignedDuration::from_hours(30 * 24);
+
+/// The notes for the Ready condition of an Instance.
+pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(expiry) = server.ca_expiry.filter(|expiry| expiry.duration_since(now) < CA_NOTICE) {
+        notes.push(format!(
+            "the CA of the server's certificate is valid only until {expiry}, and applications cannot connect after that: add \
+             the new CA to ca.crt of the administrator's Secret"
+        ));
+    }
+    if endpoint.ssl_mode == SslMode::VerifyCa && endpoint.authorities.is_none() {
+        notes.push(
+            "verify-ca without ca.crt accepts any public certificate for any name, and libpq refuses it: use verify-full, or \
+             add ca.crt to the administrator's Secret"
+                .to_owned(),
+        );
+    }
+    if server.is_behind_pooler {
+        notes.push(
+            "a connection pooler seems to answer at spec.endpoint, which breaks logins and drops: register the server itself"
+                .to_owned(),
+        );
+    }
+    if server.is_superuser {
+        notes.push(
+            "the administrator is a superuser, so any team can have any extension installed, also file_fdw or dblink: use a \
+             role with only LOGIN, CREATEDB and CREATEROLE"
+                .to_owned(),
+        );
+    }
+    if let Some(encoding) = server.default_encoding.as_ref().filter(|encoding| *encoding != "UTF8") {
+        notes.push(format!(
+            "new databases get the encoding {encoding} unless a Tenant sets provision.encoding to UTF8"
+        ));
+    }
+    notes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_risk_has_a_note() {
+        let now = Timestamp::UNIX_EPOCH;
+        let in_days = |days: i64| Some(now + SignedDuration::from_hours(24 * days));
+        let full = Endpoint {
+            host: "db".to_owned(),
+            address: None,
+            port: 5432,
+            ssl_mode: SslMode::VerifyFull,
+            authorities: None,
+        };
+        let good = ServerInfo {
+            ca_expiry: in_days(31),
+            default_encoding: Some("UTF8".to_owned()),
+            ..ServerInfo::default()
+        };
+        assert_eq!(setup_notes(&good, &full, now), [""; 0]);
+        let verify_ca = Endpoint { ssl_mode: SslMode::VerifyCa, ..full.clone() };
+        for (server, endpoint, expected) in [
+            (ServerInfo { ca_expiry: in_days(29), ..good.clone() }, &full, "until 1970-01-30"),
+            (good.clone(), &verify_ca, "verify-ca without ca.crt"),
+            (ServerInfo { is_behind_pooler: true, ..good.clone() }, &full, "pooler"),
+            (ServerInfo { is_superuser: true, ..good.clone() }, &full, "superuser"),
+            (
+                ServerInfo { default_encoding: Some("SQL_ASCII".to_owned()), ..good.clone() },
+                &full,
+                "SQL_ASCII",
+            ),
+        ] {
+            let notes = setup_notes(&server, endpoint, now);
+            assert!(notes.len() == 1 && notes[0].contains(expected), "{notes:?}");
+        }
+    }
+}

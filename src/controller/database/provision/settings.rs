@@ -1,0 +1,31 @@
+//! The settings of a database and its role, and when they have to be applied.
+
+use super::{FoundRole, ServerInfo};
+
+/// The locale and encoding of a new database. What is absent is the server's default.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Locale {
+    /// The name of the locale.
+    pub name: Option<String>,
+    /// The name of the encoding.
+    pub encoding: Option<String>,
+}
+
+impl Locale {
+    /// Whether neither is set.
+    pub const fn is_default(&self) -> bool {
+        self.name.is_none() && self.encoding.is_none()
+    }
+}
+
+/// Whether the role's connection limit has to be set to `wanted`. `applied` is the limit that Covenant set last: a limit that
+/// an administrator set by hand stays as long as the Database asks for none.
+pub fn needs_connection_limit(wanted: Option<i32>, applied: Option<i32>, role: &FoundRole) -> bool {
+    role.connection_limit != wanted && (wanted.is_some() || applied.is_some())
+}
+
+/// The roles that the administrator could not manage after `pg_upgrade` to 16 or later, and can still grant itself.
+pub fn roles_without_admin_option(server: &ServerInfo) -> impl Iterator<Item = &str> {
+    let roles = server.roles.iter().filter(|role| server.version_number < 160_000 && role.lacks_admin_option);
+    roles.map(|role| role.name.as_str())
+}

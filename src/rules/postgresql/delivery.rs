@@ -1,0 +1,150 @@
+//! Validates `spec.delivery` of a PostgreSQLTenant.
+
+use serde_json::Value;
+
+use super::invalid;
+use crate::api::postgresql_tenant::delivery::{STANDARD_KEYS, Segment, placeholders, segments};
+use crate::api::{Message, names, raw, texts};
+use crate::format::name::label_value;
+use crate::format::{qualified_name, secret_key};
+use crate::rules::field::FieldPath;
+use crate::rules::finding::{Finding, Findings, Shown};
+use crate::rules::id::RuleId;
+use crate::rules::suggestion;
+
+const RULE: RuleId = RuleId::TenantDelivery;
+
+/// Labels and annotations in these domains and their subdomains have a meaning for Kubernetes or Covenant.
+const RESERVED_DOMAINS: [&str; 4] = ["kubernetes.io", "k8s.io", names::DATABASE_GROUP, names::SECRETS_GROUP];
+
+/// The schema refuses a map with more entries.
+const MAX_ENTRIES: usize = 32;
+
+pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
+    if let Some(path) = raw::text(delivery, "caPath").filter(|path| !path.is_empty()) {
+        findings.extend(ca_path(path).into_iter().collect());
+    }
+    for (field, key, value) in entries(delivery, "keys") {
+        if !secret_key(key).is_empty() {
+            findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), texts::SECRET_KEY));
+        } else if STANDARD_KEYS.contains(&key) {
+            let detail = Message::new("is a standard key of the Secret", "choose another name");
+            findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), detail));
+        }
+        // The value is not shown: a team may have put a credential of its own into it.
+        if let Some(detail) = segments(value).into_iter().find_map(placeholder_error) {
+            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
+        }
+    }
+    for (field, key, value) in entries(delivery, "labels") {
+        metadata_key(&field, key, findings);
+        for detail in label_value(value) {
+            findings.push(Finding::invalid(RULE, field.clone(), Shown::text(value), detail));
+        }
+    }
+    for (field, key, _) in entries(delivery, "annotations") {
+        metadata_key(&field, key, findings);
+    }
+}
+
+fn entries<'a>(
+    delivery: Option<&'a Value>,
+    name: &'static str,
+) -> impl Iterator<Item = (FieldPath, &'a str, &'a str)> {
+    let map = raw::object(delivery, name).and_then(Value::as_object);
+    map.into_iter().flatten().take(MAX_ENTRIES).filter_map(move |(key, value)| {
+        Some((FieldPath::dotted("spec.delivery").child(name).entry(key), key.as_str(), value.as_str()?))
+    })
+}
+
+fn ca_path(path: &str) -> Option<Finding> {
+    let finding = |detail: &str| invalid(RULE, "spec.delivery.caPath", path, detail);
+    let file = path.rsplit('/').next().unwrap_or_default();
+    if !path.starts_with('/') || file.is_empty() || path.contains(char::is_control) {
+        return Some(finding("must be the absolute path of the file (e.g. '/bindings/db/ca.crt')"));
+    }
+    (!file.contains('.'))
+        .then(|| finding("must name the file; if this is a folder, add '/ca.crt'").as_warning())
+}
+
+fn placeholder_error(segment: Segment<'_>) -> Option<String> {
+    let name = match segment {
+        Segment::Text(_) => return None,
+        Segment::Unclosed => return Some("has a '${' without a closing '}'".to_owned()),
+        Segment::Placeholder(name) if placeholders().any(|known| known == name) => return None,
+        Segment::Placeholder(name) => name,
+    };
+    let fix = match suggestion::nearest(name, placeholders()) {
+        Some(nearest) => format!("did you mean ${{{nearest}}}?"),
+        None => format!("use one of {}", placeholders().collect::<Vec<_>>().join(", ")),
+    };
+    let shown: String = name.chars().take(40).flat_map(char::escape_debug).collect();
+    Some(format!("has the unknown placeholder ${{{shown}}}; {fix}"))
+}
+
+fn metadata_key(field: &FieldPath, key: &str, findings: &mut Findings) {
+    let mut errors = qualified_name(key);
+    if is_reserved(key) {
+        errors.push("is reserved for Kubernetes or Covenant; use another prefix".to_owned());
+    }
+    for detail in errors {
+        findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), detail));
+    }
+}
+
+/// The recommended labels under `app.kubernetes.io` are meant for users, except the one that Covenant sets.
+fn is_reserved(key: &str) -> bool {
+    match key.split_once('/') {
+        None => false,
+        Some(("app.kubernetes.io", _)) => key == names::MANAGED_BY_LABEL,
+        Some((prefix, _)) => RESERVED_DOMAINS.iter().any(|domain| {
+            prefix.strip_suffix(domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+        }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn lines(delivery: Value) -> Vec<String> {
+        let mut findings = Findings::new();
+        validate(Some(&delivery), &mut findings);
+        findings.errors().chain(findings.warnings()).map(Finding::line).collect()
+    }
+
+    #[test]
+    fn what_applications_need_is_accepted() {
+        let delivery = json!({
+            "caPath": "/bindings/db/ca.crt",
+            "keys": {"DATABASE_URL": "${uri}", "db.json": "{\"a\": \"${password-encoded}\"} $HOME {{ x }}", "empty": ""},
+            "labels": {"app.kubernetes.io/part-of": "shop", "cluster.x-k8s.io/name": "a", "team": ""},
+            "annotations": {"reloader.stakater.com/match": "${anything}"},
+        });
+        assert_eq!(lines(delivery), [""; 0]);
+    }
+
+    #[test]
+    fn each_mistake_is_named() {
+        for (delivery, expected) in [
+            (json!({"caPath": "ca.crt"}), "absolute path"),
+            (json!({"caPath": "/bindings/db/"}), "absolute path of the file"),
+            (json!({"caPath": "/bindings/db"}), "add '/ca.crt'"),
+            (json!({"keys": {"a b": ""}}), "must be a key of a Secret"),
+            (json!({"keys": {"password": "x"}}), "is a standard key"),
+            (json!({"keys": {"a": "${pasword}"}}), "did you mean ${password}?"),
+            (json!({"keys": {"a": "${}"}}), "use one of type, provider"),
+            (json!({"keys": {"a": "${uri"}}), "without a closing"),
+            (json!({"labels": {"a": "b c"}}), "spec.delivery.labels[a]"),
+            (json!({"labels": {"app.kubernetes.io/managed-by": "me"}}), "is reserved"),
+            (json!({"labels": {"database.ayatori.ddupan.top/tenant-uid": "1"}}), "is reserved"),
+            (json!({"annotations": {"kubectl.kubernetes.io/x": ""}}), "is reserved"),
+            (json!({"annotations": {"secrets.codepop.tech/rotated-at": ""}}), "is reserved"),
+        ] {
+            let found = lines(delivery);
+            assert!(found.len() == 1 && found[0].contains(expected), "{expected}: {found:?}");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! `covenant-tenant-delivery`: labels and annotations for a Secret need the permissions to set them by hand.
+
+use serde_json::{Value, json};
+
+use crate::shipped::{User, install};
+use crate::support::{eventually, kubectl};
+
+#[test]
+fn labels_need_get_and_patch_on_the_delivered_secret() {
+    install();
+    let user = User::new("labeller").with_cluster_role("covenant-tenant-editor");
+    let create = |name: &str, delivery: Value| {
+        let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+            "metadata": {"name": name, "namespace": "default"},
+            "spec": {"provision": {"instanceRef": {"name": "main"}}, "delivery": delivery}});
+        user.kubectl(&["create", "--dry-run=server", "-f", "-"], &tenant.to_string())
+    };
+    let is_refused = |name: &str, field: &str| {
+        create(name, json!({field: {"copy": "yes"}})).stderr.contains("needs the permissions get and patch")
+    };
+    eventually("keys need no permission", || {
+        create("shop", json!({"keys": {"a": "b"}})).is_success().then_some(())
+    });
+    eventually("labels are refused", || is_refused("shop", "labels").then_some(()));
+    assert!(is_refused("shop", "annotations"));
+
+    let secret = "--resource-name=main-shop-postgresql";
+    kubectl(&[
+        "create",
+        "role",
+        "labeller",
+        "-n",
+        "default",
+        "--verb=get,patch",
+        "--resource=secrets",
+        secret,
+    ]);
+    kubectl(&["create", "rolebinding", "labeller", "-n", "default", "--role=labeller", "--user=labeller"]);
+    eventually("labels are accepted", || {
+        create("shop", json!({"labels": {"copy": "yes"}})).is_success().then_some(())
+    });
+    assert!(is_refused("other", "labels"));
+}

@@ -1,0 +1,44 @@
+//! What the rules about locale, encoding and connection limit accept and refuse.
+
+use covenant::api::Kind;
+use serde_json::json;
+
+use super::{Case, case, database, edit, tenant};
+
+const LOCALE: &str = "must be the name of a locale";
+const IMPORT: &str = "may not be set with source Import";
+const FROZEN: &str = "cannot be changed once the database was observed";
+
+/// Objects as they are created, and edits.
+pub fn cases() -> Vec<Case> {
+    let kind = Kind::PostgreSQLDatabase;
+    let settings = json!({"locale": "de_DE.UTF-8@euro", "encoding": "UTF8", "connectionLimit": 5});
+    let mut import = database(settings.clone());
+    import["source"] = json!("Import");
+    import["credentialRef"] = json!({"mount": "kubernetes", "path": "orders"});
+    let observed = json!({"instanceUID": "1"});
+    vec![
+        case("all settings", kind, database(settings.clone()), &[]),
+        case("SQL as a locale", kind, database(json!({"locale": "C'; --"})), &[("spec.locale", LOCALE)]),
+        case(
+            "SQL as a Tenant's locale",
+            Kind::PostgreSQLTenant,
+            tenant(json!({"provision": {"locale": "C'; --"}})),
+            &[("spec.provision.locale", LOCALE)],
+        ),
+        case(
+            "settings of an import",
+            kind,
+            import,
+            &[("spec.connectionLimit", IMPORT), ("spec.encoding", IMPORT), ("spec.locale", IMPORT)],
+        ),
+        edit(
+            "settings of an observed database",
+            kind,
+            database(json!({})),
+            settings,
+            &[("spec.encoding", FROZEN), ("spec.locale", FROZEN)],
+        )
+        .with_status(observed),
+    ]
+}
