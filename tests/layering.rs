@@ -197,10 +197,15 @@ fn provisioning_and_delivery_do_not_know_the_reconciler() {
             let uses = |module| {
                 ["database", parent].iter().any(|from| text.contains(&format!("{from}::{module}::")))
             };
-            let used = ["reconcile", "store", "controller", "api", "watches"]
+            let banned = ["reconcile", "store", "controller", "api", "watches"]
                 .into_iter()
                 .find(|module| uses(*module));
-            assert_eq!(used, None, "src/{}:{line}: the backend only returns results", source.path.display());
+            assert_eq!(
+                banned,
+                None,
+                "src/{}:{line}: the backend only returns results",
+                source.path.display()
+            );
         }
     }
 }

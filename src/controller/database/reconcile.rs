@@ -228,7 +228,7 @@ impl<'a> Reconcile<'a> {
         self.reads.expire();
         match action {
             Action::Inspect(instance) => {
-                let inspection = backend.inspect(&instance).await;
+                let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
                 shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
             }
             Action::Provision(job) => {

@@ -63,15 +63,15 @@ pub(crate) async fn run<R: Reconciler>(
     let mut due = std::pin::pin!(due.fuse());
     let mut queue = Queue::default();
     let mut failures = HashMap::new();
-    let mut reconciles = FuturesUnordered::new();
+    let mut running = FuturesUnordered::new();
     loop {
         // Routine reconciles get a quarter of the workers. More would keep the API server busy, and changes waiting.
-        let is_busy = reconciles.len() >= R::CONCURRENCY.div_ceil(4);
+        let is_busy = running.len() >= R::CONCURRENCY.div_ceil(4);
         tokio::select! {
             // Changes are taken in before a reconcile begins, so that several of one object cost one reconcile.
             biased;
             () = stop.cancelled() => break,
-            Some((object, outcome)) = reconciles.next() => {
+            Some((object, outcome)) = running.next() => {
                 queue.done(&object);
                 let next = match outcome {
                     Ok(next) => {
@@ -90,15 +90,15 @@ pub(crate) async fn run<R: Reconciler>(
                 }
             }
             Some((object, priority)) = due.next() => queue.add(object, Instant::now(), priority),
-            Dequeued { object, waited } = queue.next(is_busy), if reconciles.len() < R::CONCURRENCY => {
+            Dequeued { object, waited } = queue.next(is_busy), if running.len() < R::CONCURRENCY => {
                 if let Some(waited) = waited {
                     metrics.dequeued(kind, waited);
                 }
-                reconciles.push(reconcile(kind, reconciler, object, metrics));
+                running.push(reconcile(kind, reconciler, object, metrics));
             }
         }
     }
-    reconciles.for_each(|_| std::future::ready(())).await;
+    running.for_each(|_| std::future::ready(())).await;
 }
 
 async fn reconcile(

@@ -13,6 +13,12 @@ closed_words! {
         DatabaseCreated,
         /// A new database was opened to its owner.
         DatabaseOpened,
+        /// A new database's role was granted the schema `public`.
+        SchemaGranted,
+        /// A role's connection limit was set or removed.
+        ConnectionLimitSet,
+        /// The administrator was granted the ADMIN OPTION on a role.
+        AdminOptionGranted,
         /// An extension was installed.
         ExtensionCreated,
         /// A role got a new password.

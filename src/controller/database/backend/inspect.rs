@@ -3,51 +3,66 @@
 use std::sync::Arc;
 
 use super::access::Access;
-use super::pool::Pool;
-use super::{Inspection, PostgresBackend, Unusable};
+use super::pool::Connection;
+use super::{Change, ChangeKind, Inspection, PostgresBackend, Report, Unusable};
 use crate::api::conditions::InstanceReason;
-use crate::cluster::fence::Fence;
 use crate::controller::database::binding::Instance;
-use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::controller::database::postgres::{PgError, PgErrorKind, Session};
 use crate::controller::database::provision::{ServerInfo, roles_without_admin_option, server_faults};
 
 impl PostgresBackend {
     /// See [`Backend::inspect`](super::Backend::inspect).
-    pub(super) async fn inspect_server(&self, instance: &Instance) -> Inspection {
-        let pool = self.pool(instance);
+    pub(super) async fn inspect_server(&self, instance: &Instance) -> Report<Inspection> {
+        let (pool, mut changes) = (self.pool(instance), Vec::new());
         let (access, result) = match Access::read(&self.client, &self.namespace, instance).await.map(Arc::new)
         {
-            Ok(access) => (Some(access.clone()), server_info(&pool, access, instance, &self.fence).await),
+            Ok(access) => {
+                let mut connection = pool.connection_to_inspect(access.clone()).await;
+                let result = server_info(&mut connection).await;
+                if let (Ok(info), Some(session)) = (&result, connection.session()) {
+                    changes = self.grant_admin_options(instance, info, session).await;
+                }
+                (Some(access), result)
+            }
             Err(unusable) => (None, Err(unusable)),
         };
         let endpoint = access.as_ref().map(|access| access.endpoint.clone());
         pool.inspected(instance, access, result.as_ref().err().map(|unusable| unusable.message.clone()));
-        Inspection { endpoint, result }
+        Report { result: Inspection { endpoint, result }, changes }
+    }
+
+    /// Keeps the roles that earlier releases created manageable through `pg_upgrade` to PostgreSQL 16 or later.
+    async fn grant_admin_options(
+        &self,
+        instance: &Instance,
+        info: &ServerInfo,
+        session: &Session,
+    ) -> Vec<Change> {
+        let (name, mut changes) = (&instance.metadata.name, Vec::new());
+        let is_recorded_server =
+            instance.status.system_identifier.as_deref().unwrap_or_default() == info.server;
+        if !is_recorded_server || !self.fence.is_open() {
+            return changes;
+        }
+        for role in roles_without_admin_option(info) {
+            match session.grant_admin_option(role).await {
+                Ok(()) => changes.push(Change {
+                    kind: ChangeKind::AdminOptionGranted,
+                    message: format!("Granted the administrator the ADMIN OPTION on role {role:?}."),
+                }),
+                // The server is usable without it, and the next inspection tries again.
+                Err(error) => tracing::warn!(instance = name, %error, "not manageable after pg_upgrade"),
+            }
+        }
+        changes
     }
 }
 
-async fn server_info(
-    pool: &Pool,
-    access: Arc<Access>,
-    instance: &Instance,
-    fence: &Fence,
-) -> Result<ServerInfo, Unusable> {
-    let mut connection = pool.connection_to_inspect(access).await;
+async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unusable> {
     let session = connection.administrator().await.map_err(refused)?;
     let info = session.server_info().await.map_err(refused)?;
     let faults = server_faults(&info);
-    let Some(&(reason, _)) = faults.first() else {
-        if fence.is_open() && instance.status.system_identifier.as_deref().unwrap_or_default() == info.server
-        {
-            for role in roles_without_admin_option(&info) {
-                // The server is usable without it, and the next inspection tries again.
-                if let Err(error) = session.grant_admin_option(role).await {
-                    tracing::warn!(instance = instance.metadata.name, %error, "not manageable after pg_upgrade");
-                }
-            }
-        }
-        return Ok(info);
-    };
+    let Some(&(reason, _)) = faults.first() else { return Ok(info) };
     // A session keeps the settings that it began with.
     connection.close().await;
     let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();

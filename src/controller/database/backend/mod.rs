@@ -7,12 +7,14 @@ mod access;
 mod change;
 mod deliver;
 mod drop;
+mod import;
 mod inspect;
 mod job;
 mod pool;
 mod provision;
 mod settings;
 mod stop;
+mod verify;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -38,7 +40,7 @@ use crate::rules::Installation;
 #[async_trait]
 pub trait Backend: Send + Sync + 'static {
     /// Connects to the server of an Instance, and finds out what it is and what it permits.
-    async fn inspect(&self, instance: &Instance) -> Inspection;
+    async fn inspect(&self, instance: &Instance) -> Report<Inspection>;
 
     /// Creates what is missing of a database, and verifies its login. An import is only verified.
     async fn provision(&self, job: &Job) -> Report<Observation>;
@@ -131,7 +133,7 @@ impl PostgresBackend {
 
 #[async_trait]
 impl Backend for PostgresBackend {
-    async fn inspect(&self, instance: &Instance) -> Inspection {
+    async fn inspect(&self, instance: &Instance) -> Report<Inspection> {
         self.inspect_server(instance).await
     }
 

@@ -7,14 +7,12 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::api::{Kind, names, raw};
+use crate::api::{Kind, raw};
 use crate::cluster::objects;
-use crate::controller::database::binding::{Database, Observation, Verification};
-use crate::controller::database::credentials::{Credential, Owner, Password, StoreError, Stored};
-use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
-use crate::controller::database::provision::{
-    Action, Found, StoredState, Wanted, import_faults, is_still_imported, marked_uid, marker,
-};
+use crate::controller::database::binding::{Database, Observation};
+use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
+use crate::controller::database::postgres::Login;
+use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker};
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
@@ -33,8 +31,6 @@ impl Worker<'_> {
             role,
             rotation: database.rotation.as_deref(),
         };
-        // The identity in the status outlives the loss of the credential.
-        let recorded = database.status.identity.as_ref();
         let mut stored = store.read(self.uid()).await?;
         let mut former_uid = database.former_uid.clone();
         for _ in 0..MAX_STEPS {
@@ -45,16 +41,7 @@ impl Worker<'_> {
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
             }
             let former_uid = former_uid.as_deref();
-            let credential = stored.as_ref().map(|stored| &stored.credential);
-            let state = StoredState {
-                has_credential: credential.is_some(),
-                has_next: credential.is_some_and(|credential| credential.next.is_some()),
-                rotation: match credential {
-                    Some(credential) => credential.rotation.as_deref(),
-                    None => database.status.rotation.as_deref(),
-                },
-                evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(recorded),
-            };
+            let state = stored_state(database, stored.as_ref());
             let action = Wanted { former_uid, ..wanted }.next(&state, &found);
             let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
             self.check_locale(&mut connection, &found).await?;
@@ -69,7 +56,7 @@ impl Worker<'_> {
                 }
                 (Action::StoreNext, None) => {
                     drop(connection);
-                    let credential = new_credential(database, recorded.cloned())?;
+                    let credential = new_credential(database, database.status.identity.clone())?;
                     let next = Some(credential.password.clone());
                     stored = Some(self.store_first(&Credential { next, ..credential }).await?);
                 }
@@ -151,7 +138,7 @@ impl Worker<'_> {
         Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
     }
 
-    fn owner(&self) -> Owner<'_> {
+    pub(super) fn owner(&self) -> Owner<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
@@ -187,175 +174,22 @@ impl Worker<'_> {
         let credential = Credential { password, next: None, changed_at: clock::now(), ..before };
         Ok(self.backend.credentials.replace(&self.owner(), stored, &credential).await?)
     }
-
-    /// Logs in, adds what extensions are missing, and records what identifies the database.
-    async fn verify(
-        &self,
-        connection: &mut Connection<'_>,
-        stored: &Stored,
-        found: &Found,
-        former_uid: Option<&str>,
-    ) -> Result<Observation, Stop> {
-        let credential = &stored.credential;
-        self.apply_connection_limit(connection, found).await?;
-        let mut verification = self.log_in(connection, credential, true).await?;
-        let is_new = credential.evidence.is_none() && self.database.status.identity.is_none();
-        if is_new && verification.note.is_some() {
-            self.grant_public_schema(connection).await?;
-            verification = self.log_in(connection, credential, true).await?;
-        }
-        let identity = found.identity();
-        if credential.evidence.as_ref() != Some(&identity) {
-            let credential = Credential { evidence: Some(identity.clone()), ..credential.clone() };
-            self.backend.credentials.replace(&self.owner(), stored, &credential).await?;
-        }
-        if let Some(former) = former_uid.filter(|former| *former != self.uid()) {
-            // What cannot be removed now is removed at the next verification.
-            let _ = self.backend.credentials.forget_former(former, credential).await;
-        }
-        Ok(self.verified(Verification {
-            identity: Some(identity),
-            rotation: credential.rotation.clone(),
-            credential_url: stored.url(),
-            connection_limit: self.database.connection_limit,
-            ..verification
-        }))
-    }
-
-    fn verified(&self, proof: Verification) -> Observation {
-        Observation::Verified {
-            generation: self.database.metadata.generation,
-            instance_uid: self.instance.metadata.uid.clone(),
-            proof,
-        }
-    }
-
-    /// An imported database is only inspected and verified.
-    pub(super) async fn import(&self) -> Result<Observation, Stop> {
-        let database = self.database;
-        let refused = |text: String| Stop::Failed(DatabaseReason::ImportRefused, text);
-        let Some(place) = &database.credential else {
-            return Err(refused("spec.credentialRef is needed to import a database".to_owned()));
-        };
-        let stored = match self.backend.credentials.imported(&place.mount, &place.path).await {
-            Err(StoreError::Refused(text)) => return Err(refused(text)),
-            stored => stored?,
-        };
-        let credential = &stored.credential;
-        let (mut connection, found) = self.inspect().await?;
-        if let Some(recorded) = &database.status.identity
-            && !is_still_imported(recorded, &found)
-        {
-            let lost = |text| Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
-            let (name, object) = (&database.database, &database.metadata.name);
-            let Some(oid) = found.database.as_ref().map(|found| found.oid.to_string()) else {
-                return lost(format!("the imported database {name:?} does not exist any more"));
-            };
-            // It may be another team's database by now, which reclaimPolicy Delete would drop.
-            if database.confirmed_database.as_ref() != Some(&oid) {
-                return lost(format!(
-                    "the imported database {name:?} was dropped and created again. If it was restored from a dump, an \
-                     administrator with the verb reopen confirms it: kubectl annotate --overwrite pgdb {object} {}={oid}",
-                    names::CONFIRMED_DATABASE_ANNOTATION
-                ));
-            }
-        }
-        let mut faults =
-            import_faults(&database.database, &database.login_role, &connection.access.user, &found);
-        if credential.username != database.login_role {
-            faults.push(format!(
-                "the credential is for the role {:?}, and spec.loginRole is {:?}",
-                credential.username, database.login_role
-            ));
-        }
-        if !faults.is_empty() {
-            return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
-        }
-        let verification = self.log_in(&mut connection, credential, false).await?;
-        Ok(self.verified(Verification {
-            identity: Some(found.identity()),
-            rotation: None,
-            credential_url: stored.url(),
-            ..verification
-        }))
-    }
-
-    /// Verifies the credential. Returns the wanted extensions that are installed, and a message about the others. The note
-    /// is set if the role cannot create a table.
-    async fn log_in(
-        &self,
-        connection: &mut Connection<'_>,
-        credential: &Credential,
-        adds: bool,
-    ) -> Result<Verification, Stop> {
-        let database = &self.database.database;
-        let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        let opened = connection.log_in(&login).await;
-        let session = opened.map_err(|error| Stop::login(error, self.database))?;
-        let note =
-            (!session.can_create_tables(&credential.username).await?).then(|| self.cannot_create_tables());
-        if self.extensions.is_empty() {
-            return Ok(Verification { note, ..Verification::default() });
-        }
-        let installed = session.installed_extensions().await?;
-        let is_missing = |name: &&String| !installed.contains(*name);
-        let mut errors: Vec<(&String, PgError)> = Vec::new();
-        let created = |name: &str| {
-            self.changed(
-                ChangeKind::ExtensionCreated,
-                format!("Created extension {name:?} in database {database:?}"),
-            )
-        };
-        for name in self.extensions.iter().filter(is_missing) {
-            if adds {
-                self.check_leadership()?;
-                match session.create_extension(name).await {
-                    Ok(()) => created(name),
-                    Err(error) => errors.push((name, error)),
-                }
-            } else {
-                let message = "an imported database is not changed".to_owned();
-                errors.push((name, PgError { kind: PgErrorKind::Other, message }));
-            }
-        }
-        // Inside the database the administrator is a guest, and comes only for what the role may not do.
-        if errors.iter().any(|(_, error)| error.kind == PgErrorKind::NotPermitted) {
-            let access = connection.access.clone();
-            let session = connection.log_in(&access.administrator(database)).await?;
-            for (name, error) in &mut errors {
-                if error.kind == PgErrorKind::NotPermitted {
-                    match session.create_extension(name).await {
-                        Ok(()) => {
-                            created(name);
-                            error.kind = PgErrorKind::Exists;
-                        }
-                        Err(again) => *error = again,
-                    }
-                }
-            }
-            errors.retain(|(_, error)| error.kind != PgErrorKind::Exists);
-        }
-        let is_there = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
-        let there = self.extensions.iter().filter(is_there).cloned().collect();
-        let text = errors.iter().map(|(name, error)| missing_extension(name, error, database));
-        let text = text.collect::<Vec<_>>().join("; ");
-        Ok(Verification {
-            extensions: there,
-            missing_extensions: (!text.is_empty()).then_some(text),
-            note,
-            ..Verification::default()
-        })
-    }
 }
 
-fn missing_extension(name: &str, error: &PgError, database: &str) -> String {
-    let remedy = match error.kind {
-        PgErrorKind::NotAvailable | PgErrorKind::Missing => {
-            "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
-        }
-        _ => format!("an administrator of the server runs CREATE EXTENSION {name:?} in the database {database:?}"),
-    };
-    format!("Extension {name:?} is not installed ({}): {remedy}", error.message)
+fn stored_state<'a>(database: &'a Database, stored: Option<&'a Stored>) -> StoredState<'a> {
+    let credential = stored.map(|stored| &stored.credential);
+    StoredState {
+        has_credential: credential.is_some(),
+        has_next: credential.is_some_and(|credential| credential.next.is_some()),
+        rotation: match credential {
+            Some(credential) => credential.rotation.as_deref(),
+            None => database.status.rotation.as_deref(),
+        },
+        // The identity in the status outlives the loss of the credential.
+        evidence: credential
+            .and_then(|credential| credential.evidence.as_ref())
+            .or(database.status.identity.as_ref()),
+    }
 }
 
 fn new_credential(database: &Database, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {

@@ -1,5 +1,6 @@
 //! Applies the settings of a database, and verifies that its role can create a table.
 
+use super::ChangeKind;
 use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
@@ -40,6 +41,12 @@ impl Worker<'_> {
         let (wanted, applied) = (self.database.connection_limit, self.database.status.connection_limit);
         if found.role.as_ref().is_some_and(|role| needs_connection_limit(wanted, applied, role)) {
             connection.administrator().await?.set_connection_limit(&self.database.login_role, wanted).await?;
+            let (role, limit) =
+                (&self.database.login_role, wanted.map_or("none".to_owned(), |limit| limit.to_string()));
+            self.changed(
+                ChangeKind::ConnectionLimitSet,
+                format!("Set the connection limit of role {role:?} to {limit}"),
+            );
         }
         Ok(())
     }
@@ -51,7 +58,13 @@ impl Worker<'_> {
         let session = connection.log_in(&access.administrator(&self.database.database)).await?;
         match session.grant_public_schema(role).await {
             Err(error) if error.kind != PgErrorKind::NotPermitted => Err(error.into()),
-            _ if session.can_create_tables(role).await? => Ok(()),
+            _ if session.can_create_tables(role).await? => {
+                self.changed(
+                    ChangeKind::SchemaGranted,
+                    format!("Granted the schema public to role {role:?}"),
+                );
+                Ok(())
+            }
             _ => Err(Stop::Failed(DatabaseReason::Provisioning, self.cannot_create_tables())),
         }
     }

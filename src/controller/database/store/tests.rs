@@ -82,7 +82,7 @@ impl Fixture {
     }
 
     fn inspect(&mut self, port: u16, result: Result<ServerInfo, Unusable>) -> Affected {
-        let (host, address) = ("db".to_owned(), Some([192, 0, 2, 1].into()));
+        let (host, address) = ("db".to_owned(), None);
         let endpoint = Some(Endpoint { host, address, port, ssl_mode: SslMode::Disable, authorities: None });
         self.store.record_inspection(&self.job.instance, Inspection { endpoint, result }, self.now)
     }

@@ -47,7 +47,7 @@ fn unchanged<T>(result: T) -> Report<T> {
 
 #[async_trait]
 impl Backend for FakeBackend {
-    async fn inspect(&self, instance: &Instance) -> Inspection {
+    async fn inspect(&self, instance: &Instance) -> Report<Inspection> {
         loop {
             // To the controller the server has moved when the state changes, so it checks all databases again.
             let endpoint = Endpoint {
@@ -58,7 +58,7 @@ impl Backend for FakeBackend {
                 authorities: None,
             };
             match self.servers.instance(instance) {
-                Some(result) => return Inspection { endpoint: Some(endpoint), result },
+                Some(result) => return unchanged(Inspection { endpoint: Some(endpoint), result }),
                 None => tokio::time::sleep(INTERVAL).await,
             }
         }

@@ -1,0 +1,60 @@
+//! Verifies an imported database. Nothing is changed on the server.
+
+use super::job::Worker;
+use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
+use crate::api::names;
+use crate::controller::database::binding::{Observation, Verification};
+use crate::controller::database::credentials::StoreError;
+use crate::controller::database::provision::{import_faults, is_still_imported};
+
+impl Worker<'_> {
+    pub(super) async fn import(&self) -> Result<Observation, Stop> {
+        let database = self.database;
+        let refused = |text: String| Stop::Failed(DatabaseReason::ImportRefused, text);
+        let Some(place) = &database.credential else {
+            return Err(refused("spec.credentialRef is needed to import a database".to_owned()));
+        };
+        let stored = match self.backend.credentials.imported(&place.mount, &place.path).await {
+            Err(StoreError::Refused(text)) => return Err(refused(text)),
+            stored => stored?,
+        };
+        let credential = &stored.credential;
+        let (mut connection, found) = self.inspect().await?;
+        if let Some(recorded) = &database.status.identity
+            && !is_still_imported(recorded, &found)
+        {
+            let lost = |text| Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
+            let (name, object) = (&database.database, &database.metadata.name);
+            let Some(oid) = found.database.as_ref().map(|found| found.oid.to_string()) else {
+                return lost(format!("the imported database {name:?} does not exist any more"));
+            };
+            // It may be another team's database by now, which reclaimPolicy Delete would drop.
+            if database.confirmed_database.as_ref() != Some(&oid) {
+                return lost(format!(
+                    "the imported database {name:?} was dropped and created again. If it was restored from a dump, an \
+                     administrator with the verb reopen confirms it: kubectl annotate --overwrite pgdb {object} {}={oid}",
+                    names::CONFIRMED_DATABASE_ANNOTATION
+                ));
+            }
+        }
+        let mut faults =
+            import_faults(&database.database, &database.login_role, &connection.access.user, &found);
+        if credential.username != database.login_role {
+            faults.push(format!(
+                "the credential is for the role {:?}, and spec.loginRole is {:?}",
+                credential.username, database.login_role
+            ));
+        }
+        if !faults.is_empty() {
+            return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
+        }
+        let verification = self.log_in(&mut connection, credential, false).await?;
+        Ok(self.verified(Verification {
+            identity: Some(found.identity()),
+            rotation: None,
+            credential_url: stored.url(),
+            ..verification
+        }))
+    }
+}
