@@ -5,7 +5,7 @@ use std::path::Path;
 use covenant::cli::input::yaml;
 use serde_json::{Value, json};
 
-use crate::check::harness::{check_input, run};
+use crate::check::harness::{Folder, check_input, run};
 use crate::json_schema;
 use crate::program::Run;
 
@@ -112,6 +112,73 @@ fn a_template_replaces_keys_and_reads_only_what_is_fetched() {
         found(&[], &[template("{{ .pasword }}"), web(taking("db", &["url"]))]),
         "error TemplateFieldMissing"
     );
+    let indexed = template(r#"{{ index . "nope" }}"#);
+    assert_eq!(found(&[], &[indexed, web(taking("db", &["url"]))]), "error TemplateFieldMissing");
+    let templated_key = external("db", "name", json!({"template": {"data": {"{{ .name }}": "x"}}}));
+    assert_eq!(found(&[], &[templated_key, web(taking("db", &["url"]))]), "");
+}
+
+#[test]
+fn only_a_misspelled_kind_is_reported_as_one() {
+    let mut partial = web(json!(null));
+    let makes_nothing = external("db", "a", json!({"creationPolicy": "None"}));
+    assert_eq!(found(&[], &[partial.clone(), makes_nothing]), "note NoPodTemplate");
+    partial["kind"] = json!("Deploymnet");
+    assert_eq!(scan(&[], &[partial]).code, 2);
+}
+
+#[test]
+fn a_pattern_without_keys_does_not_hide_the_errors_of_makers() {
+    let objects = [external("mail", "token", json!({})), web(taking("mail", &["login"]))];
+    for (pattern, expected) in
+        [("*", "error KeyNotMade"), ("default/*", "error KeyNotMade"), ("mail:login", "")]
+    {
+        assert_eq!(found(&["--made-elsewhere", pattern], &objects), expected, "{pattern}");
+    }
+}
+
+#[test]
+fn short_names_and_byproducts_are_similar_only_after_a_small_typing_error() {
+    let cluster =
+        json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "metadata": {"name": "shop-db"}});
+    for (name, expected) in [
+        ("shop-db-ap", "warning SimilarSecret"),
+        ("shop-db-s3", "note MakerUnknown"),
+        ("mial", "warning SimilarSecret"),
+        ("main", "note MakerUnknown"),
+    ] {
+        let objects = [cluster.clone(), external("mail", "a", json!({})), web(taking(name, &["a"]))];
+        assert_eq!(found(&[], &objects), expected, "{name}");
+    }
+}
+
+#[test]
+fn a_key_that_is_not_a_string_is_reported_as_such() {
+    let mut pod = taking("mail", &["a"]);
+    pod["containers"][0]["env"][0]["valueFrom"]["secretKeyRef"]["key"] = json!(123);
+    let out = scan(&[], &[external("mail", "123", json!({})), web(pod)]).out;
+    assert!(out.contains("takes an empty or non-string key of") && out.contains("in quotes"), "{out}");
+}
+
+#[test]
+fn workloads_that_are_not_checked_are_reported() {
+    assert_eq!(found(&["--complete"], &[external("db", "a", json!({}))]), "error NoPodTemplate");
+    let folder = Folder::new("scan-chart");
+    folder.file("shop/Chart.yaml", "name: shop\n");
+    for name in ["shop/templates/a.yaml", "shop/templates/b.yaml"] {
+        folder.file(name, "{{- if .Values.enabled }}\napiVersion: apps/v1\nkind: Deployment\n{{- end }}\n");
+    }
+    folder.file("web.yaml", text(&[web(taking("db", &[]))]));
+    assert_eq!(run(&["scan", "shop", "--complete"], &folder.0, "").code, 1);
+    let mixed = run(&["scan", "shop", "web.yaml"], &folder.0, "");
+    assert_eq!(
+        (mixed.code, mixed.out.matches("helm template shop | covenant scan -").count()),
+        (0, 1),
+        "{}",
+        mixed.out
+    );
+    let wrong_path = run(&["scan", "nowhere"], &folder.0, "");
+    assert!(wrong_path.code == 2 && !wrong_path.out.contains("no Pod template"), "{}", wrong_path.out);
 }
 
 #[test]

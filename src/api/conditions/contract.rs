@@ -225,7 +225,7 @@ closed_words! {
         /// The volumes and mounts of a container contradict each other or its variables, so it cannot start.
         MountFails => "correct the volumes and volumeMounts of the pod template",
         /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
-        NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson",
+        NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson; an ExternalSecret sets that in spec.target.template.type",
         /// A required key is referenced only in ways that are marked optional, so the container would start without it.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \

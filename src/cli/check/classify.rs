@@ -45,7 +45,7 @@ pub fn classify(object: &Object) -> Class {
         Class::Ours(kind)
     } else if let Some(finding) = misspelled(object) {
         Class::Misspelled(finding)
-    } else if FACTS.iter().any(|(of_version, of_kind)| kind == *of_kind && is_of(api_version, of_version)) {
+    } else if is_fact(api_version, kind) {
         Class::Fact
     } else {
         misspelled_fact(object).map_or(Class::Other, Class::MisspelledFact)
@@ -76,6 +76,9 @@ fn misspelled(object: &Object) -> Option<Finding> {
 /// The error about a Secret, a maker of one or a workload whose kind or version is mistyped.
 pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
+    if is_fact(api_version, kind) {
+        return None;
+    }
     let (field, given, meant) = FACTS.iter().find_map(|(of_version, of_kind)| {
         if is_of(api_version, of_version) && is_near(kind, of_kind) {
             Some(("kind", kind, *of_kind))
@@ -88,6 +91,10 @@ pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     let remedy = lookalike_before(given).map_or_else(|| format!("is \"{meant}\" meant?"), String::from);
     let problem = format!("{field} {} does not exist", quote_bounded(given));
     Some(Finding::unreadable(object.lines.line_of([field]), &problem, &remedy))
+}
+
+fn is_fact(api_version: &str, kind: &str) -> bool {
+    FACTS.iter().any(|(of_version, of_kind)| kind == *of_kind && is_of(api_version, of_version))
 }
 
 /// Whether a version is the one of [`FACTS`], or one of its group.

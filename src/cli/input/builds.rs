@@ -7,11 +7,16 @@ use super::{source, yaml};
 use crate::api::Message;
 use crate::format::shell;
 
-/// The note about a file in the `templates` of a Helm chart.
-pub fn template_note(file: &Path) -> Option<Message> {
+/// The Helm chart in whose `templates` a file is, as an argument of a command.
+pub fn chart_of(file: &Path) -> Option<String> {
     let is_of_chart =
         |folder: &&Path| folder.ends_with("templates") && folder.with_file_name("Chart.yaml").is_file();
-    let chart = argument(file.ancestors().find(is_of_chart)?.parent()?);
+    Some(argument(file.ancestors().find(is_of_chart)?.parent()?))
+}
+
+/// The note about a file in the `templates` of a Helm chart.
+pub fn template_note(file: &Path) -> Option<Message> {
+    let chart = chart_of(file)?;
     Some(Message {
         summary: format!("templates of the chart {chart} are not checked by themselves").into(),
         remedy: format!("check what Helm builds: helm template {chart} | covenant check -").into(),

@@ -5,6 +5,7 @@ pub mod object;
 pub mod source;
 pub mod yaml;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -18,6 +19,8 @@ use yaml::Unreadable;
 /// What is read in one run.
 #[derive(Default)]
 pub struct Input {
+    /// The Helm charts of which a template was skipped, each as an argument of a command.
+    pub unrendered_charts: BTreeSet<String>,
     /// How many bytes of it may hold objects, which are kept.
     kept: usize,
     kustomizations: Kustomizations,
@@ -85,6 +88,9 @@ impl Input {
                 tell(format_args!("warning: {}: {warning}", source::display_name(&file)));
             }
             object::items(document, &file, |item| {
+                if chart.is_some() && matches!(item, Item::Broken(..)) {
+                    self.unrendered_charts.extend(builds::chart_of(path));
+                }
                 visit(match (item, &patched, &chart) {
                     (Item::Object(object), Some(note), _) => Item::Patch(object, note.clone()),
                     (Item::Broken(place, _), _, Some(note)) if is_ours => Item::Template(place, note.clone()),

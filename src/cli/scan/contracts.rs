@@ -48,7 +48,8 @@ pub fn print(inventory: Inventory, is_namespace_given: bool) -> Result<Code, Fai
     crate::cli::print(&text)?;
     let report = Report::new(inventory);
     // What makes the contracts incomplete.
-    let gaps = [ScanReason::NoPodTemplate.as_str(), ScanReason::NotReadable.as_str()];
+    let gaps = [ScanReason::NoPodTemplate, ScanReason::ChartNotRendered, ScanReason::NotReadable]
+        .map(ScanReason::as_str);
     for (entry, finding) in shared::findings(&report.entries).filter(|(entry, _)| !entry.on_stderr) {
         if entry.is_unreadable() || gaps.contains(&finding.reason) {
             tell(format!("{}{}", position(entry, finding), finding.message));

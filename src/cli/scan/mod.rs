@@ -124,6 +124,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     for path in &paths {
         input.each(path, |item| inventory.add(item))?;
     }
+    input.unrendered_charts.iter().for_each(|chart| inventory.add_unrendered_chart(chart));
     match &server {
         Some(server) if is_cluster => {
             cluster::scan(server, (!flags.all_namespaces).then_some(namespace), &mut inventory)?;

@@ -151,7 +151,11 @@ impl Report {
         }
         let secrets: Vec<_> =
             rows.iter().map(|row| secret(row, worst.get(&Some(row.secret)).copied(), &sources)).collect();
-        let notes = notes(&secrets, estate.pod_templates());
+        let mut notes = notes(&secrets);
+        // What cannot be read may hold the Pod templates, and has its own error.
+        if estate.pod_templates() == 0 && !general.iter().any(Entry::is_unreadable) {
+            notes.push(no_pod_template(estate.is_complete()));
+        }
         general.extend((!notes.is_empty()).then(|| Entry { findings: notes, ..Entry::default() }));
         let mut entries: Vec<_> = by_id.into_values().chain(general).collect();
         entries.sort_by(|left, right| order(left).cmp(&order(right)));
@@ -267,7 +271,7 @@ fn secret(row: &Row<'_>, worst: Option<Severity>, sources: &Sources) -> Secret {
 }
 
 /// What the scan as a whole could not check: one note for each cause.
-fn notes(secrets: &[Secret], pod_templates: usize) -> Vec<Finding> {
+fn notes(secrets: &[Secret]) -> Vec<Finding> {
     let note =
         |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);
     let named = |outcome| {
@@ -289,9 +293,15 @@ fn notes(secrets: &[Secret], pod_templates: usize) -> Vec<Finding> {
             "ask for the permission to get Secrets",
         )
     });
-    let no_pods = (pod_templates == 0).then(|| {
-        let remedy = "scan what helm template or kubectl kustomize renders, or the cluster with --server -A";
-        note(ScanReason::NoPodTemplate, "no Pod template was found, so no workload is checked", remedy)
-    });
-    [no_maker, unread, no_pods].into_iter().flatten().collect()
+    [no_maker, unread].into_iter().flatten().collect()
+}
+
+/// With `--complete` it is an error: a pipeline must not pass because its renderer has failed.
+fn no_pod_template(is_complete: bool) -> Finding {
+    Finding::new(
+        if is_complete { Severity::Error } else { Severity::Note },
+        ScanReason::NoPodTemplate.as_str(),
+        "no Pod template was found, so no workload is checked",
+        "scan what helm template or kubectl kustomize renders, or the cluster with --server -A",
+    )
 }

@@ -104,6 +104,8 @@ pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let keys: BTreeSet<String> = match templated {
         _ if has(template, "templateFrom") => return None,
         Some(_) if word(template, "mergePolicy").is_some_and(|policy| policy != "Replace") => return None,
+        // The operator renders the names of keys too.
+        Some(data) if data.keys().any(|key| key.contains("{{")) => return None,
         Some(data) => data.keys().cloned().collect(),
         None if has(spec, "dataFrom") => return None,
         None => raw::items(spec, "data").filter_map(|item| word(Some(item.value), "secretKey")).collect(),

@@ -94,6 +94,11 @@ impl Estate {
         self.listed.contains(name)
     }
 
+    /// Whether the caller has said that nothing else makes Secrets.
+    pub const fn is_complete(&self) -> bool {
+        self.settings.is_complete
+    }
+
     /// How many objects with a pod template were added.
     pub const fn pod_templates(&self) -> usize {
         self.pod_templates
@@ -115,10 +120,21 @@ impl Estate {
     /// The keys that makers and declarations give a Secret together; none if there are none, or one does not tell.
     pub(super) fn promised_keys(&self, secret: &SecretName) -> Option<BTreeSet<String>> {
         let makers = self.makers.of_secret(&secret.namespace, &secret.name);
-        let declared = self.settings.made_elsewhere.iter().filter(|declared| declared.covers(secret));
+        let declared = self.declarations(secret, &makers);
         let sets = makers.iter().map(|maker| maker.keys.as_ref()).chain(declared.map(|it| it.keys.as_ref()));
         let sets: Vec<_> = sets.collect::<Option<_>>()?;
         (!sets.is_empty()).then(|| sets.into_iter().flatten().cloned().collect())
+    }
+
+    /// The declarations that apply to a Secret with these makers. One without keys yields to them: a wide pattern would
+    /// hide their errors.
+    pub(super) fn declarations(
+        &self,
+        secret: &SecretName,
+        makers: &[&Maker],
+    ) -> impl Iterator<Item = &Declaration> {
+        let applies = |it: &&Declaration| it.covers(secret) && (it.keys.is_some() || makers.is_empty());
+        self.settings.made_elsewhere.iter().filter(applies)
     }
 
     fn add_maker(&mut self, object: &Value, reference: &ObjectRef) -> bool {

@@ -100,7 +100,7 @@ impl Estate {
 
     fn row<'a>(&'a self, secret: &'a SecretName, users: Vec<(&'a User, Vec<&'a Use>)>) -> Row<'a> {
         let makers = self.makers.of_secret(&secret.namespace, &secret.name);
-        let is_made_elsewhere = self.settings.made_elsewhere.iter().any(|declared| declared.covers(secret));
+        let is_made_elsewhere = self.declarations(secret, &makers).next().is_some();
         let is_made = !self.settings.is_cluster && (is_made_elsewhere || !makers.is_empty());
         let (presence, content, keys) = match self.stored.get(secret) {
             Some(Lookup::Found(content)) => (Presence::Stored, Some(content), Some(content.keys.clone())),
@@ -116,12 +116,18 @@ impl Estate {
     pub fn findings(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let mut findings: Vec<_> = self.errors.values().flatten().chain(&self.duplicates).cloned().collect();
         let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
-        let made = self.makers.iter().filter(|maker| maker.reach == Reach::Namespace && !maker.is_byproduct);
-        let made: Vec<_> =
-            made.map(|maker| SecretName::new(&maker.object.namespace, &maker.secret)).collect();
+        let made = self.makers.iter().filter(|maker| maker.reach == Reach::Namespace);
+        let (byproducts, made): (Vec<_>, Vec<_>) = made.partition(|maker| maker.is_byproduct);
+        let name = |maker: &Maker| SecretName::new(&maker.object.namespace, &maker.secret);
+        let [byproducts, made] =
+            [byproducts, made].map(|makers| makers.into_iter().map(name).collect::<Vec<_>>());
         let mut candidates = Candidates::default();
         for secret in made.iter().chain(&self.listed) {
             candidates.insert(secret, used.get(secret).map(|row| row.required_keys()));
+        }
+        for secret in byproducts.iter().filter(|secret| !used.contains_key(secret) && !self.is_listed(secret))
+        {
+            candidates.insert_byproduct(secret);
         }
         for row in rows.iter().filter(|row| row.is_required()) {
             if matches!(row.presence, Presence::Absent | Presence::NoMaker) {
@@ -233,16 +239,17 @@ impl Estate {
         let present =
             if keys.is_empty() { "no keys".to_owned() } else { format!("only {}", quoted(keys.iter())) };
         let summary = format!(
-            "{} takes the {} {} of {}; {has} {present}. {}",
+            "{} takes {} of {}; {has} {present}. {}",
             user.object,
-            if missing.len() == 1 { "key" } else { "keys" },
-            quoted(missing.iter()),
+            taken_keys(&missing),
             row.secret,
             consequence(user, way, true),
         );
         let mut replaced = row.makers.iter().filter_map(|maker| self.replaced_keys.get(&maker.object.id));
         let remedy = if replaced.any(|replaced| missing.iter().any(|key| replaced.contains(*key))) {
             "a template replaces the keys of spec.data: set spec.target.template.mergePolicy to Merge, or list them in the template".to_owned()
+        } else if first.is_empty() {
+            "name the key, in quotes if it looks like a number or a boolean".to_owned()
         } else if let Some(meant) = nearest(first, keys.iter().take(256).map(String::as_str)) {
             format!("is {} meant?", quote_bounded(meant))
         } else {
@@ -293,6 +300,15 @@ const fn consequence(user: &User, way: Way, exists: bool) -> &'static str {
         _ if user.is_running => "Its Pods run now, and will not start again",
         _ => "Its Pods cannot start",
     }
+}
+
+/// `the keys "a", "b"`. A key that is not a string was read as an empty one.
+fn taken_keys(keys: &BTreeSet<&str>) -> String {
+    let named: Vec<_> = keys.iter().filter(|key| !key.is_empty()).collect();
+    let noun = if named.len() == 1 { "key" } else { "keys" };
+    let named = (!named.is_empty()).then(|| format!("the {noun} {}", quoted(named.iter())));
+    let unnamed = keys.contains("").then(|| "an empty or non-string key".to_owned());
+    named.into_iter().chain(unnamed).collect::<Vec<_>>().join(" and ")
 }
 
 fn quoted(keys: impl ExactSizeIterator<Item = impl AsRef<str>>) -> String {

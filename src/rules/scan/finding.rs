@@ -14,7 +14,7 @@ closed_words! {
         SecretNotMade,
         /// Nothing makes a Secret that is used, but another has a similar name, or the same in another namespace.
         SimilarSecret,
-        /// The template of an ExternalSecret reads a field that spec.data does not fetch, so the operator cannot render it.
+        /// The template of an ExternalSecret reads a field that spec.data does not fetch, so it fails or leaves a gap.
         TemplateFieldMissing,
         /// An object that makes a Secret is defined twice with different content. Only one reaches the cluster.
         MakerDefinedTwice,
@@ -26,8 +26,10 @@ closed_words! {
         MakerUnknown,
         /// You may not read some objects of the cluster, so they are not checked.
         NotReadable,
-        /// The input has no Pod template, so no workload was checked.
+        /// The input has no Pod template, so no workload was checked. An error with --complete.
         NoPodTemplate,
+        /// The input has templates of a Helm chart, which are skipped until Helm renders them.
+        ChartNotRendered,
     }
 }
 

@@ -1,6 +1,8 @@
 //! Finds the Secret that a wrong name was meant to be, without comparing every name with every other.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use strsim::{levenshtein, osa_distance};
 
 use super::SecretName;
 use crate::rules::suggestion::nearest;
@@ -20,6 +22,8 @@ pub(super) struct Candidates<'a> {
     by_name: HashMap<&'a str, &'a SecretName>,
     /// Those that are used, with the keys that are taken.
     used: HashMap<&'a SecretName, BTreeSet<&'a str>>,
+    /// Those for which it is normal that nothing uses them.
+    byproducts: HashSet<&'a SecretName>,
 }
 
 impl<'a> Candidates<'a> {
@@ -29,6 +33,17 @@ impl<'a> Candidates<'a> {
         } else {
             self.by_name.entry(&secret.name).or_insert(secret);
         }
+        self.index(secret);
+    }
+
+    /// Adds an unused Secret that an operator makes unasked. Only a single typing error points to it, because people name
+    /// their own Secrets for that operator after the same pattern.
+    pub(super) fn insert_byproduct(&mut self, secret: &'a SecretName) {
+        self.byproducts.insert(secret);
+        self.index(secret);
+    }
+
+    fn index(&mut self, secret: &'a SecretName) {
         for (variant, _) in variants(&secret.name) {
             self.by_variant.entry((&secret.namespace, variant)).or_default().push(secret);
         }
@@ -42,8 +57,10 @@ impl<'a> Candidates<'a> {
         for (variant, shared) in variants(&secret.name) {
             let others = self.by_variant.get(&(secret.namespace.as_str(), variant));
             for other in others.into_iter().flatten().take(COMPARED) {
-                let is_mistyped = secret.name.len() > 4
-                    && nearest(&secret.name, std::iter::once(other.name.as_str())).is_some();
+                if self.byproducts.contains(other) && osa_distance(&secret.name, &other.name) > 1 {
+                    continue;
+                }
+                let is_mistyped = is_mistyped(&secret.name, &other.name);
                 let taken = self.used.get(other);
                 let has_same_keys = |taken: &BTreeSet<&str>| !keys.is_empty() && taken == keys;
                 if taken.map_or(is_mistyped || shared >= 2, |taken| shared >= 3 && has_same_keys(taken)) {
@@ -58,6 +75,15 @@ impl<'a> Candidates<'a> {
 
     pub(super) fn is_used(&self, secret: &SecretName) -> bool {
         self.used.contains_key(secret)
+    }
+}
+
+/// Short names are all near each other, so among them only two swapped letters count.
+fn is_mistyped(name: &str, meant: &str) -> bool {
+    if name.len() > 4 {
+        nearest(name, std::iter::once(meant)).is_some()
+    } else {
+        osa_distance(name, meant) == 1 && levenshtein(name, meant) == 2
     }
 }
 

@@ -45,9 +45,19 @@ fn fields(template: &str) -> BTreeSet<&str> {
         if ["range", "with", "define", "block"].iter().any(|keyword| rest.starts_with(keyword)) {
             break;
         }
+        fields.extend(indexed_field(rest));
         rest = read_action(rest, &mut fields);
     }
     fields
+}
+
+/// The field of an action that begins with `index . "name"`. A missing one gives an empty text and no failure, so an action
+/// with a default expects that.
+fn indexed_field(text: &str) -> Option<&str> {
+    let (action, _) = text.split_once("}}")?;
+    let argument = action.strip_prefix("index")?.trim_start().strip_prefix(['.', '$'])?.trim_start();
+    let (name, rest) = argument.strip_prefix(['"', '`'])?.split_once(['"', '`'])?;
+    (!name.contains('\\') && !rest.contains("default")).then_some(name)
 }
 
 /// Collects the fields of the action with which `text` begins, and returns the text after it.
@@ -94,7 +104,9 @@ mod tests {
             ("postgres://{{ .user }}:{{.password|urlquery}}@db.example.com", &["password", "user"][..]),
             ("{{- if .a -}} x.y {{ $.b }}{{ end }}", &["a", "b"]),
             ("{{ (fromJson .a).b }} {{ .c.d }} {{ $e.f }} {{ mul 1.5 .5 }}", &["a", "c"]),
-            (r#"{{ index . "db.host" }} {{ printf "\" .a }}" .b }} {{ `{{ .c }}` }}"#, &["b"]),
+            (r#"{{ index . "db.host" }} {{ printf "\" .a }}" .b }} {{ `{{ .c }}` }}"#, &["b", "db.host"]),
+            (r#"{{ index $ `a` | b64dec }} {{ index . "b" | default "x" }} {{ if index . "c" }}"#, &["a"]),
+            (r#"{{ index .a "b" }} {{ index $c "d" }}"#, &["a"]),
             ("{{/* .a */}}{{ .b }}{{ range .c }}{{ .d }}{{ end }}", &["b"]),
             ("{{ \"open", &[]),
         ] {

@@ -10,10 +10,12 @@ use crate::rules::text::listed;
 pub(super) const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it, printf does not";
 
 /// How the names of files end that are read line by line or parsed, so that a final line break does no harm.
-const TEXT_FILES: [&str; 16] = [
+const TEXT_FILES: [&str; 18] = [
     ".cfg",
     ".cnf",
     ".conf",
+    ".dockercfg",
+    ".dockerconfigjson",
     ".env",
     ".ini",
     ".json",
@@ -217,7 +219,9 @@ mod tests {
         ] {
             assert_eq!(inspect("key", value.as_bytes()), None, "{value}");
         }
-        assert_eq!(inspect("config.yaml", b"debug: true\n"), None);
+        for key in ["config.yaml", ".dockerconfigjson", ".dockercfg"] {
+            assert_eq!(inspect(key, b"{}\n"), None, "{key}");
+        }
         assert_eq!(inspect("key", b"\xff\x00\n"), None, "a random key may end in any byte");
     }
 }
