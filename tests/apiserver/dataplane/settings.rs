@@ -120,6 +120,25 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn pgx_logs_in_with_the_uri_alone() {
+    let world = World::new("pgx", *majors().last().unwrap());
+    let ca_path = world.server.data().with_file_name("mounted ca.crt");
+    let mut spec = new_database();
+    spec["delivery"] = json!({"caPath": ca_path});
+    let secret = world.tenant("flows", &spec);
+    std::fs::write(&ca_path, secret["ca.crt"].as_str().unwrap()).unwrap();
+    let pgx = Command::new("go")
+        .args(["run", "-mod=readonly", "."])
+        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pgx"))
+        .env("GOWORK", "off")
+        .env("DATABASE_URL", secret["uri"].as_str().unwrap())
+        .output()
+        .expect("go is installed");
+    assert_eq!(pgx.stdout, b"flows, verified: true\n", "{}", String::from_utf8_lossy(&pgx.stderr));
+}
+
+#[test]
 fn a_name_that_does_not_resolve_is_the_cause() {
     let world = World::new("unresolved", *majors().last().unwrap());
     let edit =
