@@ -73,7 +73,7 @@ fn chart(values: Value) -> Result<Objects, String> {
     render("manifests/chart", "covenant-system", &values)
 }
 
-fn kustomize(folders: &[&str]) -> Objects {
+pub(crate) fn kustomize(folders: &[&str]) -> Objects {
     let kubectl = Binaries::obtain(None).unwrap().kubectl;
     let build =
         |folder| run(kubectl.to_str().unwrap(), &["kustomize", &format!("manifests/{folder}")], "").unwrap();

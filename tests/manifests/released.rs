@@ -6,7 +6,8 @@ use std::process::{Command, Output};
 use covenant::api::{Kind, crd};
 use serde_json::Value;
 
-use crate::support::{files_below, installed, manifests, repository, text};
+use crate::chart::kustomize;
+use crate::support::{files_below, manifests, repository, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
@@ -103,8 +104,9 @@ fn every_kind_has_every_field() {
 #[test]
 fn every_object_is_installed_under_its_name() {
     for (overlay, objects) in released("objects") {
-        let today = installed(overlay);
-        let today = today.iter().map(|object| format!("{}/{}", object.kind(), object.name())).collect();
+        let today = kustomize(&[overlay]).into_values();
+        let name = |object: Value| format!("{}/{}", text(&object, "/kind"), text(&object, "/metadata/name"));
+        let today = today.map(name).collect();
         keeps(overlay, &objects, &today);
     }
 }

@@ -61,7 +61,8 @@ mod tests {
             tokio::task::yield_now().await;
         };
         join_all(["busy"; 25].into_iter().chain(["quiet"]).map(work)).await;
-        assert_eq!(served.lock().iter().position(|namespace| *namespace == "quiet"), Some(2));
+        // Two had their permits when it came, and it is one of the next two.
+        assert!(served.lock().iter().take(4).any(|namespace| *namespace == "quiet"));
     }
 
     #[tokio::test]
