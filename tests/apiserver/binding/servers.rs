@@ -48,7 +48,7 @@ impl FakeServers for Servers {
             Found::Fault(message) => Observation::Unreachable { message },
             Found::Server { uid, .. } => {
                 let generation = database.metadata.generation;
-                Observation::Verified { generation, instance_uid: uid, proof: Verification::default() }
+                Observation::Verified { generation, instance_uid: uid, verification: Verification::default() }
             }
         }
     }

@@ -21,7 +21,7 @@ struct Verified(String);
 impl FakeServers for Verified {
     fn database(&self, database: &Database) -> Observation {
         let (generation, instance_uid) = (database.metadata.generation, self.0.clone());
-        Observation::Verified { generation, instance_uid, proof: Verification::default() }
+        Observation::Verified { generation, instance_uid, verification: Verification::default() }
     }
 
     fn instance(&self, _: &Instance) -> Option<Result<ServerInfo, Unusable>> {

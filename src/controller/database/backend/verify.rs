@@ -44,11 +44,11 @@ impl Worker<'_> {
         }))
     }
 
-    pub(super) fn verified(&self, proof: Verification) -> Observation {
+    pub(super) fn verified(&self, verification: Verification) -> Observation {
         Observation::Verified {
             generation: self.database.metadata.generation,
             instance_uid: self.instance.metadata.uid.clone(),
-            proof,
+            verification,
         }
     }
 

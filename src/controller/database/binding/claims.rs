@@ -5,6 +5,7 @@
 //! and wait for the other.
 
 use std::fmt::Write as _;
+use std::ops::ControlFlow::{self, Break, Continue};
 
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -180,20 +181,20 @@ impl Graph {
     }
 }
 
-/// The next step towards holding both claims, as `Err`. Where none is left: the claim that another party has, if any.
+/// Breaks with the next step towards holding both claims. If none is left, continues with the claim that another party has, if any.
 pub(super) fn hold<'a>(
     claims: &'a Claims<'a>,
     database: &Database,
-) -> Result<Option<(&'a Claim<'a>, &'a Holder)>, Step> {
+) -> ControlFlow<Step, Option<(&'a Claim<'a>, &'a Holder)>> {
     for claim in claims {
         match &claim.standing {
             Standing::Held => {}
-            Standing::Free => return Err(take(claim, database)),
-            Standing::Stale(lease) => return Err(delete(StepName::DropStaleClaim, lease)),
-            Standing::Taken(holder) => return Ok(Some((claim, holder))),
+            Standing::Free => return Break(take(claim, database)),
+            Standing::Stale(lease) => return Break(delete(StepName::DropStaleClaim, lease)),
+            Standing::Taken(holder) => return Continue(Some((claim, holder))),
         }
     }
-    Ok(None)
+    Continue(None)
 }
 
 /// Creates the Lease; its namespace is the controller's.

@@ -280,7 +280,7 @@ impl Graph {
         self.database(&tenant.named_database()?).or_else(handed_back)
     }
 
-    /// The Tenant at the namespace and name that a Database has on record. It may have another UID.
+    /// The Tenant at the namespace and name that a Database has recorded. It may have another UID.
     pub(super) fn tenant_of(&self, database: &Database) -> Option<&Tenant> {
         let (namespace, name) = database.named_tenant()?;
         self.tenant(namespace, name)

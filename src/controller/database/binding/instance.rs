@@ -81,7 +81,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
                 (InstancePhase::Ready, Ready::yes(InstanceReason::Ready, message))
             }
         }
-        // Only a look at the server, or at a confirmed one, clears this reason.
+        // Only an inspection of the server, or of a confirmed one, clears this reason.
         _ if instance.is_another_server() => {
             identity_changed(instance.message().unwrap_or_default().to_owned())
         }
@@ -107,7 +107,7 @@ fn identity_changed(message: String) -> (InstancePhase, Ready<InstanceReason>) {
     (InstancePhase::Pending, Ready::no(InstanceReason::InstanceIdentityChanged, message))
 }
 
-/// The identity on record, if it is another one than was found and nobody has confirmed that.
+/// The recorded identity, if it is another one than was found and nobody has confirmed that.
 fn other_on_record<'a>(instance: &'a Instance, found: &str) -> Option<&'a str> {
     let known = instance.status.system_identifier.as_deref().unwrap_or_default();
     let is_confirmed = instance.confirmed_server.as_deref() == Some(found);

@@ -1,4 +1,4 @@
-//! What a pass reads live before it writes, and how long that is good for.
+//! What a reconcile reads live before it writes, and how long that is good for.
 
 use super::claims::{Claims, Standing};
 use super::graph::{Graph, Object};
@@ -18,25 +18,25 @@ pub enum Read {
     Namespace(String),
 }
 
-/// The reads of one pass over an object. Their answers go into the [`Graph`].
+/// The reads of one reconcile over an object. Their answers go into the [`Graph`].
 ///
-/// The order matters, for what was read later is newer. A Tenant is read before the Databases in its own pass, and after the
-/// Database in that one's pass: so a binding is completed only on a Database that is newer than its Tenant, and a Tenant that is
+/// The order matters, because what was read later is newer. A Tenant is read before the Databases in its own reconcile, and after the
+/// Database in that one's reconcile: so a binding is completed only on a Database that is newer than its Tenant, and a Tenant that is
 /// found alive was so after its Database was read.
 #[derive(Debug)]
 pub struct LiveReads {
     key: ObjectKey,
     done: Vec<Read>,
-    /// The version of the object when the reads began, or that the pass itself has made since.
+    /// The version of the object when the reads began, or that the reconcile itself has made since.
     version: Option<String>,
     /// Whether a write has met something that the graph did not show.
-    doubts: bool,
+    is_invalidated: bool,
 }
 
 impl LiveReads {
     /// Nothing was read yet.
     pub const fn new(key: ObjectKey) -> Self {
-        Self { key, done: Vec::new(), version: None, doubts: false }
+        Self { key, done: Vec::new(), version: None, is_invalidated: false }
     }
 
     /// What is to be read next before a write; none where all is known that it rests on.
@@ -67,11 +67,11 @@ impl LiveReads {
         self.done.push(read);
     }
 
-    /// A write was done, and its answer is in the graph. While a Tenant binds, its pass goes on with the answers to its own writes:
-    /// each is guarded by the version that was judged. After any other write, all is read again.
+    /// A write was done, and its answer is in the graph. While a Tenant binds, its reconcile goes on with the answers to its own writes:
+    /// each is guarded by the version that it was planned from. After any other write, all is read again.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
         let goes_on = match (graph.get(&self.key), write.name) {
-            // Whoever carries the Tenant already may have let go of it before it was written.
+            // A Database that already carries the Tenant may have released it before it was written.
             (Some(Object::Tenant(tenant)), StepName::AddTenantFinalizer | StepName::BeginBinding) => {
                 graph.carrying(&tenant.metadata.uid).next().is_none()
             }
@@ -97,7 +97,7 @@ impl LiveReads {
     /// A write was not done: all is read again, and what the graph takes for free too.
     pub fn invalidate(&mut self) {
         self.expire();
-        self.doubts = true;
+        self.is_invalidated = true;
     }
 
     fn of_tenant(&self, graph: &Graph, tenant: &Tenant, reads: &mut Vec<Read>) {
@@ -140,7 +140,7 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
-        // While its Tenant lives, whoever carries that one too is woken when it changes. Who lets go of something asks.
+        // While its Tenant lives, other Databases that carry it are enqueued when it changes. A release needs a live list.
         if let Some(bound) = &database.tenant_ref {
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
             if !graph.tenant_of(database).is_some_and(lives) {
@@ -155,12 +155,12 @@ impl LiveReads {
         self.of_claims(graph, graph.database_claims(database), reads);
     }
 
-    /// The claims that somebody else has, with whoever that is. What is free is taken by creating it, which fails where somebody was
+    /// The claims that others hold, and their holders. A free claim is taken by creating it, which fails if another Database was
     /// faster.
     fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
             let foreign = graph.lease(&claim.lease).filter(|_| claim.standing != Standing::Held);
-            if self.doubts || foreign.is_some() {
+            if self.is_invalidated || foreign.is_some() {
                 reads.push(Read::Object(Resource::Lease.key(&claim.lease)));
             }
             if let Some(holder) = foreign.and_then(|lease| lease.database.as_deref()) {

@@ -1,4 +1,4 @@
-//! The objects of the protocol as plain data. Nothing here was judged yet.
+//! The objects of the protocol as plain data. Nothing here was validated yet.
 
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
@@ -232,18 +232,18 @@ impl Tenant {
         }
     }
 
-    /// The Database that the status has on record, by name.
+    /// The Database that the status has recorded, by name.
     pub fn recorded_database(&self) -> Option<&str> {
         let record = self.status.database_ref.as_ref().filter(|record| !record.uid.is_empty())?;
         Some(&record.name)
     }
 
-    /// Whether the status has this very Database on record.
+    /// Whether the status names this very Database.
     pub(super) fn records(&self, database: &Database) -> bool {
         self.status.database_ref.as_ref().is_some_and(|record| record.uid == database.metadata.uid)
     }
 
-    /// Whether a binding may have been completed though the status has no Database on record (it was emptied, in part or
+    /// Whether a binding may have been completed though the status names no Database (it was emptied, in part or
     /// as a whole): the Tenant was under management, and no phase says that the binding had not got that far.
     pub fn may_be_bound(&self) -> bool {
         self.metadata.has_finalizer(names::TENANT_FINALIZER)
@@ -297,7 +297,7 @@ impl Database {
         self.phase() == Some(phase) && self.status.observed_generation == Some(self.metadata.generation)
     }
 
-    /// Namespace and name of the Tenant to look for: the bound one, else the released one, else the one on record.
+    /// Namespace and name of the Tenant to look for: the bound one, else the released one, else the recorded one.
     pub(super) fn named_tenant(&self) -> Option<(&str, &str)> {
         if let Some(bound) = &self.tenant_ref {
             return Some((&bound.namespace, &bound.name));
@@ -315,7 +315,7 @@ impl Database {
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether a pass may give the Database to a Tenant or let go of it: then all must be known who have it on record, also
+    /// Whether a reconcile may give the Database to a Tenant or let go of it: then all must be known who have recorded it, also
     /// those whose record is so fresh that no watch has shown it. One that is bound and stays changes hands only after its own
     /// Tenant is gone.
     pub(super) const fn may_change_hands(&self) -> bool {

@@ -1,4 +1,4 @@
-//! What is known of servers and of delivery: the border to the data plane. The status of an object is no proof, so this is what a
+//! What is known of servers and of delivery: the results of the backend. The status of an object is no proof, so this is what a
 //! process has seen itself.
 
 use super::objects::{Database, Instance};
@@ -9,14 +9,14 @@ use crate::api::postgresql_instance::AvailableExtension;
 /// What is known of a database on its server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Observation {
-    /// Nothing looks at servers.
+    /// No server has been asked.
     #[default]
     NotObserved,
     /// Something does, but has not come to this object since the process began: what is stored stays.
     NotYet,
     /// Its server can be used, and the database is to be inspected now.
     Due,
-    /// Nothing on the server stands in the way, and nothing was begun there: once that beginning is on record, it is made.
+    /// Nothing on the server stands in the way, and nothing was begun there: once that beginning is recorded, it is made.
     Clear,
     /// Its server cannot be used now.
     Unreachable {
@@ -30,7 +30,7 @@ pub enum Observation {
         /// The Instance that it was verified on.
         instance_uid: String,
         /// What was seen.
-        proof: Verification,
+        verification: Verification,
     },
     /// It was inspected and is not as it should be; the text may come from a server.
     Failed {
@@ -50,7 +50,7 @@ impl Observation {
     /// A message followed by the note of the last verification, if there is one.
     pub(super) fn with_note(&self, message: &str) -> String {
         match self {
-            Self::Verified { proof: Verification { note: Some(note), .. }, .. } => {
+            Self::Verified { verification: Verification { note: Some(note), .. }, .. } => {
                 format!("{message} Note: {note}")
             }
             _ => message.to_owned(),

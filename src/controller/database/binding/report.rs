@@ -81,7 +81,7 @@ fn stored_ready(conditions: &[Condition]) -> Option<&Condition> {
 }
 
 impl Tenant {
-    /// The phase on record, if it is one of this version.
+    /// The stored phase, if it is one of this version.
     pub(super) fn phase(&self) -> Option<TenantPhase> {
         TenantPhase::from_word(self.status.phase.as_deref()?)
     }
@@ -133,7 +133,7 @@ impl Tenant {
 }
 
 impl Database {
-    /// The phase on record, if it is one of this version.
+    /// The stored phase, if it is one of this version.
     pub(super) fn phase(&self) -> Option<DatabasePhase> {
         DatabasePhase::from_word(self.status.phase.as_deref()?)
     }
@@ -185,7 +185,7 @@ impl Instance {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
-    /// Whether another server than the one on record was found at the endpoint, and nobody has confirmed it. What the status
+    /// Whether another server than the recorded one was found at the endpoint, and nobody has confirmed it. What the status
     /// says can only hold things up here.
     pub fn is_another_server(&self) -> bool {
         self.reason() == Some(InstanceReason::InstanceIdentityChanged)

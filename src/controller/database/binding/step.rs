@@ -1,5 +1,8 @@
 //! What a reconcile is to do: one step, with everything that its executor needs. The executor decides nothing.
 
+use std::convert::Infallible;
+use std::ops::ControlFlow;
+
 use serde::Serialize;
 use serde_json::Value;
 
@@ -197,6 +200,10 @@ impl EventReason {
         matches!(self, Self::Conflict | Self::DatabaseLost | Self::DeletionBlocked | Self::HandBackIgnored)
     }
 }
+
+/// The result of a function that always ends in a step. Its checks return `ControlFlow<Step>`, and `?` stops at the first that
+/// asks for a step of its own.
+pub(super) type Decided = ControlFlow<Step, Infallible>;
 
 impl Step {
     /// This one, but to come back where nothing is to be written: what was said already is not said again, and nothing that would

@@ -139,7 +139,7 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
     Conflict {
         target: &claimed(claim),
         step: &format!("checking that the claim on the name of the {what} is still held"),
-        sure: "somebody else holds the claim now; the tenant stays bound and keeps what was delivered",
+        sure: "another PostgreSQLDatabase holds the claim now; the tenant stays bound and keeps what was delivered",
         unsure: "which of the two stands for what is on the server",
         check: &format!(
             "ask the platform's administrators: the message of {} says who holds the claim and what can be done",
@@ -177,16 +177,16 @@ pub(super) fn differs(name: &str, fields: &[&str]) -> String {
         target: &database(name),
         step: "comparing it with what this tenant asks for",
         sure: &format!("it stands for this tenant, but differs in {}; it was left as it is", fields.join(", ")),
-        unsure: "whether the spec of the tenant was changed after binding had begun, or somebody else made the database",
+        unsure: "whether the spec of the tenant was changed after binding had begun, or the PostgreSQLDatabase was created by hand",
         check: "put spec back to what the tenant was made with, or make a new tenant. If it never had this database, ask the \
-                platform's administrators to look at the PostgreSQLDatabase",
+                platform's administrators to check the PostgreSQLDatabase",
     }
     .text()
 }
 
 pub(super) fn lost(name: &str) -> String {
     format!(
-        "{} that this tenant was bound to is gone, for good: nothing is made anew, and a new one of the same name is not \
+        "{} that this tenant was bound to is gone, for good: nothing is created again, and a new one of the same name is not \
          taken. What was delivered was left. Once you need it no more, delete this tenant and make a new one.",
         database(name)
     )
@@ -201,7 +201,7 @@ pub(super) fn database_deleting(name: &str) -> String {
 
 pub(super) fn identity_changed(instance: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and made anew, or another \
+        "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again, or another \
          server answers at its endpoint. Nothing on it is trusted or changed until an administrator has decided."
     )
 }

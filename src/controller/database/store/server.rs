@@ -112,7 +112,7 @@ impl Store {
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::NotYet => false,
-        Observation::Verified { proof: Verification { identity: Some(identity), .. }, .. } => {
+        Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {
             identity.system_identifier == info.server
                 && info.databases.get(database) == Some(&identity.database_oid)
         }

@@ -39,8 +39,8 @@ fn both() -> Affected {
 
 fn verified() -> Observation {
     let identity = Some(ServerIdentity { system_identifier: "7".into(), database_oid: 1, role_oid: 2 });
-    let proof = Verification { identity, ..Verification::default() };
-    Observation::Verified { generation: 1, instance_uid: "main".into(), proof }
+    let verification = Verification { identity, ..Verification::default() };
+    Observation::Verified { generation: 1, instance_uid: "main".into(), verification }
 }
 
 fn delivered() -> Delivery {

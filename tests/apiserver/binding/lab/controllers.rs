@@ -50,7 +50,7 @@ impl FakeServers for Observer {
         let Some(instance_uid) = verified else { return Observation::NotObserved };
         let generation = database.metadata.generation;
         said.insert((database.metadata.uid.clone(), generation, instance_uid.clone()));
-        Observation::Verified { generation, instance_uid, proof: Verification::default() }
+        Observation::Verified { generation, instance_uid, verification: Verification::default() }
     }
 
     fn instance(&self, _: &Instance) -> Option<Result<ServerInfo, Unusable>> {

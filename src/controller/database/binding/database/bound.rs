@@ -1,5 +1,7 @@
 //! A Database with a `spec.tenantRef`, not being deleted: bound while its Tenant lives, released once it is gone.
 
+use std::ops::ControlFlow::Break;
+
 use super::{Party, Planner, contested_phase, hand_back, on_record, record_release, releasing};
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
@@ -10,13 +12,13 @@ use crate::api::refs::TenantRef;
 use crate::controller::database::binding::objects::Tenant;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Act, Step, StepName, delete};
+use crate::controller::database::binding::step::{Act, Decided, Step, StepName, delete};
 use crate::controller::database::binding::texts;
 
-pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Result<Step, Step> {
+pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     let party = planner.party(&tenant.uid);
     if is_contested(planner, tenant, &party) {
-        return Ok(planner.stay(contested_phase(planner.database), planner.contradiction()));
+        return Break(planner.stay(contested_phase(planner.database), planner.contradiction()));
     }
     planner.protected()?;
     match (party, planner.database.release_of(&tenant.uid)) {
@@ -24,18 +26,18 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Result<Step, St
         (Party::Live(live), _) => bound(planner, tenant, live),
         (Party::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, planner.database);
-            Ok(planner.stay(phase, ready))
+            Break(planner.stay(phase, ready))
         }
         // The Tenant's own reconcile records the release.
         (Party::Deleting(going), None) if going.metadata.has_finalizer(names::TENANT_FINALIZER) => {
-            Ok(Step::Idle)
+            Break(Step::Idle)
         }
         (Party::Deleting(going), None) => {
             let policy = match (planner.policy_of_release(), planner.context.crds) {
                 (ReclaimPolicy::Retain, _) | (_, Crds::Deleted) => ReclaimPolicy::Retain,
                 (policy, Crds::Installed) => policy,
-                (_, Crds::NotRead) => return Ok(Step::Act(Act::ReadCrds)),
-                (_, Crds::Unreadable) => return Ok(Step::Wait),
+                (_, Crds::NotRead) => return Break(Step::Act(Act::ReadCrds)),
+                (_, Crds::Unreadable) => return Break(Step::Wait),
             };
             released(planner, tenant, policy, Some(going.records(planner.database)))
         }
@@ -51,9 +53,9 @@ fn released(
     tenant: &TenantRef,
     policy: ReclaimPolicy<'_>,
     completed: Option<bool>,
-) -> Result<Step, Step> {
+) -> Decided {
     let _ = planner.claimed()?;
-    Ok(record_release(planner.database, tenant, policy, completed, planner.now))
+    Break(record_release(planner.database, tenant, policy, completed, planner.now))
 }
 
 /// Whether other records say that the binding is not so.
@@ -69,8 +71,8 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, party: &Party<'_>) ->
     }
 }
 
-/// Everything that a bound Database shows, with its Tenant on record.
-fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Step, Step> {
+/// Everything that a bound Database shows, with its Tenant recorded.
+fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
     let claimed = planner.claimed()?;
     let mut fields = PostgreSQLDatabaseStatus { release: None, ..on_record(planner.database, tenant) };
     if planner.database.is_being_handed_back() {
@@ -88,27 +90,27 @@ fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Result<Ste
         blocker
     } else {
         match (&planner.context.observation, trusted) {
-            (Observation::Due, Some(_)) => return Ok(Step::Act(Act::Provision)),
+            (Observation::Due, Some(_)) => return Break(Step::Act(Act::Provision)),
             (Observation::Clear, Some(_)) => {
-                return Ok(planner.begin(StepName::RecordBinding, DatabasePhase::Bound, fields));
+                return Break(planner.begin(StepName::RecordBinding, DatabasePhase::Bound, fields));
             }
             (_, Some(instance)) if planner.context.observation.verifies(planner.database, instance) => {
                 fields = planner.with_verification(fields);
                 Ready::yes(DatabaseReason::Bound, planner.with_rotation(texts::BOUND))
             }
-            (Observation::NotYet, _) if is_current(planner) => return Ok(Step::Idle),
+            (Observation::NotYet, _) if is_current(planner) => return Break(Step::Idle),
             (Observation::Unreachable { .. }, _)
                 if is_current(planner) && planner.database.reason() == Some(DatabaseReason::Bound) =>
             {
-                return Ok(planner.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
+                return Break(planner.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
             }
             _ => planner.unverified(texts::BOUND_UNVERIFIED),
         }
     };
-    Ok(planner.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, planner.now))
+    Break(planner.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, planner.now))
 }
 
-/// Whether the Tenant has another Database on record.
+/// Whether the Tenant has recorded another Database.
 fn has_another(planner: &Planner<'_>, live: &Tenant) -> bool {
     live.recorded_database().is_some() && !live.records(planner.database)
 }
@@ -139,7 +141,7 @@ const fn is_about_the_server(reason: DatabaseReason) -> bool {
 
 /// The Tenant is gone and the release recorded: deleted, or Released. The policy that was captured counts, and only with that of
 /// the spec, which is fixed from then on: a status alone deletes nothing.
-fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Result<Step, Step> {
+fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided {
     let database = planner.database;
     // Every word but Delete keeps the database.
     let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
@@ -147,9 +149,9 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Result<
     if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
         if let Some(message) = planner.context.refusal(StepName::DeleteDatabase) {
             let ready = Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, message));
-            return Ok(planner.stay(DatabasePhase::Releasing, ready).or_wait());
+            return Break(planner.stay(DatabasePhase::Releasing, ready).or_wait());
         }
-        return Ok(delete(StepName::DeleteDatabase, &database.metadata));
+        return Break(delete(StepName::DeleteDatabase, &database.metadata));
     }
     let claimed = planner.claimed()?;
     let is_served = claimed.is_none();
@@ -168,7 +170,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Result<
         planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
     // Its password is the one thing that changes before it is re-opened, and only where that is asked for.
     let asks = is_served && planner.wants_rotation() && planner.context.observation == Observation::Due;
-    Ok(if asks && database.reason() == Some(DatabaseReason::Released) {
+    Break(if asks && database.reason() == Some(DatabaseReason::Released) {
         Step::Act(Act::Provision)
     } else {
         step

@@ -4,7 +4,7 @@
 //! `spec.tenantRef` cannot change from one Tenant to another, so this takes three writes:
 //!
 //! 1. `BeginHandBack` records the new Tenant in the status. That is the decision; the other two only carry it out.
-//! 2. `ReopenDatabase` removes `spec.tenantRef`. The release stays on record, so the Database does not become Available.
+//! 2. `ReopenDatabase` removes `spec.tenantRef`. The release stays recorded, so the Database does not become Available.
 //! 3. `EndHandBack` sets `spec.tenantRef` and removes the annotation. The Tenant then completes the binding as usual.
 
 use super::{Planner, on_record};
@@ -82,7 +82,7 @@ fn begin(planner: &Planner<'_>, tenant: &TenantRef) -> Step {
     let database = planner.database;
     let mut fields =
         PostgreSQLDatabaseStatus { hand_back_pending: Some(true), ..on_record(database, tenant) };
-    // A restored Instance has a new UID. It needs no confirmation of its own if it has found the server on record.
+    // A restored Instance has a new UID. It needs no confirmation of its own if it has found the recorded server.
     if let Some((instance, identity)) =
         planner.graph.instance(&database.instance).zip(fields.identity.as_ref())
         && instance.status.system_identifier.as_ref() == Some(&identity.system_identifier)

@@ -1,4 +1,4 @@
-//! What a Tenant leaves on the Database that it has on record, before it goes, where the Database does not carry it any more and
+//! What a Tenant leaves on the Database that it has recorded, before it goes, where the Database does not carry it any more and
 //! nothing there says whose it was.
 //!
 //! While the Tenant is there, its own record keeps the Database from being given to anybody else. With the Tenant that
@@ -16,7 +16,7 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 
-/// `database` is the Database that the going Tenant has on record, by its UID. What is written is what the Database's own reconcile
+/// `database` is the Database that the going Tenant has recorded, by its UID. What is written is what the Database's own reconcile
 /// shows once it has that record, so that nobody writes it twice.
 pub(crate) fn binding_left(
     database: &Database,
@@ -40,7 +40,7 @@ pub(crate) fn binding_left(
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))
 }
 
-/// Whether any Tenant is on record as having the Database, or this one as having been released from it.
+/// Whether any Tenant is recorded as having the Database, or this one as having been released from it.
 fn records_a_tenant(database: &Database, tenant: &TenantRef) -> bool {
     let status = &database.status;
     let mut releases = [&status.release, &status.last_release].into_iter().flatten();

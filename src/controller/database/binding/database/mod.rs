@@ -9,6 +9,8 @@ mod hand_back;
 mod left;
 mod unbound;
 
+use std::ops::ControlFlow::{self, Break, Continue};
+
 use jiff::Timestamp;
 
 use super::claims::hold;
@@ -32,13 +34,13 @@ pub(super) use left::binding_left;
 /// The one step for a Database.
 pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let planner = Planner { database, graph, context, now };
-    let step = match (&database.tenant_ref, database.metadata.is_deleting) {
-        (_, true) => Ok(deleting::plan(&planner)),
-        _ if database.wants_hand_back => Ok(hand_back::plan(&planner)),
+    let Break(step) = match (&database.tenant_ref, database.metadata.is_deleting) {
+        (_, true) => Break(deleting::plan(&planner)),
+        _ if database.wants_hand_back => Break(hand_back::plan(&planner)),
         (Some(tenant), false) => bound::plan(&planner, tenant),
         (None, false) => unbound::plan(&planner),
     };
-    step.unwrap_or_else(|instead| instead)
+    step
 }
 
 /// The Tenant of a UID.
@@ -86,11 +88,15 @@ impl<'a> Planner<'a> {
     }
 
     /// Our finalizer, which comes with the first management.
-    fn protected(&self) -> Result<(), Step> {
+    fn protected(&self) -> ControlFlow<Step> {
         if self.database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
-            return Ok(());
+            return Continue(());
         }
-        Err(add_finalizer(StepName::AddDatabaseFinalizer, &self.database.metadata, names::DATABASE_FINALIZER))
+        Break(add_finalizer(
+            StepName::AddDatabaseFinalizer,
+            &self.database.metadata,
+            names::DATABASE_FINALIZER,
+        ))
     }
 
     /// The Instance, if it is the one that this Database has been on: by its record, and where that was lost by the
@@ -129,7 +135,7 @@ impl<'a> Planner<'a> {
         self.graph.leases_of(self.database).filter(|lease| !is_needed(lease)).collect()
     }
 
-    /// Whether an Instance is on record, which comes with the first verification or with the binding.
+    /// Whether an Instance is recorded, which comes with the first verification or with the binding.
     fn was_verified(&self) -> bool {
         self.database.status.instance_uid.as_deref().is_some_and(|uid| !uid.is_empty())
     }
@@ -138,23 +144,23 @@ impl<'a> Planner<'a> {
     /// there while it is not decided whether it is the same server.
     ///
     /// Gives what is in the way, if anything: a Conflict with who has a claim, or the want of an Instance that can be trusted.
-    fn claimed(&self) -> Result<Option<Ready<DatabaseReason>>, Step> {
+    fn claimed(&self) -> ControlFlow<Step, Option<Ready<DatabaseReason>>> {
         let instance = self.graph.instance(&self.database.instance);
         let Some((instance, claims)) = instance.zip(self.graph.database_claims(self.database)) else {
-            return Ok(Some(self.no_instance()));
+            return Continue(Some(self.no_instance()));
         };
         match (hold(&claims, self.database), self.instance().err()) {
-            (_, Some(blocker)) if instance.is_another_server() => Ok(Some(blocker)),
+            (_, Some(blocker)) if instance.is_another_server() => Continue(Some(blocker)),
             // The reconcile of a Tenant that binds takes the claims, and enqueues this one with its next word.
-            (Err(_), _) if self.is_being_bound() => Err(Step::Idle),
-            (Err(step), _) => Err(match self.context.refusal(StepName::TakeClaim) {
+            (Break(_), _) if self.is_being_bound() => Break(Step::Idle),
+            (Break(step), _) => Break(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
                 None => step,
             }),
-            (_, Some(blocker)) => Ok(Some(blocker)),
-            (Ok(None), None) => Ok(None),
-            (Ok(Some((claim, holder))), None) => {
-                Ok(Some(Ready::no(DatabaseReason::Conflict, texts::claim_lost(claim, holder))))
+            (_, Some(blocker)) => Continue(Some(blocker)),
+            (Continue(None), None) => Continue(None),
+            (Continue(Some((claim, holder))), None) => {
+                Continue(Some(Ready::no(DatabaseReason::Conflict, texts::claim_lost(claim, holder))))
             }
         }
     }
@@ -181,12 +187,12 @@ impl<'a> Planner<'a> {
     /// The status with what was verified of the database on its server.
     fn with_verification(&self, fields: PostgreSQLDatabaseStatus) -> PostgreSQLDatabaseStatus {
         match &self.context.observation {
-            Observation::Verified { proof, .. } => PostgreSQLDatabaseStatus {
-                identity: proof.identity.clone().or(fields.identity),
-                rotation: proof.rotation.clone().or(fields.rotation),
-                credential_url: proof.credential_url.clone(),
+            Observation::Verified { verification, .. } => PostgreSQLDatabaseStatus {
+                identity: verification.identity.clone().or(fields.identity),
+                rotation: verification.rotation.clone().or(fields.rotation),
+                credential_url: verification.credential_url.clone(),
                 hand_back_pending: None,
-                connection_limit: proof.connection_limit,
+                connection_limit: verification.connection_limit,
                 ..fields
             },
             _ => fields,
@@ -204,7 +210,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Records that work outside Kubernetes begins now. Once that is on record, the work is done.
+    /// Records that work outside Kubernetes begins now. Once that is recorded, the work is done.
     fn begin(&self, step: StepName, phase: DatabasePhase, fields: PostgreSQLDatabaseStatus) -> Step {
         if fields.attempt.is_some() {
             return Step::Act(Act::Provision);
@@ -248,7 +254,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// The phase on record where it says that the Database is taken, else this one: a phase that a user wrote must not show
+/// The stored phase where it says that the Database is taken, else this one: a phase that a user wrote must not show
 /// a Database as free.
 fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     match database.phase() {
@@ -297,7 +303,7 @@ fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<D
     (phase, Ready::no(DatabaseReason::Releasing, texts::releasing(tenant)))
 }
 
-/// The status with this Tenant on record.
+/// The status with this Tenant recorded.
 fn on_record(database: &Database, tenant: &TenantRef) -> PostgreSQLDatabaseStatus {
     PostgreSQLDatabaseStatus {
         tenant_ref: Some(TenantIdentity::from(tenant)),

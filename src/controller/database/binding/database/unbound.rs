@@ -2,6 +2,8 @@
 //!
 //! Free is only what was verified by this process, has no record of a binding, and is named by no Tenant.
 
+use std::ops::ControlFlow::{self, Break, Continue};
+
 use super::{Party, Planner, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
@@ -10,26 +12,28 @@ use crate::controller::database::binding::index::Link;
 use crate::controller::database::binding::objects::Instance;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Act, EventReason, Step, StepName};
+use crate::controller::database::binding::step::{Act, Decided, EventReason, Step, StepName};
 use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 
-pub(super) fn plan(planner: &Planner<'_>) -> Result<Step, Step> {
+pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     if let Some(release) = &planner.database.status.release {
-        return Ok(reopened(planner, release));
+        return Break(reopened(planner, release));
     }
     let was_bound = matches!(
         planner.database.phase(),
         Some(DatabasePhase::Bound | DatabasePhase::Releasing | DatabasePhase::Released)
     );
     if was_bound || planner.database.recorded_tenant().is_some() {
-        return Ok(planner.stay(taken_phase(planner.database, DatabasePhase::Bound), planner.contradiction()));
+        return Break(
+            planner.stay(taken_phase(planner.database, DatabasePhase::Bound), planner.contradiction()),
+        );
     }
     if planner.has_referrers() {
-        return Ok(planner.stay(DatabasePhase::Pending, planner.contradiction()));
+        return Break(planner.stay(DatabasePhase::Pending, planner.contradiction()));
     }
-    let pending = |ready| Ok(planner.stay(DatabasePhase::Pending, ready));
+    let pending = |ready| Break(planner.stay(DatabasePhase::Pending, ready));
     if let Some(fault) = &planner.database.fault {
         return pending(Ready::no(DatabaseReason::InvalidSpec, fault.clone()));
     }
@@ -50,31 +54,35 @@ pub(super) fn plan(planner: &Planner<'_>) -> Result<Step, Step> {
     }
 }
 
-fn free(planner: &Planner<'_>, instance: &Instance) -> Result<Step, Step> {
+fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
     match &planner.context.observation {
-        Observation::Due => Ok(Step::Act(Act::Provision)),
-        // Nothing stands for it on the server yet. Its names are fixed once the beginning is on record.
-        Observation::Clear => {
-            Ok(planner.begin(StepName::ReportStatus, DatabasePhase::Validating, reserve(planner, instance)?))
-        }
+        Observation::Due => Break(Step::Act(Act::Provision)),
+        // Nothing stands for it on the server yet. Its names are fixed once the beginning is recorded.
+        Observation::Clear => Break(planner.begin(
+            StepName::ReportStatus,
+            DatabasePhase::Validating,
+            reserve(planner, instance)?,
+        )),
         seen if seen.verifies(planner.database, instance) => available(planner, instance),
         Observation::Unreachable { .. } if is_current(planner, instance) => {
-            Ok(planner.stands(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
+            Break(planner.stands(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
         // After a restart: the stored status is only informational; to bind, it is not enough.
-        Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => Ok(Step::Idle),
-        _ => Ok(planner.stay(DatabasePhase::Pending, planner.unverified(texts::UNVERIFIED))),
+        Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
+            Break(Step::Idle)
+        }
+        _ => Break(planner.stay(DatabasePhase::Pending, planner.unverified(texts::UNVERIFIED))),
     }
 }
 
-/// Our finalizer and both claims; then the status with the Instance on record. `Err` holds what to do instead of going on.
-fn reserve(planner: &Planner<'_>, instance: &Instance) -> Result<PostgreSQLDatabaseStatus, Step> {
+/// Our finalizer and both claims; then the status with the Instance recorded.
+fn reserve(planner: &Planner<'_>, instance: &Instance) -> ControlFlow<Step, PostgreSQLDatabaseStatus> {
     planner.protected()?;
     if let Some(ready) = planner.claimed()? {
-        return Err(planner.stay(DatabasePhase::Pending, ready));
+        return Break(planner.stay(DatabasePhase::Pending, ready));
     }
     let instance_uid = Some(instance.metadata.uid.clone());
-    Ok(PostgreSQLDatabaseStatus { instance_uid, ..planner.database.status.clone() })
+    Continue(PostgreSQLDatabaseStatus { instance_uid, ..planner.database.status.clone() })
 }
 
 fn is_current(planner: &Planner<'_>, instance: &Instance) -> bool {
@@ -84,13 +92,13 @@ fn is_current(planner: &Planner<'_>, instance: &Instance) -> bool {
 }
 
 /// It was verified, and becomes free to be bound.
-fn available(planner: &Planner<'_>, instance: &Instance) -> Result<Step, Step> {
+fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     let fields = reserve(planner, instance)?;
     if planner.database.becomes_free() && may_still_be_taken(planner) {
-        return Ok(Step::Wait);
+        return Break(Step::Wait);
     }
     let ready = Ready::yes(DatabaseReason::Available, planner.with_rotation(texts::AVAILABLE));
-    Ok(planner.database.report(
+    Break(planner.database.report(
         StepName::ReportStatus,
         DatabasePhase::Available,
         planner.with_verification(fields),

@@ -3,6 +3,8 @@
 //!
 //! If `spec.tenantRef` has this Tenant's UID, the Available check is skipped.
 
+use std::ops::ControlFlow::{self, Break, Continue};
+
 use super::unbound::{begin, has_fixed};
 use super::{Planner, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
@@ -14,25 +16,27 @@ use crate::controller::database::binding::claims::hold;
 use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{EventReason, Step, StepName, add_finalizer, delete};
+use crate::controller::database::binding::step::{
+    Decided, EventReason, Step, StepName, add_finalizer, delete,
+};
 use crate::controller::database::binding::texts;
 
-/// `Err` holds what to do instead of going on; the end is that the binding is complete.
-pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Result<Step, Step> {
+/// The next step towards a complete binding.
+pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     let (tenant, metadata) = (planner.tenant, &database.metadata);
     let fields = differences(tenant, database);
     if metadata.is_deleting {
-        return Err(deleting(planner, database, fields.is_empty()));
+        return Break(deleting(planner, database, fields.is_empty()));
     }
     if !fields.is_empty() {
-        return Err(planner.pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)));
+        return Break(planner.pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)));
     }
     if planner.graph.contradicts(database, tenant) {
-        return Err(planner.contradiction(None));
+        return Break(planner.contradiction(None));
     }
     if database.status.release.is_some() {
         // The release is left from a hand-back, or is false. The Database's reconcile removes it.
-        return Err(Step::Idle);
+        return Break(Step::Idle);
     }
     refusals(planner)?;
     planner.protected()?;
@@ -42,17 +46,17 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Result<Step, S
     if !was_bound && !has_fixed(planner, name, login_role) {
         // A Tenant that would lose a claim does not begin. An unused Database is deleted after Binding was written, which shows that
         // the Tenant is still as it was read.
-        return Err(match planner.taken_claim() {
+        return Break(match planner.taken_claim() {
             Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
             _ => begin(planner, &metadata.name, name, login_role),
         });
     }
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
-        return Err(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
+        return Break(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
     }
     trusted_instance(planner, database, if was_bound { TenantPhase::Bound } else { TenantPhase::Binding })?;
     claims(planner, database, was_bound)?;
-    Ok(complete(planner, database))
+    Break(complete(planner, database))
 }
 
 /// Whether the Tenant was bound to the Database before its own record was emptied: by its phase; where the whole status is gone,
@@ -68,27 +72,27 @@ fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
 }
 
 /// A write of this reconcile that was refused: the binding stays where it is.
-fn refusals(planner: &Planner<'_>) -> Result<(), Step> {
+fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
             let phase = planner.tenant.phase().unwrap_or(TenantPhase::Pending);
             let text = texts::refused("A step of the binding", message);
-            Err(planner.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
+            Break(planner.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
         }
-        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Err(Step::Wait),
-        Some(Outcome::Admitted | Outcome::Changed) | None => Ok(()),
+        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Break(Step::Wait),
+        Some(Outcome::Admitted | Outcome::Changed) | None => Continue(()),
     }
 }
 
-/// Whether the Instance is the one that the Database was bound on; `Err` says so where it is not.
+/// Continues only if the Instance is the one that the Database was bound on.
 pub(super) fn trusted_instance(
     planner: &Planner<'_>,
     database: &Database,
     phase: TenantPhase,
-) -> Result<(), Step> {
+) -> ControlFlow<Step> {
     let Some(instance) = planner.graph.instance(&database.instance) else {
         let message = texts::instance_gone(&database.instance);
-        return Err(planner.stay(phase, TenantReason::InstanceNotFound, message));
+        return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
     // The Database's reconcile also sees claims on another Instance; what it says can only hold things up here.
     let is_untrusted = instance.is_another_server()
@@ -96,25 +100,25 @@ pub(super) fn trusted_instance(
         || !database.is_on(instance);
     if is_untrusted {
         let message = texts::identity_changed(&database.instance);
-        return Err(planner.stay(phase, TenantReason::InstanceIdentityChanged, message));
+        return Break(planner.stay(phase, TenantReason::InstanceIdentityChanged, message));
     }
-    Ok(())
+    Continue(())
 }
 
 /// Both claims, before the binding is complete. A Tenant that loses one goes back, with a Database that nothing was ever made for; who was
 /// bound before stays as it is.
-fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> Result<(), Step> {
-    let Some(claims) = &planner.claims else { return Err(Step::Wait) };
+fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
+    let Some(claims) = &planner.claims else { return Break(Step::Wait) };
     match hold(claims, database)? {
-        None => Ok(()),
+        None => Continue(()),
         Some((lost, _)) if was_bound => {
             let text = texts::claim_lost_when_bound(lost, database);
-            Err(planner.stay(TenantPhase::Bound, TenantReason::Conflict, text))
+            Break(planner.stay(TenantPhase::Bound, TenantReason::Conflict, text))
         }
         Some(_) if is_unprovisioned(planner, database) => {
-            Err(delete(StepName::DeleteDatabase, &database.metadata))
+            Break(delete(StepName::DeleteDatabase, &database.metadata))
         }
-        Some((lost, _)) => Err(planner.name_is_taken(lost)),
+        Some((lost, _)) => Break(planner.name_is_taken(lost)),
     }
 }
 

@@ -1,6 +1,8 @@
 //! A Tenant whose status names a Database: do both sides still agree? `status.databaseRef` changes only in a hand-back; if
 //! it is wrong otherwise, the way out is to delete the Tenant.
 
+use std::ops::ControlFlow::Break;
+
 use super::bind::{bound_fields, complete, trusted_instance};
 use super::{Planner, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
@@ -9,35 +11,35 @@ use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
 use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Act, Step, StepName};
+use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
 use crate::controller::database::binding::texts;
 
-pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Result<Step, Step> {
+pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
     match (on_record, planner.carrying.as_slice()) {
         (Some(database), [_]) => agreed(planner, database),
         // A restored status has the UID that the Database had before the restore.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
-            Ok(complete(planner, database))
+            Break(complete(planner, database))
         }
         // Its data is there, whatever the record names.
-        (None, [_, ..]) => Err(planner.contradiction(planner.phase_when_bound())),
+        (None, [_, ..]) => Break(planner.contradiction(planner.phase_when_bound())),
         // A UID does not come back.
         (None, []) if planner.recorded().is_none() => {
             let message = planner.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
-            Err(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
+            Break(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
         }
-        _ => Err(planner.contradiction(Some(TenantPhase::Bound))),
+        _ => Break(planner.contradiction(Some(TenantPhase::Bound))),
     }
 }
 
 /// Both sides name each other. A claim that was lost takes nothing away from the Tenant, but is said.
-fn agreed(planner: &Planner<'_>, database: &Database) -> Result<Step, Step> {
+fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
     let name = &database.metadata.name;
     let fields = differences(planner.tenant, database);
     if !fields.is_empty() {
         // Only where the target was not frozen for a while. Pending lets it be put back; the record stays.
-        return Err(planner.stay(
+        return Break(planner.stay(
             TenantPhase::Pending,
             TenantReason::Conflict,
             texts::differs(name, &fields),
@@ -45,16 +47,16 @@ fn agreed(planner: &Planner<'_>, database: &Database) -> Result<Step, Step> {
     }
     if database.metadata.is_deleting {
         let message = texts::database_deleting(name);
-        return Err(planner.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
+        return Break(planner.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
     }
     planner.protected()?;
     trusted_instance(planner, database, TenantPhase::Bound)?;
     // What is free is the Database's own reconcile to take again; what another party has is a conflict on both sides.
     if let Some(claim) = planner.taken_claim() {
         let message = texts::claim_lost_when_bound(claim, database);
-        return Err(planner.stay(TenantPhase::Bound, TenantReason::Conflict, message));
+        return Break(planner.stay(TenantPhase::Bound, TenantReason::Conflict, message));
     }
-    Ok(served(planner, database))
+    Break(served(planner, database))
 }
 
 /// What a Tenant shows that both sides agree on: how far its database and its Secret are.
@@ -94,7 +96,9 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
         Delivery::Delivered { secret, credential_url, rotation } => (secret, credential_url, rotation),
     };
     let (extensions, missing) = match &context.observation {
-        Observation::Verified { proof, .. } => (&proof.extensions, proof.missing_extensions.as_ref()),
+        Observation::Verified { verification, .. } => {
+            (&verification.extensions, verification.missing_extensions.as_ref())
+        }
         _ => (&planner.tenant.status.installed_extensions, None),
     };
     let delivered = PostgreSQLTenantStatus {

@@ -8,6 +8,8 @@ mod bound;
 mod release;
 mod unbound;
 
+use std::ops::ControlFlow::{self, Break, Continue};
+
 use jiff::Timestamp;
 
 use super::claims::{Claim, Claims, Holder, Standing};
@@ -17,7 +19,7 @@ use super::objects::{Database, Target, Tenant};
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
-use super::step::{Step, StepName, add_finalizer};
+use super::step::{Decided, Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::TenantReason;
 use crate::api::names;
@@ -29,7 +31,7 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let carrying = graph.carrying(&tenant.metadata.uid).collect();
     let planner = Planner { tenant, graph, context, carrying, claims: graph.tenant_claims(tenant), now };
-    let step = decide(&planner).unwrap_or_else(|instead| instead);
+    let Break(step) = decide(&planner);
     let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
         is_same && !matches!(tried.outcome, Outcome::Admitted | Outcome::Changed)
@@ -37,20 +39,19 @@ pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -
     if context.tried.as_ref().is_some_and(has_failed) { Step::Wait } else { step }
 }
 
-/// `Err` holds what to do instead of going on.
-fn decide(planner: &Planner<'_>) -> Result<Step, Step> {
+fn decide(planner: &Planner<'_>) -> Decided {
     let tenant = planner.tenant;
     if tenant.metadata.is_deleting {
-        return Ok(release::plan(planner));
+        return Break(release::plan(planner));
     }
     if let Some(fault) = &tenant.fault {
-        return Err(planner.wrong(planner.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
+        return Break(planner.wrong(planner.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
     }
     match (tenant.recorded_database(), planner.carrying.as_slice()) {
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
         (None, [one]) => bind::plan(planner, one),
-        (None, _) => Err(planner.contradiction(None)),
+        (None, _) => Break(planner.contradiction(None)),
     }
 }
 
@@ -67,7 +68,7 @@ struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// The Database that the Tenant has on record. Another UID at the name is another Database.
+    /// The Database that the Tenant has recorded. Another UID at the name is another Database.
     fn recorded(&self) -> Option<&'a Database> {
         self.graph.database(self.tenant.recorded_database()?).filter(|database| self.tenant.records(database))
     }
@@ -102,7 +103,7 @@ impl<'a> Planner<'a> {
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
 
-    /// Says why a Tenant without a binding on record waits; its spec can be edited, and the names are not fixed. A Database that
+    /// Says why a Tenant without a binding recorded waits; its spec can be edited, and the names are not fixed. A Database that
     /// is being deleted can then be sure that no completion is under way.
     fn pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
         let step = if self.tenant.is_frozen() { StepName::BackToPending } else { StepName::ReportStatus };
@@ -152,18 +153,18 @@ impl<'a> Planner<'a> {
         is_kept.then(|| texts::kept_from_former_tenant(name))
     }
 
-    /// Our finalizer, unless nothing may be begun in the namespace. `Err` holds what to do instead of going on.
-    fn protected(&self) -> Result<(), Step> {
+    /// Our finalizer, unless nothing may be begun in the namespace.
+    fn protected(&self) -> ControlFlow<Step> {
         if self.tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
-            return Ok(());
+            return Continue(());
         }
         self.open_namespace()?;
-        Err(add_finalizer(StepName::AddTenantFinalizer, &self.tenant.metadata, names::TENANT_FINALIZER))
+        Break(add_finalizer(StepName::AddTenantFinalizer, &self.tenant.metadata, names::TENANT_FINALIZER))
     }
 
     /// Whether something may be begun in the namespace. In one that goes, the Tenant is about to be deleted as well: no word of it.
-    const fn open_namespace(&self) -> Result<(), Step> {
-        if self.context.is_terminating { Err(Step::Idle) } else { Ok(()) }
+    const fn open_namespace(&self) -> ControlFlow<Step> {
+        if self.context.is_terminating { Break(Step::Idle) } else { Continue(()) }
     }
 }
 

@@ -7,7 +7,7 @@
 //!
 //! What is released is found by the Databases' `spec.tenantRef`, never by the Tenant's own status. That status only keeps
 //! the Database that it names from being given away: where `spec.tenantRef` was taken off without admission and the Database
-//! has nobody on record, the Tenant's identity is put there before it goes.
+//! records no Tenant, the Tenant's identity is put there before it goes.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;

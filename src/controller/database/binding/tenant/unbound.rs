@@ -3,6 +3,8 @@
 //! Checks come before writes: its finalizer and the phase Binding come only in a reconcile that would bind now, so that a Tenant
 //! that waits stays as free to be edited as it was. A binding that admission has refused before is tried as a dry run first.
 
+use std::ops::ControlFlow::{self, Break, Continue};
+
 use serde_json::json;
 
 use super::Planner;
@@ -14,7 +16,7 @@ use crate::api::{Kind, names};
 use crate::controller::database::binding::objects::{Database, Instance, Resource, Target, tenant_database};
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Operation, Step, StepName};
+use crate::controller::database::binding::step::{Decided, Operation, Step, StepName};
 use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
@@ -31,14 +33,14 @@ struct Bindable<'a> {
     login_role: &'a str,
 }
 
-pub(super) fn plan(planner: &Planner<'_>) -> Result<Step, Step> {
+pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     if planner.tenant.has_lost_its_record() {
-        return Err(record_lost(planner));
+        return Break(record_lost(planner));
     }
     let bindable = match &planner.tenant.target {
         Target::Provision { instance, database, login_role } => new(planner, instance, database, login_role),
         Target::Existing { name } => existing(planner, name),
-        Target::Invalid => Err(planner.pending(TenantReason::InvalidSpec, "spec names no target")),
+        Target::Invalid => Break(planner.pending(TenantReason::InvalidSpec, "spec names no target")),
     };
     next_step(planner, bindable?)
 }
@@ -65,13 +67,13 @@ fn new<'a>(
     instance_name: &str,
     name: &'a str,
     login_role: &'a str,
-) -> Result<Bindable<'a>, Step> {
+) -> ControlFlow<Step, Bindable<'a>> {
     let database = tenant_database(&planner.tenant.metadata.uid);
     if let Some(existing) = planner.graph.database(&database) {
         let fields = super::differences(planner.tenant, existing);
-        return Err(planner.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
+        return Break(planner.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
-    let no = |reason, message| Err(planner.pending(reason, message));
+    let no = |reason, message| Break(planner.pending(reason, message));
     let defaults = match planner.graph.instance(instance_name) {
         None => return no(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
         Some(instance) if instance.metadata.is_deleting => {
@@ -89,7 +91,7 @@ fn new<'a>(
         }
     };
     if let Some(claim) = planner.taken_claim() {
-        return Err(planner.name_is_taken(claim));
+        return Break(planner.name_is_taken(claim));
     }
     let mut spec = json!({
         "instanceRef": {"name": instance_name},
@@ -120,15 +122,15 @@ fn new<'a>(
     });
     let write =
         Step::write(StepName::CreateDatabase, Operation::Create { resource: Resource::Database, body });
-    Ok(Bindable { write, database, name, login_role })
+    Continue(Bindable { write, database, name, login_role })
 }
 
 /// May the Database that is named be bound? Every no reads the same.
-fn existing<'a>(planner: &Planner<'a>, name: &str) -> Result<Bindable<'a>, Step> {
-    let no = |reason| Err(planner.pending(reason, texts::not_bindable(name)));
+fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
+    let no = |reason| Break(planner.pending(reason, texts::not_bindable(name)));
     let Some(database) = planner.graph.database(name) else { return no(TenantReason::NotAvailable) };
     if let Some(advice) = planner.hand_back_advice(name) {
-        return Err(planner.pending(TenantReason::NotAvailable, advice));
+        return Break(planner.pending(TenantReason::NotAvailable, advice));
     }
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
@@ -141,7 +143,7 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> Result<Bindable<'a>, Step>
     // Its status is not enough: this process must have verified it.
     if !planner.context.observation.verifies(database, instance) || !planner.holds_claims() {
         // Once that is put right the Database says nothing new, so that nobody would enqueue the Tenant.
-        return no(TenantReason::NotAvailable).map_err(Step::or_wait);
+        return no(TenantReason::NotAvailable).map_break(Step::or_wait);
     }
     let mut finalizers = database.metadata.finalizers.clone();
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
@@ -151,7 +153,7 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> Result<Bindable<'a>, Step>
     let operation = Operation::Update { object, tenant_ref: Some(planner.tenant.identity()), finalizers };
     let write = Step::write(StepName::BindDatabase, operation);
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
-    Ok(Bindable { write, database: database.metadata.name.clone(), name, login_role })
+    Continue(Bindable { write, database: database.metadata.name.clone(), name, login_role })
 }
 
 /// Whether an unbound Database is free by its own word. It proves nothing, but must agree.
@@ -169,34 +171,34 @@ fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Inst
 }
 
 /// The steps of the binding, and what becomes of refusals.
-fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Result<Step, Step> {
+fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     let tenant = planner.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
             let step = planner.pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
-            return Err(step.or_wait());
+            return Break(step.or_wait());
         }
-        Some(Outcome::NotSeenYet { times }) if *times < 3 => return Err(Step::Wait),
+        Some(Outcome::NotSeenYet { times }) if *times < 3 => return Break(Step::Wait),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
             let step =
                 planner.stay(TenantPhase::Binding, TenantReason::AdmissionUnavailable, texts::UNAVAILABLE);
-            return Err(step.or_wait());
+            return Break(step.or_wait());
         }
-        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Err(Step::Wait),
+        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Break(Step::Wait),
         Some(Outcome::Admitted | Outcome::Changed) | None => {}
     }
     planner.open_namespace()?;
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
     if was_refused && !has_begun && planner.context.outcome() != Some(&Outcome::Admitted) {
-        return Ok(bindable.write.into_dry_run());
+        return Break(bindable.write.into_dry_run());
     }
     planner.protected()?;
     if !has_fixed(planner, bindable.name, bindable.login_role) {
-        return Ok(begin(planner, &bindable.database, bindable.name, bindable.login_role));
+        return Break(begin(planner, &bindable.database, bindable.name, bindable.login_role));
     }
-    Ok(bindable.write)
+    Break(bindable.write)
 }
 
 /// Whether the phase Binding stands for these names. One that has noticed that a Database is being deleted begins again: only so can the

@@ -255,7 +255,11 @@ impl DatabaseExt for Database {
 
 /// What a process that has verified `legacy` knows.
 pub(super) fn verified() -> Observation {
-    Observation::Verified { generation: 1, instance_uid: "i1".to_owned(), proof: Verification::default() }
+    Observation::Verified {
+        generation: 1,
+        instance_uid: "i1".to_owned(),
+        verification: Verification::default(),
+    }
 }
 
 pub(super) fn tried(step: StepName, outcome: Outcome) -> Tried {

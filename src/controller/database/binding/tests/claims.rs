@@ -133,7 +133,7 @@ fn who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
     assert_eq!(
         shown(&plan_database(&world, now())),
         "TakeClaim",
-        "one that has its Instance on record is not confused"
+        "one that has its Instance recorded is not confused"
     );
 }
 

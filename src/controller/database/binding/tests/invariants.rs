@@ -45,7 +45,7 @@ impl Simulation {
                     if status.phase.as_deref() == Some("Available") {
                         self.check_nobody_is_owed(&object.uid, None);
                         assert_eq!(stored.tenant_ref, None, "N9: available, and bound");
-                        assert_eq!(stored.status.tenant_ref, None, "N9: available, and bound on record");
+                        assert_eq!(stored.status.tenant_ref, None, "N9: available, and bound recorded");
                         self.check_nobody_has(before, &object.uid, "N9: available, and a tenant has it");
                     }
                 }
@@ -84,7 +84,7 @@ impl Simulation {
         }
     }
 
-    /// Notes who is owed a Database: from CompleteBinding on, until a release is on record.
+    /// Notes who is owed a Database: from CompleteBinding on, until a release is recorded.
     pub(super) fn note(&mut self, step: StepName, operation: &Operation) {
         let Operation::ReplaceStatus { object, status } = operation else { return };
         match (step, status) {

@@ -159,7 +159,7 @@ impl Simulation {
             Some(instance) => Observation::Verified {
                 generation,
                 instance_uid: instance.metadata.uid.clone(),
-                proof: Verification::default(),
+                verification: Verification::default(),
             },
             None => Observation::NotObserved,
         }

@@ -52,7 +52,7 @@ pub(super) fn bound() -> TenantWorld {
     claimed(with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1")))
 }
 
-/// The Tenant t1 goes, and has d1 on record.
+/// The Tenant t1 goes, and has d1 recorded.
 pub(super) fn going() -> Tenant {
     tenant().bound_to("tenant-t1", "d1").deleting()
 }

@@ -130,7 +130,7 @@ impl Simulation {
     }
 
     /// What an administrator does to a `spec.tenantRef` that another record contradicts, as the webhook lets it through: it is
-    /// taken off, or put back as it is on record.
+    /// taken off, or put back as it is recorded.
     fn repair(&mut self, name: &str) {
         let Some(database) = self.server.databases.get(name) else { return };
         let record = database.status.tenant_ref.clone().filter(|record| !record.uid.is_empty());
@@ -176,7 +176,7 @@ impl Simulation {
         }
     }
 
-    /// Whether the Database that a Tenant has on record says so too, in its spec or its status.
+    /// Whether the Database that a Tenant has recorded says so too, in its spec or its status.
     fn is_named_elsewhere(&self, key: &str) -> bool {
         let Some(tenant) = self.server.tenants.get(key) else { return false };
         let uid = &tenant.metadata.uid;

@@ -12,7 +12,7 @@ use crate::controller::database::binding::{
 /// How the claims on the database and the role `orders` of the Instance i1 stand.
 pub(super) type Claims = [Standing; 2];
 
-/// A Database, and the UIDs of further Tenants that have it on record.
+/// A Database, and the UIDs of further Tenants that have recorded it.
 #[derive(Clone)]
 pub(super) struct Referred {
     pub(super) database: Database,

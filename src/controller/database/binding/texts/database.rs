@@ -18,7 +18,7 @@ pub(crate) fn instance_missing(name: &str) -> String {
 
 pub(crate) fn another_server(instance: &str) -> String {
     format!(
-        "Another server than the one on record answers at the endpoint of PostgreSQLInstance \"{instance}\". Nothing on it is \
+        "Another server than the recorded one answers at the endpoint of PostgreSQLInstance \"{instance}\". Nothing on it is \
          trusted or changed until an administrator has decided; the message of the Instance says how."
     )
 }
@@ -26,20 +26,20 @@ pub(crate) fn another_server(instance: &str) -> String {
 /// `uid` is that of the Instance that exists now.
 pub(crate) fn instance_made_anew(name: &str, instance: &str, uid: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and made anew. Nothing on it \
+        "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again. Nothing on it \
          is trusted or changed. If it stands for the same server: kubectl annotate --overwrite \
          postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
         names::CONFIRMED_INSTANCE_ANNOTATION
     )
 }
 
-/// It holds claims that are not on its own names on the Instance as it is now, and has no Instance on record.
+/// It holds claims that are not on its own names on the Instance as it is now, and records no Instance.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
         "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
-         controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was deleted and made \
-         anew, or somebody has written them. Nothing is trusted or changed. If the names were corrected, or somebody has written \
-         the claims, delete these Leases; if the Instance stands for the same server: kubectl annotate \
+         controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was deleted and created \
+         again, or they were written by hand. Nothing is trusted or changed. If the names were corrected, or the claims were \
+         written by hand, delete these Leases; if the Instance stands for the same server: kubectl annotate \
          --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
         text::listed(leases.into_iter(), NAMES),
         names::CONFIRMED_INSTANCE_ANNOTATION
@@ -61,7 +61,7 @@ pub(crate) fn rotation_waits(cause: &str) -> String {
 }
 
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being made.";
-pub(crate) const DROP_BEGINS: &str = "The server has not been looked at yet.";
+pub(crate) const DROP_BEGINS: &str = "The server has not been inspected yet.";
 
 /// A text that was made with words of a server.
 pub(crate) fn from_server(message: &str) -> String {
@@ -162,7 +162,7 @@ pub(crate) fn claim_refused(name: &str, message: &str) -> String {
         target: &database(name),
         step: "claiming its names on the server, each by a Lease in the controller's namespace",
         sure: &format!("the API server refuses the Lease: {}", foreign(message)),
-        unsure: "whether that passes by itself; it is tried again",
+        unsure: "whether that ends by itself; it is tried again",
         check: "the quotas and admission policies of that namespace",
     }
     .text()

@@ -30,10 +30,10 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
     )
 }
 
-/// Another server answers than the one on record; both identities are bounded and plain.
+/// Another server answers than the recorded one; both identities are bounded and plain.
 pub(crate) fn another_server(name: &str, known: &str, found: &str) -> String {
     format!(
-        "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as on record: it is another server, \
+        "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as recorded: it is another server, \
          or its data went through pg_upgrade or was restored. Nothing on it is trusted or changed. If it is the right one: kubectl annotate \
          --overwrite postgresqlinstances.database.ayatori.ddupan.top {name} {}={found}",
         names::CONFIRMED_SERVER_ANNOTATION
