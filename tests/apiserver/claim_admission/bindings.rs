@@ -135,7 +135,7 @@ fn targets_are_frozen_from_phase_binding_on() {
         ),
         (
             json!({"spec": {"secretName": "other"}}),
-            "spec.secretName: Forbidden: cannot be changed once binding has begun: workloads would lose the Secret; make a new \
+            "spec.secretName: Forbidden: cannot be changed once binding has begun: workloads would lose the Secret; create a new \
              Tenant instead",
         ),
     ];

@@ -1,6 +1,6 @@
 //! Rotations that meet something: a server that is down, an import, a delivery that is under way.
 
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -10,6 +10,28 @@ use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, TENANT, message, ready};
 use crate::fault::{Fault, Write};
 use crate::support::{COVENANT, eventually, program::run};
+
+#[test]
+fn a_rotation_at_the_connection_limit_is_delivered() {
+    let world = World::new("full", *majors().last().unwrap());
+    let before = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
+    // psql stays connected while it waits for input.
+    let mut application = Command::new(world.server.programs().join("psql"))
+        .arg(before["uri"].as_str().unwrap().replace("verify-full", "require"))
+        .stdin(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
+    eventually("the role is at its limit", || (sessions() == "1").then_some(()));
+    world.rotate("shop", "1");
+    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    assert_eq!(sessions(), "1");
+    drop(application.stdin.take());
+    application.wait().unwrap();
+    eventually("the delivered Secret logs in", || world.logs_in(&world.secret("shop")).then_some(()));
+    assert!(!world.logs_in(&before));
+}
 
 #[test]
 fn a_rotation_that_is_not_done_says_why() {
@@ -51,14 +73,16 @@ fn a_rotation_that_is_not_done_says_why() {
     world.server.stop().unwrap();
     for (name, reason) in databases {
         ask(name, json!("1"));
-        assert_eq!(until_says(name, "Note: the new password is not set yet"), reason);
+        assert_eq!(until_says(name, "Note: the new password is not verified yet"), reason);
     }
     let told = status("free");
     assert!(told.code == 1 && told.err.contains("the new password"), "{}", told.err);
     world.server.restart().unwrap();
     for (name, _) in databases {
         let rotated = lab.until(DATABASE, name, "rotated", |database| database["status"]["rotation"] == "1");
-        assert!(!message(&rotated).contains("not set yet") && !message(&rotated).contains("still works"));
+        assert!(
+            !message(&rotated).contains("not verified yet") && !message(&rotated).contains("still works")
+        );
     }
     until_says(&released, "Passwords from before the rotation \"1\" no longer work");
     assert_eq!(status("free").code, 0);

@@ -11,7 +11,7 @@ use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
-use crate::controller::database::postgres::Login;
+use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker};
 use crate::process::clock;
 use crate::rules::facts::Lookup;
@@ -170,7 +170,12 @@ impl Worker<'_> {
         connection.administrator().await?.set_password(role, password.expose()).await?;
         self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {role:?}"));
         let login = Login { user: role, password: password.expose(), database: &self.database.database };
-        connection.log_in(&login).await.map_err(|error| Stop::login(error, self.database))?;
+        match connection.log_in(&login).await {
+            // A role at its connection limit is the normal state of a busy pool. The old password is gone by now, so the new one
+            // must be delivered.
+            Ok(_) | Err(PgError { kind: PgErrorKind::Full, .. }) => {}
+            Err(error) => return Err(Stop::login(error, self.database)),
+        }
         let credential = Credential { password, next: None, changed_at: clock::now(), ..before };
         Ok(self.backend.credentials.replace(&self.owner(), stored, &credential).await?)
     }

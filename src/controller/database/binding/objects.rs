@@ -352,6 +352,7 @@ impl Database {
                 self.is_dynamic()
                     && self.source == Source::Provision.as_str()
                     && (&self.instance, &self.database, &self.login_role) == (instance, database, login_role)
+                    && (tenant.locale.is_default() || tenant.locale == self.locale)
             }
             Target::Existing { name } => self.metadata.name == *name,
             Target::Invalid => false,

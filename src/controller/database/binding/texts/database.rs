@@ -57,7 +57,10 @@ pub(crate) const IMPORT_IS_NOT_ROTATED: &str = "the annotation database.ayatori.
     imported database: set the password on the server and where spec.credentialRef points, and remove the annotation";
 
 pub(crate) fn rotation_waits(cause: &str) -> String {
-    format!("the new password is not set yet, and is tried again: {}", foreign(cause).trim_end_matches('.'))
+    format!(
+        "the new password is not verified yet, and is tried again: {}",
+        foreign(cause).trim_end_matches('.')
+    )
 }
 
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being made.";
