@@ -108,10 +108,9 @@ impl Store {
     }
 }
 
-/// Whether the server still has the database that was verified. One that failed waits for its own retry.
+/// Whether the server still has the database that was verified. Any other is due already, or waits for its own retry.
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
-        Observation::NotYet => false,
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {
             identity.system_identifier == info.server
                 && info.databases.get(database) == Some(&identity.database_oid)
