@@ -1,5 +1,7 @@
 //! What a claim is to somebody who needs it, and what is said of one that cannot be had.
 
+use std::ops::ControlFlow::{Break, Continue};
+
 use super::build::*;
 use super::databases::{self, complete};
 use super::tenants;
@@ -41,9 +43,9 @@ fn renamed(name: &str, database: Database) -> Database {
 #[test]
 fn a_holder_is_gone_only_where_it_is_named() {
     let held_up = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
-        Ok(None) => "both".to_owned(),
-        Err(step) => shown(&step),
-        Ok(Some((_, holder))) => format!("{holder:?}"),
+        Continue(None) => "both".to_owned(),
+        Break(step) => shown(&step),
+        Continue(Some((_, holder))) => format!("{holder:?}"),
     };
     let mut both = by_lease("d1", Some("tenant-t1"), vec![]);
     let metadata = metadata(Resource::Lease, &lease_name(ClaimKind::Role, "i1", "orders"), "l2");

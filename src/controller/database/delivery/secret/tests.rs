@@ -1,3 +1,5 @@
+//! What the delivered Secret holds, and what is done about the one that is there.
+
 use std::sync::LazyLock;
 
 use base64::Engine as _;
