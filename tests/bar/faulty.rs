@@ -57,12 +57,20 @@ pub(crate) fn all() -> Vec<Faulty> {
             object: object(case.kind, "default", &case.object_name(place), &case.spec),
         },
     );
+    // The table has only what the CRDs refuse by themselves.
+    let (kind, spec) =
+        (Kind::PostgreSQLTenant, claims::tenant(json!({"delivery": {"keys": {"uri": "${pasword}"}}})));
+    let delivery = Faulty {
+        what: format!("{kind} a wrong delivery"),
+        kind,
+        object: object(kind, "default", "delivery", &spec),
+    };
     let is_shown = |faulty: &Faulty| {
         faulty.findings().has_errors()
             && faulty.object.to_string().len() <= LONGEST
             && is_named(&faulty.object)
     };
-    contracts.chain(claims).filter(is_shown).collect()
+    contracts.chain(claims).chain([delivery]).filter(is_shown).collect()
 }
 
 /// An object whose own name no API server takes is refused for that first.

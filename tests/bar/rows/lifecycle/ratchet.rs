@@ -43,7 +43,7 @@ const ELSEWHERE: [(RuleId, &str); 19] = [
 ];
 const ADVICE: &str = "it warns and never refuses, so there is nothing to let through";
 const TRANSITION: &str = "it is about an edit as such, so there is no old fault";
-const BESIDE: &str = "it is about other objects: tests/apiserver/beside";
+const BESIDE: &str = "it is about other objects: tests/apiserver/claim_admission";
 const DELETION: &str = "it is about deletions: D1, tests/apiserver/claim_admission/deletions.rs";
 
 /// The edits.
