@@ -107,15 +107,14 @@ fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
     most.into_inner()
 }
 
-/// The CPU time so far of the controller that serves its metrics on this port, and that of the cluster's API server.
-fn cpu_times(cluster: &Cluster, port: u16) -> [Duration; 2] {
-    let folder = cluster.covenant.plane.folder().display().to_string();
-    [("covenant-controller", format!(":{port}")), ("kube-apiserver", folder)].map(|(program, argument)| {
+/// The CPU time so far of the cluster's controller and of its API server.
+fn cpu_times(cluster: &Cluster) -> [Duration; 2] {
+    ["covenant-controller", "kube-apiserver"].map(|program| {
         let processes = std::fs::read_dir("/proc").unwrap();
         let mut pids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
         let pid = pids.find(|pid| {
-            let line = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-            line.split('\0').next().is_some_and(|path| path.ends_with(program)) && line.contains(&argument)
+            let link = |name: &str| std::fs::read_link(format!("/proc/{pid}/{name}")).unwrap_or_default();
+            link("exe").ends_with(program) && link("cwd") == cluster.covenant.plane.folder()
         });
         cpu(pid.expect(program))
     })
@@ -148,11 +147,11 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
     };
     // The time that a batch takes, and the CPU time of controller and API server for each of its Tenants.
     let batch = |namespace: &str, count: usize, meanwhile: &mut dyn FnMut() -> usize| {
-        let (begun, before, [controller, api_server]) = (Instant::now(), ready(), cpu_times(cluster, port));
+        let (begun, before, [controller, api_server]) = (Instant::now(), ready(), cpu_times(cluster));
         create(cluster, namespace, count);
         let all = before + count + meanwhile();
         eventually_within(|| ready() == all);
-        let (took, after, count) = (begun.elapsed(), cpu_times(cluster, port), u32::try_from(count).unwrap());
+        let (took, after, count) = (begun.elapsed(), cpu_times(cluster), u32::try_from(count).unwrap());
         (took, after[0].saturating_sub(controller) / count, after[1].saturating_sub(api_server) / count)
     };
     let (_, each_of_few, _) = batch("few", FEW, &mut || 0);
