@@ -53,7 +53,7 @@ fn unknown(topic: &str, known: &[Word]) -> Failure {
 fn listed() -> String {
     let kinds = Kind::ALL.map(|kind| format!("{kind} ({})", short_names(kind).join(", "))).join(", ");
     let mut text = format!(
-        "Any of these words can be explained, and any field of a kind:\n    covenant explain KeysInvalid\n    \
+        "Explain any of these words (covenant explain KeysInvalid), or a field of a kind:\n    \
          covenant explain sctr.spec.rotation.maxAge\n\nKINDS\n{}",
         paragraphs(&kinds, 4, Style::of_output().width)
     );
