@@ -86,6 +86,8 @@ pub const DELIVERY_SUFFIX: &str = "postgresql";
 
 /// Annotation on a Secret that says when its content was last rotated, where a contract names no other.
 pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
+/// Annotation on a delivered Secret whose password replaced one that stopped working at once: when that was.
+pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
 /// Annotation on a pod template by which the controller restarts a workload: when the Secret changed.
 pub const SECRET_CHANGED_ANNOTATION: &str = "secrets.codepop.tech/secret-changed-at";
 /// Secret that holds the key of the fingerprints in the status of contracts.

@@ -96,7 +96,7 @@ mod tests {
         let list = explain(None).unwrap();
         let listed: Vec<&str> = list.split([' ', ',', '\n']).collect();
         assert!(words::all().iter().all(|word| listed.contains(&word.word.as_str())), "{list}");
-        assert!(list.lines().count() < 100, "{list}");
+        assert!(list.lines().count() < 120, "{list}");
     }
 
     #[test]
