@@ -154,12 +154,10 @@ fn the_database_changes_after_it_was_validated() {
 #[ignore = "slow"]
 fn a_database_that_no_longer_fits_is_not_bound() {
     let lab = with_orders("r08-unfit");
-    let change = just_before(&lab, |lab| {
-        *lab.observer.verified_mut() = Vec::new();
-        lab.patch_status(DATABASE, "orders", &json!({"phase": "Pending"}));
-    });
+    let change = just_before(&lab, |lab| lab.no_longer_verified("orders"));
     lab.rig.on(1, change, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
+    eventually("the binding was sent", || lab.steps().contains(&"BindDatabase".to_owned()).then_some(()));
     lab.until_reason(TENANT, "shop", "NotAvailable");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
     lab.check();

@@ -244,7 +244,8 @@ fn a_server_that_is_down_does_not_block_deletion() {
     let lab = with_orders("d17");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
-    *lab.observer.verified_mut() = Vec::new();
+    lab.until_reason(DATABASE, "orders", "Bound");
+    lab.no_longer_verified("orders");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");

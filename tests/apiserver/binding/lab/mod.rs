@@ -135,6 +135,14 @@ impl Lab {
         *self.observer.verified_mut() = vec![uid];
     }
 
+    /// No database counts as verified any more. Waits until this Database reports it, because the controller keeps the
+    /// former answer until its next inspection.
+    #[track_caller]
+    pub fn no_longer_verified(&self, database: &str) {
+        self.observer.verified_mut().clear();
+        self.until_reason(DATABASE, database, "ServerNotObserved");
+    }
+
     pub fn plane(&self) -> &'static ControlPlane {
         self.plane.as_static()
     }
