@@ -71,8 +71,29 @@ fn one_line(text: &str) -> String {
 
 /// Text from a file or a cluster must not steer the terminal, nor read as something else than it is: what does not print,
 /// line breaks too, is written as an escape. So is a leading colon: the text may begin a line, and GitHub Actions runs a
-/// line that begins with `::` as a workflow command.
+/// line that begins with `::` as a workflow command. So is the start of `##[` and `##vso[`, which GitHub Actions and Azure
+/// Pipelines run anywhere in a line.
 pub fn printable(text: &str) -> String {
-    let visible = quote::visible(text);
+    let mut visible = quote::visible(text);
+    if visible.contains("##") {
+        visible = visible.replace("##[", r"#\x23[").replace("##vso[", r"#\x23vso[");
+    }
     if visible.trim_start().starts_with(':') { visible.replacen(':', r"\x3a", 1) } else { visible }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_from_the_input_is_no_command_of_a_ci_system() {
+        for (text, printed) in [
+            (" ::error::x", r" \x3a:error::x"),
+            ("a ##[error]b ###[group]", r"a #\x23[error]b ##\x23[group]"),
+            ("a ##vso[task.complete]", r"a #\x23vso[task.complete]"),
+            ("## a::b #[c]", "## a::b #[c]"),
+        ] {
+            assert_eq!(printable(text), printed);
+        }
+    }
 }
