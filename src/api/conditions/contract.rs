@@ -72,7 +72,7 @@ closed_words! {
         SecretTerminating => "create it again when it is gone",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
-        SecretNotFound => "create it or correct spec.secretRef.name",
+        SecretNotFound => "check spec.secretRef.name and what makes the Secret, such as a PostgreSQLTenant; if nothing does, create it",
         /// KeysValid True: every declared key rule holds for the Secret that was read.
         RulesSatisfied,
         /// KeysValid True: the contract declares no key rules; the Secret only has to exist.

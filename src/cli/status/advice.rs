@@ -103,7 +103,7 @@ pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
             if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);
                 if problem.reason == ContractReason::SecretNotFound.as_str() {
-                    // The condition says to create it, which would block the delivery.
+                    // The condition's advice is for any maker, and this one is known.
                     problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
                 }
             }

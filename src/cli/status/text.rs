@@ -140,7 +140,7 @@ mod tests {
             "{text}"
         );
         let json = json!(Report::of(Kind::SecretContract, &object));
-        assert!(json["problems"][0]["remedy"].as_str().unwrap().starts_with("create it or correct"));
+        assert!(json["problems"][0]["remedy"].as_str().unwrap().starts_with("check spec.secretRef.name"));
     }
 
     #[test]
