@@ -2110,11 +2110,20 @@ crds/secretcontracts.yaml: |
                     replacedImmutable:
                       description: Whether that change replaced an immutable Secret.
                       type: boolean
+                    replacedRevoked:
+                      description: >-
+                        Whether that change replaced a revoked credential: it came with a new
+                        `revokedTime`. Its restart is not delayed.
+                      type: boolean
                     restarts:
                       description: >-
                         Whether that change restarts workloads: `rotation.restartOnChange` has been
                         true ever since.
                       type: boolean
+                    revokedTime:
+                      description: The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.
+                      format: date-time
+                      type: string
                   type: object
                 lastCheckedTime:
                   description: When the result last changed, or the last periodic check ran.

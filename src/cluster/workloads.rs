@@ -10,7 +10,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 
 use super::objects::{self, with_query};
-use super::request::{MERGE, RequestError, request};
+use super::request::{MERGE, OBJECT, RequestError, request};
 use crate::api::names;
 use crate::rules::facts::ReadFailure;
 
@@ -40,6 +40,29 @@ pub async fn for_each_pod<T: DeserializeOwned>(
     }
 }
 
+/// Whether the client has the permission to restart the workload. Every authenticated user may ask that.
+pub async fn may_restart(
+    client: &Client,
+    namespace: &str,
+    kind: &str,
+    name: &str,
+) -> Result<bool, RequestError> {
+    let review = json!({
+        "apiVersion": "authorization.k8s.io/v1",
+        "kind": "SelfSubjectAccessReview",
+        "spec": {"resourceAttributes": {
+            "verb": "patch", "group": "apps", "resource": resource(kind), "namespace": namespace, "name": name,
+        }},
+    });
+    let path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+    let answer: Value = request(client, Method::POST, path, OBJECT, Some(&review)).await?;
+    Ok(answer.pointer("/status/allowed").and_then(Value::as_bool) == Some(true))
+}
+
+fn resource(kind: &str) -> String {
+    kind.to_ascii_lowercase() + "s"
+}
+
 /// The patch that restarts one version of a workload. Like `kubectl rollout restart`, it sets an annotation of the pod template.
 #[derive(Debug)]
 pub struct RestartPatch {
@@ -50,7 +73,7 @@ pub struct RestartPatch {
 impl RestartPatch {
     /// The patch for a change of the Secret at the time `changed`.
     pub fn new(namespace: &str, kind: &str, name: &str, resource_version: &str, changed: Timestamp) -> Self {
-        let resource = kind.to_ascii_lowercase() + "s";
+        let resource = resource(kind);
         Self {
             target: format!("/apis/apps/v1/namespaces/{namespace}/{resource}/{name}"),
             body: json!({

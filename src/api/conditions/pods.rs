@@ -17,7 +17,7 @@ closed_words! {
     pub enum PodsReason {
         /// False: the rollout that Covenant started makes no progress. The contract's other workloads are not restarted
         /// until it finishes or the Secret changes again.
-        RolloutStuck => "find out why the new Pods are not available; if the new content is the cause, correct the Secret",
+        RolloutStuck => "find out why Pods are not available; if the new content is the cause, correct the Secret",
         /// False: Covenant's annotation was removed from the pod template before all Pods were replaced. Covenant
         /// does not try again for this change.
         RestartReverted => "restart the workload yourself",

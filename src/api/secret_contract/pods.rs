@@ -37,6 +37,13 @@ pub struct Content {
     /// Whether that change replaced an immutable Secret.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_immutable: bool,
+    /// Whether that change replaced a revoked credential: it came with a new `revokedTime`. Its restart is not delayed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub replaced_revoked: bool,
+    /// The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub revoked_time: Option<Timestamp>,
 }
 
 /// Whether the Pods of one workload have the Secret's content.

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::controlplane::Signal;
 use serde_json::{Value, json};
 
@@ -171,6 +172,70 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
     app.touch("2");
     assert_eq!(app.generation(), 3);
     assert_eq!(controller.stop(), Some(0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_restarts_at_once_and_once_and_a_later_change_waits() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let flags =
+        ["--leader-elect=false", "--restart-delay=1h", "--restart-interval=1h", "--watch-namespace", &app.0];
+    let revoke = |time: &str| {
+        let patch = json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: time}}, "stringData": {"password": time}});
+        app.kubectl(&format!("patch secret web -p {patch}"));
+    };
+    let restarted = |generation: u8| {
+        app.kubectl(&format!(
+            "wait deployment/web --timeout=2m --for=jsonpath={{.metadata.generation}}={generation}"
+        ));
+    };
+    let first = Controller::start(&app.0, &flags);
+    app.until("Unknown", "NoRecord");
+    revoke("2026-01-01T00:00:00.123456789Z");
+    restarted(2);
+
+    first.kill();
+    revoke("2026-01-02T00:00:00.123456789Z");
+    let second = Controller::start(&format!("{}-2", app.0), &flags);
+    restarted(3);
+
+    second.kill();
+    let third = Controller::start(&format!("{}-3", app.0), &flags);
+    app.touch("1");
+    app.set("password", "ordinary");
+    assert!(app.until("False", "RestartPending")["status"].to_string().contains("the restart waits until"));
+    assert_eq!(app.generation(), 3);
+    third.kill();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
+    let app = Application::new(true);
+    app.kubectl("scale deployment/web --replicas=0");
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
+    let told = || {
+        let run = app.status(&["--wait=2m"]);
+        assert_eq!(run.code, 0, "{}", run.err);
+        run.out.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let first = Controller::start(&app.0, &app.flags());
+    assert!(
+        told().contains("restartOnChange has no effect") && told().contains("restarts.enabled"),
+        "{}",
+        told()
+    );
+    app.allow_restarts();
+    app.touch("1");
+    assert!(!told().contains("restartOnChange"), "{}", told());
+
+    first.kill();
+    let second =
+        Controller::start(&format!("{}-2", app.0), &[&app.flags()[..], &["--restarts-at-once=0"]].concat());
+    app.touch("2");
+    assert!(told().contains("--restarts-at-once=0"), "{}", told());
+    second.kill();
 }
 
 #[test]

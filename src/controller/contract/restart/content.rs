@@ -3,7 +3,9 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::after;
+use crate::api::names::REVOKED_AT_ANNOTATION;
 use crate::api::secret_contract::{Content, EffectiveContract, SecretContractStatus};
+use crate::format::rfc3339;
 use crate::rules::facts::SecretFacts;
 
 /// A message authentication code under a secret key. A plain hash would let readers of the status test guesses of a password.
@@ -33,6 +35,7 @@ impl Reading<'_> {
         let prefix = mac.of(&[self.uid.as_bytes(), self.secret.name.as_bytes()]);
         let fingerprint = |content: &Content| format!("{prefix}:{}", self.code(content, mac));
         let written = self.written.map_or(self.now, |written| written.min(self.now));
+        let revoked = self.revoked_time();
         let mut content = match stored.content.as_ref().filter(|last| last.fingerprint.starts_with(&prefix)) {
             None => Content { known_since: written, ..Content::default() },
             Some(last) if last.fingerprint == fingerprint(last) => last.clone(),
@@ -47,6 +50,7 @@ impl Reading<'_> {
                     changed_time: Some(time),
                     restarts: true,
                     replaced_immutable: last.immutable,
+                    replaced_revoked: revoked.is_some() && revoked != last.revoked_time,
                     ..last.clone()
                 }
             }
@@ -60,8 +64,16 @@ impl Reading<'_> {
         content.keys = keys;
         content.restarts &= self.contract.restart_on_change;
         content.immutable = self.secret.immutable;
+        content.revoked_time = revoked.or(content.revoked_time);
         content.fingerprint = fingerprint(&content);
         content
+    }
+
+    /// When the Secret's previous credential was revoked. A year before 0 could not be stored in the status.
+    fn revoked_time(&self) -> Option<Timestamp> {
+        let annotation = self.secret.annotations.get(REVOKED_AT_ANNOTATION)?;
+        rfc3339::parse(str::from_utf8(annotation.expose()).ok()?)
+            .filter(|time| *time >= Timestamp::UNIX_EPOCH)
     }
 
     /// UID and time are part of it, so that nobody can compare it with the code of a value that they know.

@@ -1,5 +1,7 @@
 //! What to report of each workload of a contract, and which one to restart now.
 
+use std::fmt;
+
 use jiff::{SignedDuration, Timestamp};
 
 use super::count::Count;
@@ -25,6 +27,25 @@ pub struct Settings {
 /// A reason with what there is to say about it.
 pub type Verdict = (PodsReason, String);
 
+/// Why `restartOnChange` has no effect on a workload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestartsOff {
+    /// The controller runs with `--restarts-at-once=0`.
+    ByFlag,
+    /// The controller may not patch the workload.
+    NoPermission,
+}
+
+impl fmt::Display for RestartsOff {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("restartOnChange has no effect, because the controller ")?;
+        match self {
+            Self::ByFlag => formatter.write_str("runs with --restarts-at-once=0"),
+            Self::NoPermission => write!(formatter, "may not patch the workload; {ALLOW_RESTARTS}"),
+        }
+    }
+}
+
 /// What is known of one workload.
 #[derive(Clone, Debug)]
 pub struct Workload<'a> {
@@ -40,6 +61,8 @@ pub struct Workload<'a> {
     pub is_secret_usable: bool,
     /// Its last restart, as it is recorded.
     pub restart: Option<Restart>,
+    /// Why it would not be restarted although the contract asks for that.
+    pub restarts_off: Option<RestartsOff>,
 }
 
 /// The outcome for one contract.
@@ -54,8 +77,10 @@ pub struct Plan {
 }
 
 const REPLACING: &str = "its Pods are being replaced";
-/// Unlike the other kinds, a StatefulSet waits for such a Pod for ever, also with a new template.
-const REPLACING_IN_ORDER: &str = "its Pods are being replaced; if an old one never becomes ready, delete it";
+const ALLOW_RESTARTS: &str =
+    "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
+/// What stands between a message and its note.
+const NOTE: &str = ". Note: ";
 
 /// Decides for all workloads of a contract. They restart one after the other, in their order.
 pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Settings, now: Timestamp) -> Plan {
@@ -73,7 +98,12 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
     let busy = workloads.iter().position(|workload| workload.restart.is_some_and(is_under_way));
     let mut planner = Planner { content, settings, now, busy, plan: Plan::default() };
     for workload in &workloads {
-        let (reason, message) = planner.evaluate(workload);
+        let (reason, mut message) = planner.evaluate(workload);
+        if let (Some(off), PodsReason::AllPodsCurrent | PodsReason::NoRecord | PodsReason::PodsOutdated) =
+            (workload.restarts_off, reason)
+        {
+            message = format!("{message}{NOTE}{off}");
+        }
         planner.plan.workloads.push(WorkloadStatus {
             kind: workload.kind.to_owned(),
             name: workload.name.to_owned(),
@@ -117,7 +147,9 @@ impl Planner<'_> {
             return (reason, Message { summary: found.into(), remedy: more.into() }.to_string());
         }
         match workload.restart {
-            Some(restart) if restart.state == RestartState::Stuck => stuck(restart),
+            Some(restart) if restart.state == RestartState::Stuck => {
+                (PodsReason::RolloutStuck, stuck(restart))
+            }
             _ if running.is_some() => {
                 (PodsReason::RestartRunning, "the new Pods are not all available yet".to_owned())
             }
@@ -146,17 +178,18 @@ impl Planner<'_> {
             && of_change.is_none()
             && rollout.restarted_for < Some(changed);
         let (reason, message) = match (of_change, rollout.obstacle) {
-            (Some(restart), _) if restart.state == RestartState::Stuck => return stuck(restart),
+            (Some(restart), _) if restart.state == RestartState::Stuck => {
+                return (R::RolloutStuck, with_rollout_advice(workload.kind, &stuck(restart)));
+            }
             _ if count.outdated == count.terminating => (R::RestartRunning, "they are shutting down"),
             _ if !workload.is_secret_usable => {
                 (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first")
             }
             (_, Some(blocker)) => (R::RestartBlocked, advice(blocker)),
             _ if restarts => return self.schedule(workload, rollout, changed),
-            _ if rollout.is_running && workload.kind == "StatefulSet" => {
-                (R::RestartRunning, REPLACING_IN_ORDER)
+            _ if rollout.is_running => {
+                return (R::RestartRunning, with_rollout_advice(workload.kind, REPLACING));
             }
-            _ if rollout.is_running => (R::RestartRunning, REPLACING),
             (Some(restart), _) if restart.state == RestartState::Reverted => {
                 (R::RestartReverted, "the restart was undone")
             }
@@ -166,6 +199,9 @@ impl Planner<'_> {
     }
 
     fn schedule(&mut self, workload: &Workload<'_>, rollout: &Rollout, changed: Timestamp) -> Verdict {
+        if let Some(off) = workload.restarts_off {
+            return (PodsReason::RestartBlocked, off.to_string());
+        }
         let index = self.plan.workloads.len();
         // Our own rollout is of replaced content, and may hang on that.
         let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
@@ -178,7 +214,9 @@ impl Planner<'_> {
             (rollout.is_running && !is_superseded)
                 .then(|| (progress::deadline(rollout, changed), "for a rollout to end")),
         ];
-        let message = match waits.into_iter().flatten().max().filter(|(until, _)| self.now < *until) {
+        // Pods with a revoked credential fail already, so every wait would be an outage.
+        let wait = waits.into_iter().flatten().max().filter(|_| !self.content.replaced_revoked);
+        let message = match wait.filter(|(until, _)| self.now < *until) {
             Some((until, why)) => {
                 self.requeue_at(Some(until));
                 format!("the restart waits until {until} {why}")
@@ -206,8 +244,17 @@ impl Planner<'_> {
     }
 }
 
-fn stuck(restart: Restart) -> Verdict {
-    (PodsReason::RolloutStuck, format!("the rollout has made no progress since {}", restart.progress_time))
+fn stuck(restart: Restart) -> String {
+    format!("the rollout has made no progress since {}", restart.progress_time)
+}
+
+/// Unlike the other kinds, a StatefulSet waits for ever for an old Pod that is not ready, also with a new template.
+fn with_rollout_advice(kind: &str, message: &str) -> String {
+    if kind == "StatefulSet" {
+        format!("{message}; delete the old Pods that stay unready, because a StatefulSet waits for them")
+    } else {
+        message.to_owned()
+    }
 }
 
 const fn advice(blocker: Obstacle) -> &'static str {
@@ -228,7 +275,7 @@ impl Plan {
         let Some(workload) = self.workloads.get_mut(index) else { return };
         workload.restart = Some(restart);
         PodsReason::RestartRunning.as_str().clone_into(&mut workload.reason);
-        REPLACING.clone_into(&mut workload.message);
+        workload.message = with_rollout_advice(&workload.kind, REPLACING);
     }
 
     /// Records that the API server would not accept the next restart. It then needs no slot.
@@ -236,11 +283,7 @@ impl Plan {
         let Some(workload) = self.due.take().and_then(|(index, _)| self.workloads.get_mut(index)) else {
             return;
         };
-        let advice = if is_forbidden {
-            "; an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled"
-        } else {
-            ""
-        };
+        let advice = if is_forbidden { format!("; {ALLOW_RESTARTS}") } else { String::new() };
         PodsReason::RestartBlocked.as_str().clone_into(&mut workload.reason);
         workload.message =
             text::cut(format!("the restart was not accepted: {answer}{advice}"), MAX_MESSAGE_BYTES);
@@ -251,17 +294,23 @@ impl Plan {
 pub fn condition(workloads: &[WorkloadStatus]) -> Option<Wanted<'static>> {
     let reasons =
         workloads.iter().filter_map(|workload| Some((PodsReason::from_word(&workload.reason)?, workload)));
-    let (reason, workload) = reasons.min_by_key(|(reason, _)| *reason)?;
+    let (reason, workload) =
+        reasons.min_by_key(|(reason, workload)| (*reason, !workload.message.contains(NOTE)))?;
+    let text = workload.to_string();
+    let (found, note) =
+        text.split_once(NOTE).map_or((text.as_str(), None), |(found, note)| (found, Some(note)));
     let summary = match reason {
-        PodsReason::AllPodsCurrent => {
-            "No Pod of the declared workloads runs with replaced content".to_owned()
-        }
-        _ => workload.to_string(),
+        PodsReason::AllPodsCurrent => "No Pod of the declared workloads runs with replaced content",
+        _ => found,
     };
+    let message = Message { summary: summary.to_owned().into(), remedy: reason.next_step().into() };
     Some(Wanted {
         type_: PodsCondition::PodsCurrent.as_str(),
         status: reason.status(),
         reason: reason.as_str(),
-        message: Message { summary: summary.into(), remedy: reason.next_step().into() }.sentence(),
+        message: match note {
+            Some(note) => format!("{message}{NOTE}for {} \"{}\", {note}.", workload.kind, workload.name),
+            None => message.sentence(),
+        },
     })
 }

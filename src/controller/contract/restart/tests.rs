@@ -7,11 +7,12 @@ use serde_json::{Value, json};
 
 use super::content::{Mac, Reading};
 use super::count::{self, Count, Pod};
-use super::plan::{self, Plan, Settings, Workload};
+use super::plan::{self, Plan, RestartsOff, Settings, Workload};
 use super::progress::slot_until;
-use crate::api::names::SECRET_CHANGED_ANNOTATION;
+use crate::api::names::{REVOKED_AT_ANNOTATION, SECRET_CHANGED_ANNOTATION};
 use crate::api::secret_contract::{Content, EffectiveContract, Restart, RestartState, SecretContractStatus};
 use crate::rules::facts::{Obstacle, Rollout, SecretBytes, SecretFacts, WorkloadFacts};
+use crate::rules::secret_contract::state::has_note;
 
 fn at(second: i64) -> Timestamp {
     Timestamp::from_second(second).unwrap()
@@ -35,6 +36,7 @@ struct Readings {
     key: u8,
     restart_on_change: bool,
     immutable: bool,
+    revoked_at: Option<&'static str>,
     /// How long before a reading the last write was noted.
     age: i64,
 }
@@ -49,7 +51,11 @@ impl Readings {
             uid: self.now.to_string(),
             resource_version: self.now.to_string(),
             type_: "Opaque".into(),
-            annotations: [].into(),
+            annotations: self
+                .revoked_at
+                .iter()
+                .map(|&time| (REVOKED_AT_ANNOTATION.into(), SecretBytes::new(time.into())))
+                .collect(),
             terminating: false,
             immutable: self.immutable,
             owner_references: Vec::new(),
@@ -112,6 +118,28 @@ fn a_change_remembers_what_held_when_it_was_made() {
     assert!(replaced.restarts && replaced.replaced_immutable);
     readings.restart_on_change = false;
     assert!(!readings.read(&["a"], &[("a", "3")]).restarts);
+}
+
+#[test]
+fn only_the_change_that_comes_with_a_new_revocation_time_replaces_a_revoked_credential() {
+    let mut readings = Readings::default();
+    let (first, second, third) = ("2026-01-01T00:00:00Z", "2026-01-01T00:00:00.5Z", "2026-01-03T00:00:00Z");
+    for (revoked_at, value, expected, case) in [
+        (Some(first), "1", false, "the first reading is no change"),
+        (Some(first), "2", false, "an ordinary change"),
+        (Some(second), "3", true, "a revocation"),
+        (Some(second), "3", true, "read again"),
+        (Some(second), "4", false, "a later change"),
+        (None, "5", false, "a rotation with overlap"),
+        (Some(second), "6", false, "a time that was seen before"),
+        (Some(third), "6", false, "the declared key is not the revoked one"),
+        (Some(third), "7", false, "a change after that"),
+        (Some("yesterday"), "8", false, "no time"),
+        (Some("0000-01-01T00:00:00+01:00"), "9", false, "a time that the API server would refuse"),
+    ] {
+        readings.revoked_at = revoked_at;
+        assert_eq!(readings.read(&["a"], &[("a", value)]).replaced_revoked, expected, "{case}");
+    }
 }
 
 fn changed_at(second: i64) -> Content {
@@ -195,6 +223,7 @@ fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
         count,
         is_secret_usable: true,
         restart,
+        restarts_off: None,
     }
 }
 
@@ -222,6 +251,56 @@ fn a_restart_waits_for_the_delay_the_interval_and_a_rollout() {
         assert_eq!((outcome(&early), early.next_change), (("RestartPending", None), Some(at(due))));
         assert!(planned(&[outdated(&rollout, last)], 200, due).due.is_some());
     }
+}
+
+#[test]
+fn after_a_revocation_a_restart_waits_for_none_of_them_and_happens_once() {
+    let revoked = |changed| Content { replaced_revoked: true, ..changed_at(changed) };
+    let due =
+        |workload, changed| plan::plan(vec![workload], &revoked(changed), SETTINGS, at(200)).due.is_some();
+    let done = recorded().map(|restart| Restart { state: RestartState::Done, ..restart });
+    let (idle, running) = (idle(2), restarted());
+    for (rollout, last) in [(&idle, None), (&idle, done), (&running, None), (&running, recorded())] {
+        assert!(due(outdated(rollout, last), 200), "{rollout:?}, {last:?}");
+    }
+    assert!(!due(outdated(&running, recorded()), 100));
+    assert!(!due(Workload { is_secret_usable: false, ..outdated(&idle, None) }, 200));
+}
+
+#[test]
+fn a_stateful_set_with_old_pods_is_told_to_delete_them_also_when_it_is_stuck() {
+    let rollout = restarted();
+    let deployment = outdated(&rollout, recorded());
+    let set = Workload { kind: "StatefulSet", ..deployment.clone() };
+    let all_new = Workload { count: Ok(Count::default()), ..set.clone() };
+    for (now, reason) in [(140, "RestartRunning"), (730, "RolloutStuck")] {
+        for (workload, expected) in [(&set, true), (&deployment, false), (&all_new, false)] {
+            let condition =
+                plan::condition(&planned(std::slice::from_ref(workload), 100, now).workloads).unwrap();
+            assert_eq!(
+                (condition.reason, condition.message.contains("delete the old Pods")),
+                (reason, expected)
+            );
+        }
+    }
+}
+
+#[test]
+fn restarts_that_are_off_are_noted_before_a_change_and_block_without_delay_after_it() {
+    let rollout = idle(1);
+    let denied = Workload { restarts_off: Some(RestartsOff::NoPermission), ..outdated(&rollout, None) };
+    assert_eq!(outcome(&planned(std::slice::from_ref(&denied), 100, 100)), ("RestartBlocked", None));
+
+    let current = Workload { count: Ok(Count::default()), ..outdated(&rollout, None) };
+    for (unknown, reason) in [(0, "AllPodsCurrent"), (1, "NoRecord")] {
+        let second =
+            Workload { name: "api", count: Ok(Count { unknown, ..Count::default() }), ..denied.clone() };
+        let condition = plan::condition(&planned(&[current.clone(), second], 100, 200).workloads).unwrap();
+        assert_eq!(condition.reason, reason);
+        assert!(has_note(&condition.message), "{}", condition.message);
+        assert!(condition.message.contains("Note: for Deployment \"api\", restartOnChange has no effect"));
+    }
+    assert!(!has_note(&plan::condition(&planned(&[current], 100, 200).workloads).unwrap().message));
 }
 
 #[test]
@@ -256,9 +335,6 @@ fn a_correction_replaces_our_own_unfinished_rollout_after_the_interval() {
         outcome(&plan::plan(both, &changed_at(200), settings, at(now))).1
     };
     assert_eq!([249, 250].map(due), [None, Some(1)]);
-
-    let set = Workload { kind: "StatefulSet", ..outdated(&second, recorded()) };
-    assert!(planned(&[set], 100, 140).workloads[0].message.ends_with("delete it"));
 }
 
 #[test]

@@ -23,11 +23,11 @@ use crate::api::secret_contract::{
 };
 use crate::cluster::events::{Events, Importance};
 use crate::cluster::request::{FailureClass, RequestError};
-use crate::cluster::workloads::RestartPatch;
+use crate::cluster::workloads::{self, RestartPatch};
 use crate::controller::ObjectName;
 use crate::controller::contract::restart::content::Reading;
 use crate::controller::contract::restart::count::Count;
-use crate::controller::contract::restart::plan::{self, Plan, Settings, Verdict, Workload};
+use crate::controller::contract::restart::plan::{self, Plan, RestartsOff, Settings, Verdict, Workload};
 use crate::controller::contract::restart::progress;
 use crate::controller::metrics::Metrics;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts, WorkloadFacts};
@@ -115,7 +115,13 @@ impl Pods {
                 }
                 (Ok(_), None) => Ok(Count::default()),
             };
-            workloads.push(observed.plan_input(reference, count));
+            let mut workload = observed.plan_input(reference, count);
+            workload.restarts_off = self.restarts_off(observed, &workload).await;
+            if workload.restarts_off == Some(RestartsOff::NoPermission) {
+                // Permissions are not watched.
+                prepared.retry.get_or_insert(REFUSED);
+            }
+            workloads.push(workload);
         }
         // The record outlasts a missing Secret: the next one is compared with it.
         prepared.content = recorded.ok().or_else(|| observed.stored.content.clone());
@@ -149,6 +155,24 @@ impl Pods {
             now: observed.now,
         };
         Ok(reading.record(observed.stored, key))
+    }
+
+    /// Finds out before any change of the Secret whether a restart would be possible.
+    async fn restarts_off(&self, observed: &Observation<'_>, workload: &Workload<'_>) -> Option<RestartsOff> {
+        if !observed.contract.restart_on_change || workload.rollout.is_none() || workload.count.is_err() {
+            return None;
+        }
+        if self.settings.at_once == 0 {
+            return Some(RestartsOff::ByFlag);
+        }
+        // A rollout causes many reconciles, and has shown the permission.
+        if workload.restart.is_some_and(|restart| restart.state == RestartState::Running) {
+            return None;
+        }
+        let allowed =
+            workloads::may_restart(&self.client, &observed.key.namespace, workload.kind, workload.name);
+        // An error must not hold up a restart, which has a dry run of its own.
+        (allowed.await == Ok(false)).then_some(RestartsOff::NoPermission)
     }
 
     /// Puts the next restart into the plan, if there is a slot and the API server would accept it.
@@ -295,6 +319,7 @@ impl<'a> Observation<'a> {
                 && !lacks_key
                 && self.secret.is_some_and(|secret| !secret.terminating),
             restart: self.stored_workload(kind, name).and_then(|stored| stored.restart).filter(|_| !is_gone),
+            restarts_off: None,
         }
     }
 }
