@@ -1741,13 +1741,17 @@ crds/secretcontracts.yaml: |
                   type: object
                 injection:
                   description: >-
-                    Reserved for adding the Secret to workloads. Omitted: workloads are not
-                    changed. No effect on Ready.
+                    Whether the Pods of `workloadRefs` get the keys as environment variables when
+                    they are created. Omitted: they do not. Counts in WorkloadsConfigured.
                   properties:
                     mode:
                       description: >-
-                        Must be Disabled in this version, which adds no variables to a workload.
-                        Omitted: Disabled. No effect on Ready.
+                        Disabled or EnvVars. Omitted: Disabled. With EnvVars, the listed containers get
+                        a `secretKeyRef` for each key, if their pod template has the label
+                        `secrets.codepop.tech/inject: "true"` and names this contract in the annotation
+                        `secrets.codepop.tech/contracts`. It needs `containers` in every entry of `workloadRefs`,
+                        permission to patch these workloads, and the component for injection in the cluster.
+                        Counts in WorkloadsConfigured.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -1794,8 +1798,8 @@ crds/secretcontracts.yaml: |
                           The environment variable in which workloads must receive the key. A letter or
                           `_`, then letters, digits and `_`; at most 253 characters; unique in the list,
                           also against keys whose own name is used as the variable. Omitted: any variable is
-                          accepted. Counts only in WorkloadsConfigured, and not where a mounted file
-                          satisfies the contract.
+                          accepted, and injection uses the key's name. Counts only in WorkloadsConfigured,
+                          and not where a mounted file satisfies the contract.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2313,10 +2317,99 @@ crds/secretcontracts.yaml: |
           required:
           - spec
           type: object
+      selectableFields:
+      - jsonPath: .spec.injection.mode
       served: true
       storage: true
       subresources:
         status: {}
+injection/kustomization.yaml: |
+  # Gives Pods the variables of contracts with injection.mode EnvVars: kubectl apply -k manifests/injection
+  # It works with every certificate variant. Read docs/injection.md before you remove it.
+  apiVersion: kustomize.config.k8s.io/v1beta1
+  kind: Kustomization
+  resources:
+    - rbac.yaml
+    - mutating-webhook-configuration.yaml
+injection/mutating-webhook-configuration.yaml: |
+  # Only the creation of a labelled Pod is sent to the webhook, so no other Pod depends on it.
+  #
+  # caBundle is not written here: in every certificate variant, the controller gives this configuration the one of the
+  # ValidatingWebhookConfiguration. It changes nothing else, so you may leave out more namespaces.
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: MutatingWebhookConfiguration
+  metadata:
+    name: covenant
+    annotations:
+      # Otherwise AKS adds to the namespaceSelector, which conflicts with the next server-side apply.
+      admissions.enforcer/disabled: "true"
+    labels:
+      app.kubernetes.io/name: covenant
+      app.kubernetes.io/component: webhook
+  webhooks:
+    - name: inject.secrets.codepop.tech
+      admissionReviewVersions: [v1]
+      clientConfig:
+        service:
+          name: covenant-webhook
+          namespace: covenant-system
+          path: /inject
+          port: 443
+      rules:
+        - apiGroups: [""]
+          apiVersions: [v1]
+          operations: [CREATE]
+          resources: [pods]
+          scope: Namespaced
+      # Every value but "false": a Pod with a mistyped value must be refused, and not run without its variables.
+      objectSelector:
+        matchExpressions:
+          - {key: secrets.codepop.tech/inject, operator: Exists}
+          - {key: secrets.codepop.tech/inject, operator: NotIn, values: ["false"]}
+      # The webhook must not be needed to start itself, or what it depends on.
+      namespaceSelector:
+        matchExpressions:
+          - key: kubernetes.io/metadata.name
+            operator: NotIn
+            values:
+              - kube-system
+              - covenant-system
+      matchPolicy: Equivalent
+      sideEffects: None
+      timeoutSeconds: 5
+      reinvocationPolicy: IfNeeded
+      # With Ignore, a Pod would run without its variables, and no Event would say so.
+      failurePolicy: Fail
+injection/rbac.yaml: |
+  # The controller keeps caBundle of the configuration beside this file.
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    name: covenant-controller-injection
+    labels:
+      app.kubernetes.io/name: covenant
+      app.kubernetes.io/component: controller
+  rules:
+    - apiGroups: [admissionregistration.k8s.io]
+      resources: [mutatingwebhookconfigurations]
+      resourceNames: [covenant]
+      verbs: [patch]
+  ---
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRoleBinding
+  metadata:
+    name: covenant-controller-injection
+    labels:
+      app.kubernetes.io/name: covenant
+      app.kubernetes.io/component: controller
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: ClusterRole
+    name: covenant-controller-injection
+  subjects:
+    - kind: ServiceAccount
+      name: covenant-controller
+      namespace: covenant-system
 monitoring/kustomization.yaml: |
   # Metrics and alerts for the Prometheus Operator, which must be installed: kubectl apply -k manifests/monitoring
   # Prometheus without it takes alerts.rules.yml as a file.
@@ -2920,6 +3013,9 @@ policies/contract-author.yaml: |
   # `patch` on all of them. That includes reading: the answer to a patch is the object. CronJobs and Jobs are never restarted, so
   # `get` is enough for them.
   #
+  # A contract with injection.mode EnvVars decides the variables of Pods, and without it they are refused. So the author of any change
+  # of such a contract, also of one that turns it on or off, is asked for `patch` on all workloads, CronJobs and Jobs included.
+  #
   # The form follows from measured limits of the API server: an expression may hold one or two calls of the authorizer before
   # its cost limit ends it, so there is one validation, with one call, for each object that a contract can name; a
   # messageExpression cannot use the authorizer, so all share one text, which lists what was asked; and only the first
@@ -2953,6 +3049,7 @@ policies/contract-author.yaml: |
           || object.?spec.?secretRef != oldObject.?spec.?secretRef
           || object.?spec.?requiredKeys != oldObject.?spec.?requiredKeys
           || object.?spec.?rotation != oldObject.?spec.?rotation
+          || object.?spec.?injection != oldObject.?spec.?injection
           || object.?spec.?policy.?requirePlausibleValues != oldObject.?spec.?policy.?requirePlausibleValues)
           ? [object.spec.secretRef.name] : []
       - name: externalSecretsAsked
@@ -2962,24 +3059,29 @@ policies/contract-author.yaml: |
           ? [object.spec.externalSecretRef.name] : []
       - name: restarts
         expression: object.?spec.?rotation.?restartOnChange.orValue(false)
-      # Without restarts, an entry that the old contract held in the same words is not asked about again.
+      - name: injects
+        expression: >-
+          object.?spec.?injection.?mode.orValue('') == 'EnvVars'
+          || request.operation == 'UPDATE' && oldObject.?spec.?injection.?mode.orValue('') == 'EnvVars'
+      # Without restarts and injection, an entry that the old contract held in the same words is not asked about again.
       - name: workloadsAsked
         expression: >-
-          (request.operation == 'CREATE' || variables.restarts
+          (request.operation == 'CREATE' || variables.restarts || variables.injects
           ? object.?spec.?workloadRefs.orValue([])
           : object.?spec.?workloadRefs.orValue([]).filter(w, !(w in oldObject.?spec.?workloadRefs.orValue([]))))
           .map(w, {
           'group': w.kind in ['CronJob', 'Job'] ? 'batch' : 'apps',
           'resource': string(w.kind).lowerAscii() + 's',
           'name': string(w.name),
-          'verb': variables.restarts && !(w.kind in ['CronJob', 'Job']) ? 'patch' : 'get'})
+          'verb': variables.injects || variables.restarts && !(w.kind in ['CronJob', 'Job']) ? 'patch' : 'get'})
       - name: refusal
         expression: >-
           'user "' + request.userInfo.username + '" must be allowed to get each of: '
           + (variables.secretsAsked.map(name, 'secrets "' + name + '"')
           + variables.externalSecretsAsked.map(name, 'externalsecrets.external-secrets.io "' + name + '"')
           + variables.workloadsAsked.map(w, w.resource + '.' + w.group + ' "' + w.name + '"')).join(', ')
-          + (variables.workloadsAsked.exists(w, w.verb == 'patch') ? '; and to patch each workload of the group apps, because rotation.restartOnChange is true' : '')
+          + (variables.injects ? '; and to patch each workload, because injection.mode is or was EnvVars'
+          : variables.workloadsAsked.exists(w, w.verb == 'patch') ? '; and to patch each workload of the group apps, because rotation.restartOnChange is true' : '')
     validations:
       - expression: >-
           size(variables.secretsAsked) == 0
@@ -3670,6 +3772,11 @@ rbac/controller.yaml: |
       resources: [validatingwebhookconfigurations]
       resourceNames: [covenant]
       verbs: [get, list, watch, patch]
+    # To tell whether injection is installed. manifests/injection adds `patch`, for its caBundle.
+    - apiGroups: [admissionregistration.k8s.io]
+      resources: [mutatingwebhookconfigurations]
+      resourceNames: [covenant]
+      verbs: [get, list, watch]
   ---
   apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRoleBinding

@@ -72,6 +72,10 @@ openbao:
 restarts:
   enabled: false
 
+# Gives labelled Pods the variables of contracts with injection.mode EnvVars. Such Pods are created only while the webhook runs.
+injection:
+  enabled: false
+
 # Lets a namespace use only the Instances and Databases on which it has the verb use.
 usePolicy:
   enabled: false

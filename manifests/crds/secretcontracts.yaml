@@ -83,13 +83,17 @@ spec:
                 type: object
               injection:
                 description: >-
-                  Reserved for adding the Secret to workloads. Omitted: workloads are not
-                  changed. No effect on Ready.
+                  Whether the Pods of `workloadRefs` get the keys as environment variables when
+                  they are created. Omitted: they do not. Counts in WorkloadsConfigured.
                 properties:
                   mode:
                     description: >-
-                      Must be Disabled in this version, which adds no variables to a workload.
-                      Omitted: Disabled. No effect on Ready.
+                      Disabled or EnvVars. Omitted: Disabled. With EnvVars, the listed containers get
+                      a `secretKeyRef` for each key, if their pod template has the label
+                      `secrets.codepop.tech/inject: "true"` and names this contract in the annotation
+                      `secrets.codepop.tech/contracts`. It needs `containers` in every entry of `workloadRefs`,
+                      permission to patch these workloads, and the component for injection in the cluster.
+                      Counts in WorkloadsConfigured.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -136,8 +140,8 @@ spec:
                         The environment variable in which workloads must receive the key. A letter or
                         `_`, then letters, digits and `_`; at most 253 characters; unique in the list,
                         also against keys whose own name is used as the variable. Omitted: any variable is
-                        accepted. Counts only in WorkloadsConfigured, and not where a mounted file
-                        satisfies the contract.
+                        accepted, and injection uses the key's name. Counts only in WorkloadsConfigured,
+                        and not where a mounted file satisfies the contract.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -655,6 +659,8 @@ spec:
         required:
         - spec
         type: object
+    selectableFields:
+    - jsonPath: .spec.injection.mode
     served: true
     storage: true
     subresources:

@@ -9,6 +9,9 @@
 # `patch` on all of them. That includes reading: the answer to a patch is the object. CronJobs and Jobs are never restarted, so
 # `get` is enough for them.
 #
+# A contract with injection.mode EnvVars decides the variables of Pods, and without it they are refused. So the author of any change
+# of such a contract, also of one that turns it on or off, is asked for `patch` on all workloads, CronJobs and Jobs included.
+#
 # The form follows from measured limits of the API server: an expression may hold one or two calls of the authorizer before
 # its cost limit ends it, so there is one validation, with one call, for each object that a contract can name; a
 # messageExpression cannot use the authorizer, so all share one text, which lists what was asked; and only the first
@@ -42,6 +45,7 @@ spec:
         || object.?spec.?secretRef != oldObject.?spec.?secretRef
         || object.?spec.?requiredKeys != oldObject.?spec.?requiredKeys
         || object.?spec.?rotation != oldObject.?spec.?rotation
+        || object.?spec.?injection != oldObject.?spec.?injection
         || object.?spec.?policy.?requirePlausibleValues != oldObject.?spec.?policy.?requirePlausibleValues)
         ? [object.spec.secretRef.name] : []
     - name: externalSecretsAsked
@@ -51,24 +55,29 @@ spec:
         ? [object.spec.externalSecretRef.name] : []
     - name: restarts
       expression: object.?spec.?rotation.?restartOnChange.orValue(false)
-    # Without restarts, an entry that the old contract held in the same words is not asked about again.
+    - name: injects
+      expression: >-
+        object.?spec.?injection.?mode.orValue('') == 'EnvVars'
+        || request.operation == 'UPDATE' && oldObject.?spec.?injection.?mode.orValue('') == 'EnvVars'
+    # Without restarts and injection, an entry that the old contract held in the same words is not asked about again.
     - name: workloadsAsked
       expression: >-
-        (request.operation == 'CREATE' || variables.restarts
+        (request.operation == 'CREATE' || variables.restarts || variables.injects
         ? object.?spec.?workloadRefs.orValue([])
         : object.?spec.?workloadRefs.orValue([]).filter(w, !(w in oldObject.?spec.?workloadRefs.orValue([]))))
         .map(w, {
         'group': w.kind in ['CronJob', 'Job'] ? 'batch' : 'apps',
         'resource': string(w.kind).lowerAscii() + 's',
         'name': string(w.name),
-        'verb': variables.restarts && !(w.kind in ['CronJob', 'Job']) ? 'patch' : 'get'})
+        'verb': variables.injects || variables.restarts && !(w.kind in ['CronJob', 'Job']) ? 'patch' : 'get'})
     - name: refusal
       expression: >-
         'user "' + request.userInfo.username + '" must be allowed to get each of: '
         + (variables.secretsAsked.map(name, 'secrets "' + name + '"')
         + variables.externalSecretsAsked.map(name, 'externalsecrets.external-secrets.io "' + name + '"')
         + variables.workloadsAsked.map(w, w.resource + '.' + w.group + ' "' + w.name + '"')).join(', ')
-        + (variables.workloadsAsked.exists(w, w.verb == 'patch') ? '; and to patch each workload of the group apps, because rotation.restartOnChange is true' : '')
+        + (variables.injects ? '; and to patch each workload, because injection.mode is or was EnvVars'
+        : variables.workloadsAsked.exists(w, w.verb == 'patch') ? '; and to patch each workload of the group apps, because rotation.restartOnChange is true' : '')
   validations:
     - expression: >-
         size(variables.secretsAsked) == 0

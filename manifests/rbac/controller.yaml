@@ -63,6 +63,11 @@ rules:
     resources: [validatingwebhookconfigurations]
     resourceNames: [covenant]
     verbs: [get, list, watch, patch]
+  # To tell whether injection is installed. manifests/injection adds `patch`, for its caBundle.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations]
+    resourceNames: [covenant]
+    verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

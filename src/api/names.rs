@@ -90,6 +90,10 @@ pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
 pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
 /// Annotation on a pod template by which the controller restarts a workload: when the Secret changed.
 pub const SECRET_CHANGED_ANNOTATION: &str = "secrets.codepop.tech/secret-changed-at";
+/// Label on a pod template that turns injection on: `"true"`.
+pub const INJECT_LABEL: &str = "secrets.codepop.tech/inject";
+/// Annotation on a pod template: the contracts whose variables are injected, separated by commas.
+pub const CONTRACTS_ANNOTATION: &str = "secrets.codepop.tech/contracts";
 /// Secret that holds the key of the fingerprints in the status of contracts.
 pub const FINGERPRINT_SECRET: &str = "covenant-fingerprint";
 
@@ -113,7 +117,7 @@ pub const ROTATION_REQUEST_ANNOTATION: &str = "database.ayatori.ddupan.top/rotat
 pub const AUTHORITY_SECRET: &str = "covenant-webhook-ca";
 /// Secret that holds the webhook's certificate and key.
 pub const WEBHOOK_SECRET: &str = "covenant-webhook-tls";
-/// Name of the `ValidatingWebhookConfiguration`.
+/// Name of the `ValidatingWebhookConfiguration`, and of the `MutatingWebhookConfiguration` for injection.
 pub const WEBHOOK_CONFIGURATION: &str = "covenant";
 /// Entry of the configuration: creation and change of contracts.
 pub const CONTRACT_ENTRY: &str = "contract.secrets.codepop.tech";
@@ -123,6 +127,8 @@ pub const CLAIM_ENTRY: &str = "claim.database.ayatori.ddupan.top";
 pub const PROTECT_ENTRY: &str = "protect.database.ayatori.ddupan.top";
 /// Every entry of the webhook configuration that leads to the webhook, in the order of shipping.
 pub const WEBHOOK_ENTRIES: [&str; 3] = [CONTRACT_ENTRY, CLAIM_ENTRY, PROTECT_ENTRY];
+/// The one entry of the `MutatingWebhookConfiguration`: creation of labelled Pods.
+pub const INJECT_ENTRY: &str = "inject.secrets.codepop.tech";
 
 /// The name that API servers ask for when they call the webhook's Service in `namespace`. Its certificate must cover it.
 pub fn webhook_host(namespace: &str) -> String {

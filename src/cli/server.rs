@@ -14,9 +14,10 @@ use super::exit::Failure;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::pages::{self, Items};
-use crate::cluster::{client, contract_facts, objects, request, stored_secret};
+use crate::cluster::{client, contract_facts, injection, objects, request, stored_secret};
 use crate::rules::Installation;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts};
+use crate::rules::injection::{Contract, Coverage};
 use crate::rules::scan::SecretName;
 
 /// How often an API server that is busy is asked again.
@@ -122,6 +123,24 @@ impl Server {
         installation: &Installation,
     ) -> ContractFacts {
         self.wait(contract_facts::read(&self.client, namespace, contract, installation))
+    }
+
+    /// Reads a contract for injection. One that does not inject is absent.
+    pub fn injecting_contract(
+        &self,
+        namespace: &str,
+        name: &str,
+        installation: &Installation,
+    ) -> Lookup<Contract> {
+        self.wait(injection::contract(&self.client, namespace, name, installation))
+    }
+
+    /// Whether the cluster injects in a namespace. Usually only administrators may read that.
+    pub fn injection_coverage(&self, namespace: &str) -> Option<Coverage> {
+        match self.wait(injection::coverage(&self.client, namespace)) {
+            Lookup::Found(coverage) => Some(coverage),
+            _ => None,
+        }
     }
 
     /// Calls `each` for the objects of a resource, in a namespace or in all of them, page by page.

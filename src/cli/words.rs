@@ -96,6 +96,9 @@ fn rules() -> Vec<Word> {
     for rule in RuleId::ALL {
         let held: Vec<_> = rule.layers().iter().map(|layer| layer_name(*layer)).collect();
         let meaning = format!("{} Held by: {}.", rule.sentence(), held.join(", "));
+        if *rule == RuleId::PodInjection {
+            words.push(Word::new(RULE, rule.as_str(), "rule of Pod", &meaning));
+        }
         for kind in Kind::ALL {
             let identifier = rule.identifier(kind);
             // A kind's own rule replaces a rule of all kinds that has the same name.

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::objects;
 use super::stored_secret::{self, StoredSecret};
+use crate::api::names;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveExternalSecret, EffectiveWorkload, WorkloadKind};
 use crate::rules::Installation;
@@ -81,6 +82,14 @@ pub fn failure(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Optio
         (&contract.external_secret, &facts.external_secret)
     {
         return Some((named("ExternalSecret", reference.name), *failure));
+    }
+    if let Lookup::Failed(failure) = &facts.injection.coverage {
+        return Some((named("MutatingWebhookConfiguration", Some(names::WEBHOOK_CONFIGURATION)), *failure));
+    }
+    for (name, other) in &facts.injection.contracts {
+        if let Lookup::Failed(failure) = other {
+            return Some((named("SecretContract", Some(name)), *failure));
+        }
     }
     contract.workloads.iter().zip(&facts.workloads).find_map(|(reference, found)| match found {
         Lookup::Failed(failure) => {

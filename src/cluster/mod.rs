@@ -4,9 +4,11 @@
 
 mod backoff;
 pub mod client;
+pub mod contract_cache;
 pub mod contract_facts;
 pub mod events;
 pub mod fence;
+pub mod injection;
 pub mod lease;
 pub mod objects;
 pub mod pages;

@@ -18,6 +18,10 @@ use crate::rules::facts::{Lookup, ReadFailure};
 pub const WEBHOOK_CONFIGURATIONS: &str =
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
+/// The address of all webhook configurations that mutate.
+pub const MUTATING_WEBHOOK_CONFIGURATIONS: &str =
+    "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations";
+
 /// The address of a collection: `/apis/GROUP/VERSION/namespaces/NAMESPACE/PLURAL`, without the namespace for a kind that has
 /// none.
 pub fn collection(kind: Kind, namespace: Option<&str>) -> String {

@@ -1,23 +1,29 @@
-//! The PostgreSQL kinds in memory, for the rules that compare an object with others. A review never waits for the API server.
+//! What the webhook keeps in memory, so that a review never waits for the API server: the PostgreSQL kinds, for the rules that
+//! compare an object with others, and the contracts that inject.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use futures::{Stream, StreamExt as _};
 use kube::Client;
-use kube::runtime::watcher::Event;
+use kube::runtime::watcher::{self, Event};
 use parking_lot::RwLock;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
+use super::contract_cache::{self, ContractCache};
 use super::watch;
 use crate::api::Kind;
 use crate::process::health::Checks;
+use crate::rules::Installation;
 use crate::rules::world::Objects;
 
-/// What is known of all Instances, Databases and Tenants.
+/// What is known of all Instances, Databases and Tenants, and of the contracts that inject.
 #[derive(Debug, Default)]
-pub struct View(RwLock<Held>);
+pub struct View {
+    held: RwLock<Held>,
+    contracts: ContractCache,
+}
 
 #[derive(Debug, Default)]
 struct Held {
@@ -29,7 +35,7 @@ impl View {
     /// A view of `objects` that nobody keeps up to date.
     pub fn holding(mut objects: Objects) -> Arc<Self> {
         objects.set_complete(true);
-        Arc::new(Self(RwLock::new(Held { objects, ..Held::default() })))
+        Arc::new(Self { held: RwLock::new(Held { objects, ..Held::default() }), ..Self::default() })
     }
 
     /// Watches the three kinds until the tasks are dropped. Each list gets a check in `readiness`.
@@ -42,11 +48,30 @@ impl View {
         tasks
     }
 
+    /// Watches the contracts that inject, for ever. Their list gets a check in `readiness`.
+    pub fn watch_contracts(
+        self: Arc<Self>,
+        client: &Client,
+        readiness: &Checks,
+        installation: Installation,
+    ) -> impl Future<Output = ()> + use<> {
+        let (kind, config) =
+            (Kind::SecretContract, watcher::Config::default().fields(contract_cache::SELECTOR));
+        let events =
+            watch::selected(client, kind, config, readiness.register(kind.plural(), "not listed yet"));
+        async move { self.contracts.follow(events, &installation).await }
+    }
+
+    /// The contracts that inject.
+    pub const fn contracts(&self) -> &ContractCache {
+        &self.contracts
+    }
+
     async fn keep(self: Arc<Self>, kind: Kind, events: impl Stream<Item = Event<Value>>) {
         let mut events = std::pin::pin!(events);
         let mut list = Vec::new();
         while let Some(event) = events.next().await {
-            let Held { objects, listed } = &mut *self.0.write();
+            let Held { objects, listed } = &mut *self.held.write();
             match event {
                 Event::Init => list.clear(),
                 Event::InitApply(object) => list.push(object),
@@ -63,7 +88,7 @@ impl View {
 
     /// Looks at the objects. Nothing changes meanwhile. While not all are listed, the view does not know what is absent.
     pub fn look<T>(&self, look: impl FnOnce(&Objects) -> T) -> T {
-        look(&self.0.read().objects)
+        look(&self.held.read().objects)
     }
 }
 

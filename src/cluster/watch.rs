@@ -78,9 +78,19 @@ pub fn values(
 
 /// The same for one of our kinds, in all namespaces.
 pub fn all(client: &Client, kind: Kind, check: Check) -> impl Stream<Item = Event<Value>> + Send + use<> {
+    selected(client, kind, watcher::Config::default(), check)
+}
+
+/// The same for the objects that `config` selects.
+pub fn selected(
+    client: &Client,
+    kind: Kind,
+    config: watcher::Config,
+    check: Check,
+) -> impl Stream<Item = Event<Value>> + Send + use<> {
     let gvk = GroupVersionKind::gvk(kind.group(), kind.version(), kind.as_str());
     let api = Api::all_with(client.clone(), &ApiResource::from_gvk_with_plural(&gvk, kind.plural()));
-    values(api, watcher::Config::default(), kind.plural(), check)
+    values(api, config, kind.plural(), check)
 }
 
 /// Something each time that the one object `name` behind `api` may have changed, for ever: one list and one watch of the

@@ -213,11 +213,13 @@ impl Controller {
             contracts.references.clone(),
         );
         let batch = watches::batch(&self.client, namespace, &contracts.references);
+        let injection = watches::injection(&self.client, contracts.references.clone());
         let kind = Kind::SecretContract;
         let check = self.check(kind.plural(), scope);
         let own = watches::contracts(contracts.clone(), namespace, check.clone());
         let woken = woken.map(engine::urgent).boxed();
-        let due = stream::select_all(built_in.into_iter().chain([batch, external_secrets, own, woken]));
+        let due =
+            stream::select_all(built_in.into_iter().chain([batch, injection, external_secrets, own, woken]));
         let (client, metrics, ending) = (self.client.clone(), self.metrics.clone(), ending.clone());
         async move {
             if crds::are_served(&client, kind, &[check], &ending).await {

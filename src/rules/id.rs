@@ -15,7 +15,7 @@ pub enum Layer {
     Cel,
     /// A `ValidatingAdmissionPolicy`.
     Policy,
-    /// The validating webhook.
+    /// The webhook.
     Webhook,
     /// The controller, on every pass.
     Controller,
@@ -84,7 +84,8 @@ rules! {
     ContractWorkloadName = "contract/workload-name", [Webhook, Controller], "A workloadRef's name is one that the workload can have.";
     ContractWorkloadVersion = "contract/workload-version", [Webhook, Controller], "A workloadRef's apiVersion is the one that serves its kind.";
     ContractContainerName = "contract/container-name", [Webhook, Controller], "A container's name is a DNS label.";
-    ContractInjectionMode = "contract/injection-mode", [Webhook, Controller], "injection.mode is Disabled in this version.";
+    ContractInjectionMode = "contract/injection-mode", [Webhook, Controller], "injection.mode is Disabled or EnvVars.";
+    ContractInjection = "contract/injection", [Webhook, Controller], "With injection.mode EnvVars, there are keys and workloads, each key has a portable variable name, and each workload lists its containers and consumes variables.";
     ContractRestartOnChange = "contract/restart-on-change", [Webhook, Controller], "rotation.restartOnChange is true only with workloadRefs, of which at least one can be restarted.";
     ContractMaxAge = "contract/max-age", [Webhook, Controller], "rotation.maxAge is a Go duration above zero and at most ten years.";
     ContractRotatedAtAnnotation = "contract/rotated-at-annotation", [Webhook, Controller], "rotation.rotatedAtAnnotation is a prefixed annotation name outside Kubernetes' own domains, and has a maxAge beside it.";
@@ -128,6 +129,8 @@ rules! {
     InstanceDatabase = "instance/database", [Cel, Webhook, Controller], "endpoint.database is a name that PostgreSQL can hold whole.";
     InstanceAdminCredential = "instance/admin-credential", [Cel, Webhook, Controller], "adminCredentialRef names a Secret and keys that a Secret can have.";
     InstanceInsecureTransport = "instance/insecure-transport", [Webhook, Controller], "sslMode verifies the server.";
+
+    PodInjection = "pod/injection", [Webhook], "A Pod with the label secrets.codepop.tech/inject gets the variables of every contract that it names, or is refused.";
 }
 
 impl RuleId {
@@ -154,7 +157,7 @@ mod tests {
         assert_eq!(ids.len(), RuleId::ALL.len());
         for id in ids {
             let (kind, what) = id.split_once('/').unwrap();
-            assert!(["*", "contract", "instance", "database", "tenant"].contains(&kind), "{id}");
+            assert!(["*", "contract", "instance", "database", "tenant", "pod"].contains(&kind), "{id}");
             assert!(what.chars().all(|c| c.is_ascii_lowercase() || c == '-'), "{id}");
         }
     }

@@ -9,6 +9,7 @@ pub mod facts;
 pub mod field;
 pub mod finding;
 pub mod id;
+pub mod injection;
 pub mod limits;
 pub mod metadata;
 mod postgresql;

@@ -2,6 +2,8 @@
 //!
 //! No rule lives here, and no network, file or clock: the same review gets the same decision every time.
 
+use json_patch::Patch;
+
 use super::review::{Operation, Review};
 use crate::api::kind::Kind;
 use crate::cluster::view::View;
@@ -18,10 +20,14 @@ pub struct Decision {
     pub findings: Findings,
     /// How many errors became warnings because the stored object has them too.
     pub ratcheted: usize,
-    /// Why a deletion is refused.
+    /// Why a deletion or a Pod is refused.
     pub refusal: Option<Refusal>,
     /// The identifiers of the rules that found something, joined by commas.
     pub rule_ids: String,
+    /// What is added to a Pod.
+    pub patch: Patch,
+    /// Whether a Pod is refused for a contract that is not known.
+    pub misses_contract: bool,
 }
 
 impl Decision {
@@ -32,7 +38,7 @@ impl Decision {
 
     /// Whether it misses another object. The API server may have told the caller of that object before it has told us.
     pub fn misses_another_object(&self) -> bool {
-        self.findings.errors().any(|finding| finding.fault == Fault::NotFound)
+        self.misses_contract || self.findings.errors().any(|finding| finding.fault == Fault::NotFound)
     }
 }
 
@@ -58,7 +64,7 @@ pub fn validate(review: &Review, installation: &Installation, view: &View) -> De
         findings = findings.in_document_order(rules::order(kind));
     }
     let rule_ids = rule_ids(kind, &findings);
-    Decision { kind: Some(kind), findings, ratcheted, refusal: None, rule_ids }
+    Decision { kind: Some(kind), findings, ratcheted, rule_ids, ..Decision::default() }
 }
 
 /// Each rule once, in the order of the findings.

@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
 use super::admit::Decision;
@@ -42,6 +44,11 @@ struct Response<'a> {
     warnings: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     audit_annotations: Option<AuditAnnotations<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    patch_type: Option<&'static str>,
+    /// Base64 of the patch as JSON.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    patch: Option<String>,
 }
 
 /// For the API server's audit event. They hold no user's data.
@@ -109,12 +116,17 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     } else {
         None
     };
+    let patch = (!decision.patch.is_empty())
+        .then(|| STANDARD.encode(serde_json::to_vec(&decision.patch).unwrap_or_default()));
+    let is_decided = decision.kind.is_some() || decision.refusal.is_some();
     let response = Response {
+        patch_type: patch.as_ref().map(|_| "JSONPatch"),
+        patch,
         uid: &review.uid,
         allowed: decision.is_allowed(),
         status,
         warnings: warnings(&decision.findings),
-        audit_annotations: decision.kind.map(|_| AuditAnnotations {
+        audit_annotations: is_decided.then(|| AuditAnnotations {
             version: env!("CARGO_PKG_VERSION"),
             rule_ids: &decision.rule_ids,
             ratcheted: (decision.ratcheted > 0).then(|| decision.ratcheted.to_string()),

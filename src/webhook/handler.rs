@@ -18,6 +18,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::admit::{self, Decision};
 use super::answer::answer;
 use super::config::{Limits, Timeouts};
+use super::inject::inject;
 use super::metrics::{Counted, Metrics};
 use super::review::{Operation, Review, Unreadable};
 use super::spans::{Spans, TraceContext};
@@ -148,7 +149,7 @@ impl Handler {
         Self { ready, alive, ..self }
     }
 
-    /// The routes: `/validate` for CREATE and UPDATE, `/protect` for DELETE.
+    /// The routes: `/validate` for CREATE and UPDATE, `/protect` for DELETE, `/inject` for new Pods.
     pub fn router(self) -> Router {
         let validate = self.judge;
         let answered_by = |judge: Judge| {
@@ -162,6 +163,7 @@ impl Handler {
         Router::new()
             .route("/validate", answered_by(validate))
             .route("/protect", answered_by(admit::protect))
+            .route("/inject", answered_by(inject))
             .with_state(Arc::new(self))
     }
 
@@ -249,9 +251,13 @@ impl Handler {
         let handler = self.clone();
         let work = move || {
             let (_turn, _judged) = (turn, Counted::new(&handler.metrics.in_flight));
-            let review = Review::read(&received.body)?;
+            let mut review = Review::read(&received.body)?;
             let decision = judge(&review, &handler.installation, &handler.view);
             let answer = answer(&review, &decision);
+            if review.name.is_empty() {
+                // Most Pods have only a `generateName` at this point.
+                review.name = review.shown_name().to_owned();
+            }
             // The objects are what takes memory, so they go before the next review has its turn.
             Ok((Review { object: None, old_object: None, ..review }, decision, answer))
         };
@@ -266,7 +272,8 @@ impl Handler {
 
     /// Puts a decision into the metrics, the log and the trace.
     fn report(&self, review: &Review, decision: &Decision, started: Instant, trace: Option<TraceContext>) {
-        let kind = review.our_kind().map_or("other", |kind| kind.as_str());
+        let foreign = if review.is_of_pod() { "Pod" } else { "other" };
+        let kind = review.our_kind().map_or(foreign, |kind| kind.as_str());
         let operation = review.operation.as_str();
         let verdict = if decision.is_allowed() { "allowed" } else { "refused" };
         self.count(kind, operation, verdict, review.dry_run);

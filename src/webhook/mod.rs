@@ -1,6 +1,6 @@
 //! The adapter to admission. No rule lives here.
 //!
-//! A request goes from the `server` to the `handler`, is read by `review`, judged by `admit`, and gets its `answer`.
+//! A request goes from the `server` to the `handler`, is read by `review`, judged by `admit` or `inject`, and gets its `answer`.
 
 mod admit;
 mod answer;
@@ -8,6 +8,7 @@ mod certificates;
 pub mod config;
 mod flags;
 mod handler;
+mod inject;
 mod metrics;
 mod review;
 mod run;
@@ -20,6 +21,7 @@ pub use answer::answer;
 pub use certificates::{Tls, tls_config};
 pub use flags::Arguments;
 pub use handler::{Handler, Judge};
+pub use inject::inject;
 pub use metrics::Metrics;
 pub use review::Review;
 pub use run::run;

@@ -109,6 +109,11 @@ impl Review {
         Kind::find(&self.kind.group, &self.kind.kind)
     }
 
+    /// Whether the object is a Pod.
+    pub fn is_of_pod(&self) -> bool {
+        self.kind.group.is_empty() && self.kind.kind == "Pod"
+    }
+
     /// The name to speak of: on CREATE with `generateName` there is no name yet.
     pub fn shown_name(&self) -> &str {
         let metadata = |field| raw::text(raw::object(self.object.as_ref(), "metadata"), field);

@@ -42,6 +42,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let spans = arguments.otlp_endpoint.clone().map(|endpoint| Spans::start(endpoint, metrics.clone()));
     let (limits, timeouts) = (arguments.limits(), arguments.timeouts());
     let installation = arguments.shared.rules.installation();
+    tokio::spawn(view.clone().watch_contracts(&client, &readiness, installation.clone()));
     let server = Server {
         tls: certificates.tls(),
         connections: limits.connections,

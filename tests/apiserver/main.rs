@@ -20,6 +20,7 @@ mod crds;
 mod dataplane;
 mod delivery;
 mod faults;
+mod injection;
 mod openbao;
 mod policies;
 mod released;

@@ -61,6 +61,11 @@ impl Endpoint {
         Self { address, tls: Arc::new(tls(rig)), path: "/validate?timeout=5s" }
     }
 
+    /// The same webhook with another route.
+    pub(crate) fn at(&self, path: &'static str) -> Self {
+        Self { path, ..self.clone() }
+    }
+
     /// A TLS connection.
     pub(crate) async fn tls(&self) -> Result<TlsStream<TcpStream>, Failure> {
         let stream = TcpStream::connect(self.address).await.map_err(|error| format!("dial: {error}"))?;

@@ -37,9 +37,13 @@ impl Template {
     }
 }
 
-/// A review of an object of ours, its fields in the order in which an API server writes them.
+/// A review of an object of ours or a Pod, its fields in the order in which an API server writes them.
 pub(crate) fn review(operation: &str, kind: &str, object: &Value, old: &Value) -> String {
-    let group = if kind == "SecretContract" { "secrets.codepop.tech" } else { "database.ayatori.ddupan.top" };
+    let group = match kind {
+        "Pod" => "",
+        "SecretContract" => "secrets.codepop.tech",
+        _ => "database.ayatori.ddupan.top",
+    };
     let resource = format!("{}s", kind.to_lowercase());
     let gvk = json!({"group": group, "version": "v1alpha1", "kind": kind});
     let gvr = json!({"group": group, "version": "v1alpha1", "resource": resource});

@@ -12,6 +12,7 @@ mod claims;
 mod demo;
 mod docs;
 mod health;
+mod injection;
 mod recipes;
 mod scan;
 mod startup;

@@ -14,9 +14,10 @@ use crate::support::{list, repository, strings, text};
 type Objects = BTreeMap<String, Value>;
 
 /// The folders of `manifests/` that the templates read.
-const BUNDLED: [&str; 12] = [
+const BUNDLED: [&str; 13] = [
     "controller",
     "crds",
+    "injection",
     "monitoring",
     "openbao",
     "overlays/cert-manager",
@@ -145,10 +146,12 @@ fn each_certificate_variant_is_its_overlay() {
 
 #[test]
 fn each_optional_part_is_its_folder() {
-    let expected = kustomize(&["overlays/openbao", "restarts", "use-policy", "warnings", "monitoring"]);
+    let expected =
+        kustomize(&["overlays/openbao", "injection", "restarts", "use-policy", "warnings", "monitoring"]);
     let server = &expected["ConfigMap/covenant-openbao"]["data"];
     let values = json!({
         "openbao": {"enabled": true, "address": server["address"], "ca": server["ca.crt"]},
+        "injection": {"enabled": true},
         "restarts": {"enabled": true},
         "usePolicy": {"enabled": true},
         "warnings": {"enabled": true},

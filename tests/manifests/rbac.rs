@@ -134,7 +134,7 @@ fn faults_of_binding(binding: &Document, roles: &[&Document]) -> Vec<String> {
 }
 
 fn shipped() -> Vec<Document> {
-    [documents("rbac"), documents("restarts")].concat()
+    [documents("rbac"), documents("restarts"), documents("injection")].concat()
 }
 
 #[test]
@@ -181,6 +181,7 @@ fn the_processes_hold_these_rights_and_no_others() {
         "ClusterRole covenant-controller customresourcedefinitions postgresqldatabases.database.ayatori.ddupan.top,\
          postgresqlinstances.database.ayatori.ddupan.top,postgresqltenants.database.ayatori.ddupan.top: get",
         "ClusterRole covenant-controller events: create patch",
+        "ClusterRole covenant-controller mutatingwebhookconfigurations covenant: get list watch",
         "ClusterRole covenant-controller namespaces: get create",
         "ClusterRole covenant-controller postgresqldatabases/finalizers: update",
         "ClusterRole covenant-controller postgresqldatabases/status: update",

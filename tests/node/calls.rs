@@ -12,6 +12,15 @@ const DRY_RUN: &str = "/apis/secrets.codepop.tech/v1alpha1/namespaces/default/se
 /// not seen shows even under `failurePolicy: Ignore`.
 #[track_caller]
 pub fn none_fails_during(what: &str, work: fn()) {
+    no_call_fails_during(what, |client, number| call(client, number.is_multiple_of(2)), work);
+}
+
+/// The same for any call, which gets its number.
+#[track_caller]
+pub fn no_call_fails_during<F>(what: &str, call: fn(Client, usize) -> F, work: fn())
+where
+    F: Future<Output = Result<(), String>> + Send + 'static,
+{
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let answers = runtime.block_on(async {
         let mut config = kube::Config::infer().await.unwrap();
@@ -22,7 +31,8 @@ pub fn none_fails_during(what: &str, work: fn()) {
         let mut calls = JoinSet::new();
         while !work.is_finished() {
             ticks.tick().await;
-            calls.spawn(call(client.clone(), calls.len().is_multiple_of(2), begun.elapsed()));
+            let (answer, at) = (call(client.clone(), calls.len()), begun.elapsed());
+            calls.spawn(async move { answer.await.map_err(|error| format!("at {at:.1?}: {error}")) });
         }
         work.await.unwrap();
         calls.join_all().await
@@ -32,14 +42,14 @@ pub fn none_fails_during(what: &str, work: fn()) {
     assert!(failed.is_empty(), "{what}: {:#?}", failed.chunks(5).next());
 }
 
-async fn call(client: Client, is_valid: bool, at: Duration) -> Result<(), String> {
+async fn call(client: Client, is_valid: bool) -> Result<(), String> {
     let contract = if is_valid { INVALID.replace("9BAD", "GOOD") } else { INVALID.to_owned() };
     let request = http::Request::post(DRY_RUN).header("content-type", "application/json");
     match client.request_text(request.body(contract.into_bytes()).unwrap()).await {
         Ok(_) if is_valid => Ok(()),
-        Ok(_) => Err(format!("at {at:.1?}: an invalid contract was admitted")),
+        Ok(_) => Err("an invalid contract was admitted".to_owned()),
         Err(kube::Error::Api(status)) if !is_valid && status.message.contains("denied the request") => Ok(()),
-        Err(kube::Error::Api(status)) => Err(format!("at {at:.1?}: {}", status.message)),
-        Err(error) => Err(format!("at {at:.1?}: {error}")),
+        Err(kube::Error::Api(status)) => Err(status.message),
+        Err(error) => Err(error.to_string()),
     }
 }

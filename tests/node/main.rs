@@ -4,6 +4,7 @@
 mod calls;
 mod harness;
 mod helm;
+mod injection;
 mod kustomize;
 mod restarts;
 mod team;

@@ -3,7 +3,7 @@
 #   spec.rotation.restartOnChange
 #   spec.rotation.maxAge
 #   spec.rotation.rotatedAtAnnotation
-# What a later version may bring, restarts without workloads, a duration that is not Go's, and an annotation
+# A mode that does not exist, restarts without workloads, a duration that is not Go's, and an annotation
 # under a prefix that is not ours to use.
 apiVersion: secrets.codepop.tech/v1alpha1
 kind: SecretContract

@@ -226,6 +226,9 @@ closed_words! {
         MountFails => "correct the volumes and volumeMounts of the pod template",
         /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
         NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson; an ExternalSecret sets that in spec.target.template.type",
+        /// The workload's Pods do not get the variables of a contract with `injection.mode: EnvVars`: they are refused, or the
+        /// webhook is not asked about them. The message says why, and what to change.
+        NotInjected,
         /// A required key is referenced only in ways that are marked optional, so the container would start without it.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \

@@ -17,6 +17,8 @@ pub const WORKLOAD_API_VERSIONS: &[&str] = &["apps/v1", "batch/v1"];
 /// A contract's `spec` with every default filled in.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveContract<'a> {
+    /// `metadata.name`; none where only a `spec` was read.
+    pub name: Option<&'a str>,
     /// `secretRef.name`; absent only in an invalid contract.
     pub secret_name: Option<&'a str>,
     /// `secretRef.type`; none = any type.
@@ -177,17 +179,20 @@ impl WorkloadKind<'_> {
 }
 
 open_words! {
-    /// Whether workloads are changed to consume the Secret.
+    /// Whether Pods are changed to consume the Secret.
     pub enum InjectionMode {
         /// Nothing is changed.
         Disabled = "Disabled",
+        /// The listed containers of new Pods get a variable for each key.
+        EnvVars = "EnvVars",
     }
 }
 
 impl<'a> EffectiveContract<'a> {
     /// Reads a whole object.
     pub fn of_object(object: &'a Value) -> Self {
-        Self::of_spec(raw::field(Some(object), "spec"))
+        let name = raw::text(raw::object(Some(object), "metadata"), "name");
+        Self { name, ..Self::of_spec(raw::field(Some(object), "spec")) }
     }
 
     /// Reads a `spec`; an absent one reads as empty.
@@ -195,6 +200,7 @@ impl<'a> EffectiveContract<'a> {
         let rotation = raw::object(spec, "rotation");
         let policy = raw::object(spec, "policy");
         Self {
+            name: None,
             secret_name: raw::text(raw::object(spec, "secretRef"), "name"),
             secret_type: raw::text(raw::object(spec, "secretRef"), "type"),
             keys: raw::items(spec, "requiredKeys")
@@ -224,6 +230,11 @@ impl<'a> EffectiveContract<'a> {
                 require_plausible_values: raw::flag(policy, "requirePlausibleValues").unwrap_or(false),
             },
         }
+    }
+
+    /// Whether `injection.mode` is EnvVars.
+    pub fn injects(&self) -> bool {
+        self.injection_mode == InjectionMode::EnvVars
     }
 
     /// The annotation on the Secret that declares its rotation time.

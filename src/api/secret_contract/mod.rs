@@ -35,6 +35,8 @@ pub mod limits {
     pub const WORKLOADS: usize = 16;
     /// Most entries in `spec.workloadRefs[].containers`.
     pub const CONTAINERS: usize = 32;
+    /// Most contracts that one Pod may name for injection.
+    pub const CONTRACTS_PER_POD: usize = 16;
     /// Most entries of each list of findings in `status`; the counts beside them are not cut.
     pub const STATUS_FINDINGS: usize = 64;
 }
@@ -52,6 +54,7 @@ pub mod limits {
     category = "secrets-contracts",
     namespaced,
     status = "SecretContractStatus",
+    selectable = ".spec.injection.mode",
     doc = "A contract about one Secret of its namespace: which keys it must hold and what their values must look like, \
            which ExternalSecret produces it, which workloads must consume it, and how old it may be. The condition \
            Ready reports the result.",
@@ -110,7 +113,8 @@ pub struct SecretContractSpec {
         )
     )]
     pub workload_refs: Vec<WorkloadRef>,
-    /// Reserved for adding the Secret to workloads. Omitted: workloads are not changed. No effect on Ready.
+    /// Whether the Pods of `workloadRefs` get the keys as environment variables when they are created. Omitted: they do not.
+    /// Counts in WorkloadsConfigured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub injection: Option<Injection>,
     /// How old the Secret's content may be, and whether a change restarts workloads. Omitted: RotationPolicySatisfied is
@@ -189,7 +193,7 @@ pub struct RequiredKey {
     pub min_validity: Option<String>,
     /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`;
     /// at most 253 characters; unique in the list, also against keys whose own name is used as the variable. Omitted: any
-    /// variable is accepted. Counts only in WorkloadsConfigured, and not where a mounted file satisfies the contract.
+    /// variable is accepted, and injection uses the key's name. Counts only in WorkloadsConfigured, and not where a mounted file satisfies the contract.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::ENV_NAME_BYTES))]
     pub env_name: Option<String>,
@@ -244,11 +248,14 @@ pub struct WorkloadRef {
     pub consumption: Option<String>,
 }
 
-/// Reserved for adding the Secret to workloads.
+/// Whether Pods get the keys as environment variables when they are created.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Injection {
-    /// Must be Disabled in this version, which adds no variables to a workload. Omitted: Disabled. No effect on Ready.
+    /// Disabled or EnvVars. Omitted: Disabled. With EnvVars, the listed containers get a `secretKeyRef` for each key, if their
+    /// pod template has the label `secrets.codepop.tech/inject: "true"` and names this contract in the annotation
+    /// `secrets.codepop.tech/contracts`. It needs `containers` in every entry of `workloadRefs`, permission to patch these
+    /// workloads, and the component for injection in the cluster. Counts in WorkloadsConfigured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub mode: Option<String>,

@@ -149,7 +149,7 @@ impl<'a> ContractSource<'a> {
         let (kind, name, source) = match condition {
             // These may speak of several objects, so there is no single remedy.
             ContractCondition::WorkloadsConfigured | ContractCondition::Ready => {
-                return Part::new(line, summary, if is_missing { NOT_IN_INPUT } else { "" });
+                return Part::new(line, summary, "");
             }
             ContractCondition::ExternalSecretReady => {
                 let name =

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::contract_source::ContractSource;
 use super::facts::{key, referred};
+use super::injection::InputContracts;
 use super::inventory::Inventory;
 use super::report::{CheckReason, Entry, Finding, Report, Verdict};
 use super::{affected, describe, lookup, stored, undeclared};
@@ -51,10 +52,11 @@ pub fn judge(
         of_facts.extend(affected::changed_values(server, &inventory));
     }
     let suggests_affected = !is_preview && inventory.facts.iter().next().is_some();
+    let injecting = InputContracts::new(&inventory);
     let entries = std::mem::take(&mut inventory.entries);
     // Each object is freed once it is judged, which makes room for the report.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut judge = Judge { inventory, claims, server, now, strict, is_preview };
+    let mut judge = Judge { inventory, claims, injecting, server, now, strict, is_preview };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
@@ -81,6 +83,7 @@ struct Judge {
     inventory: Inventory,
     /// The objects of the PostgreSQL kinds. Those of the input replace the stored ones.
     claims: Objects,
+    injecting: InputContracts,
     server: Option<Server>,
     now: Timestamp,
     /// Whether an Unknown Ready is an error.
@@ -161,6 +164,7 @@ impl Judge {
             }
             lookup::complete(&mut facts, stored);
         }
+        self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
         // A Secret under a name that kustomize has changed will never have the name that the contract gives.
         let is_unseen =
             matches!(facts.secret, Lookup::NotInInput | Lookup::Absent) && facts.sealed_keys.is_none();

@@ -11,6 +11,7 @@ pub(super) mod classify;
 mod contract_source;
 mod describe;
 mod facts;
+mod injection;
 mod inventory;
 mod judge;
 mod lookup;

@@ -8,8 +8,9 @@ use include_dir::{Dir, include_dir};
 use crate::controlplane::{ControlPlane, Error};
 
 /// The parts of `manifests/` that this needs. Not the whole: a certificate's key may lie in the folder of an overlay.
-static MANIFESTS: [(&str, Dir<'_>); 7] = [
+static MANIFESTS: [(&str, Dir<'_>); 8] = [
     ("crds", include_dir!("$CARGO_MANIFEST_DIR/manifests/crds")),
+    ("injection", include_dir!("$CARGO_MANIFEST_DIR/manifests/injection")),
     ("namespace", include_dir!("$CARGO_MANIFEST_DIR/manifests/namespace")),
     ("policies", include_dir!("$CARGO_MANIFEST_DIR/manifests/policies")),
     ("rbac", include_dir!("$CARGO_MANIFEST_DIR/manifests/rbac")),
@@ -32,6 +33,9 @@ fn write(folder: &std::path::Path, port: u16) -> std::io::Result<()> {
         fs::create_dir_all(folder.join(name))?;
         manifests.extract(folder.join(name))?;
     }
+    // This component is applied by itself, so the overlay does not reach it.
+    let injection = folder.join("injection/mutating-webhook-configuration.yaml");
+    fs::write(&injection, fs::read_to_string(&injection)?.replace("port: 443", &format!("port: {port}")))?;
     let overlay = include_str!("kustomization.yaml").replace("8443", &port.to_string());
     fs::write(folder.join("kustomization.yaml"), overlay)
 }

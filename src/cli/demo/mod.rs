@@ -1,7 +1,8 @@
 //! `covenant demo`: a local control plane with Covenant in it, shown at work, and left running for a person to try.
 //!
-//! `install` applies what is shipped, `scenes` is what is shown.
+//! `install` applies what is shipped, `scenes` and `injection` are what is shown.
 
+mod injection;
 mod install;
 mod scenes;
 

@@ -6,30 +6,30 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
-use super::{bold, say};
+use super::{bold, injection, say};
 use crate::api::names;
 use crate::cli::layout::{Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
 use crate::controlplane::{ControlPlane, Error, Output};
 
 /// A line for the shell, and what must be in its output.
-struct Scene {
+pub(super) struct Scene {
     heading: &'static str,
     line: &'static str,
     succeeds: bool,
     contains: &'static [&'static str],
 }
 
-const fn shows(line: &'static str, contains: &'static [&'static str]) -> Scene {
+pub(super) const fn shows(line: &'static str, contains: &'static [&'static str]) -> Scene {
     Scene { heading: "", line, succeeds: true, contains }
 }
 
-const fn refuses(line: &'static str, contains: &'static [&'static str]) -> Scene {
+pub(super) const fn refuses(line: &'static str, contains: &'static [&'static str]) -> Scene {
     Scene { succeeds: false, ..shows(line, contains) }
 }
 
 impl Scene {
-    const fn under(self, heading: &'static str) -> Self {
+    pub(super) const fn under(self, heading: &'static str) -> Self {
         Self { heading, ..self }
     }
 
@@ -152,6 +152,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
     fs::write(manifests.join("postgresql-server.yaml"), register(database))?;
     fs::write(manifests.join("running-pod.yaml"), RUNNING_POD)?;
     fs::write(manifests.join("shop.yaml"), include_str!("shop.yaml"))?;
+    fs::write(manifests.join("payments.yaml"), injection::PAYMENTS)?;
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
@@ -168,7 +169,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
 /// Shows every scene, and returns how much was not as expected.
 pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
-    for scene in SCENES {
+    for scene in SCENES.iter().chain(injection::SCENES) {
         if !scene.heading.is_empty() {
             say(bold(&format!("\n{}", scene.heading)));
         }

@@ -12,7 +12,7 @@ use crate::cli::report::{Entry, Finding};
 use crate::cli::server::Server;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::finding::Severity;
-use crate::rules::scan::{ScanReason, SecretName};
+use crate::rules::scan::{Estate, ObjectRef, ScanReason, SecretName};
 
 /// API version, kind and resource.
 type Resource<'a> = (&'a str, &'a str, &'a str);
@@ -48,21 +48,32 @@ pub fn scan(server: &Server, namespace: Option<&str>, inventory: &mut Inventory)
         ));
     }
     let mut reader = Reader { server, inventory, progress: Progress::new(), forbidden: BTreeSet::new() };
-    let ours = [Kind::PostgreSQLTenant, Kind::SecretContract].map(|kind| (kind.api_version(), kind));
-    let ours = ours.iter().map(|(api_version, kind)| (api_version.as_str(), kind.as_str(), kind.plural()));
-    for resource in USERS.into_iter().chain(MAKERS).chain(ours) {
+    let is_listed = reader.list_contracts(namespace, Estate::add);
+    reader.inventory.estate.finish_contracts(is_listed);
+    let (kind, api_version) = (Kind::PostgreSQLTenant, Kind::PostgreSQLTenant.api_version());
+    for resource in
+        USERS.into_iter().chain(MAKERS).chain([(api_version.as_str(), kind.as_str(), kind.plural())])
+    {
         reader.list(resource, namespace, |inventory, object| {
             let reference = inventory.reference(object);
             inventory.estate.add(object, &reference);
         })?;
     }
+    reader.read_coverage();
     reader.read_secrets(&[namespace])
 }
 
-/// Adds what the input lacks: the Secrets that it uses, and the workloads that use what it makes.
+/// Adds what the input lacks: the Secrets and contracts that it uses, and the workloads that use what it makes.
 pub fn complete(server: &Server, inventory: &mut Inventory) -> Result<(), Failure> {
     let mut reader = Reader { server, inventory, progress: Progress::new(), forbidden: BTreeSet::new() };
-    for namespace in reader.inventory.estate.namespaces_of_makers() {
+    let estate = &reader.inventory.estate;
+    let (of_makers, mut are_listed) = (estate.namespaces_of_makers(), true);
+    for namespace in estate.namespaces_with_injection().union(&of_makers) {
+        are_listed &= reader.list_contracts(Some(namespace), Estate::add_stored_contract);
+    }
+    reader.inventory.estate.finish_contracts(are_listed);
+    reader.read_coverage();
+    for namespace in of_makers {
         for resource in USERS {
             reader.list(resource, Some(&namespace), |inventory, object| {
                 let reference = inventory.reference(object);
@@ -111,6 +122,30 @@ impl Reader<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Adds the contracts, and returns whether they could be listed. A cluster without the kind has none.
+    fn list_contracts<T>(
+        &mut self,
+        namespace: Option<&str>,
+        add: fn(&mut Estate, &Value, &ObjectRef) -> T,
+    ) -> bool {
+        let kind = Kind::SecretContract;
+        let listed = self.server.for_each(&kind.api_version(), kind.plural(), namespace, |object| {
+            let reference = self.inventory.reference(&object);
+            add(&mut self.inventory.estate, &object, &reference);
+            self.progress.count(kind.plural());
+        });
+        matches!(listed, Ok(()) | Err(ReadFailure::Status(404)))
+    }
+
+    /// Asks whether the cluster injects where workloads need it.
+    fn read_coverage(&mut self) {
+        for namespace in self.inventory.estate.namespaces_with_injection() {
+            if let Some(coverage) = self.server.injection_coverage(&namespace) {
+                self.inventory.estate.set_coverage(namespace, coverage);
+            }
+        }
     }
 
     /// Lists the names of the Secrets, reads those that are used, and notes what could not be listed.

@@ -130,7 +130,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
             cluster::scan(server, (!flags.all_namespaces).then_some(namespace), &mut inventory)?;
         }
         Some(server) => cluster::complete(server, &mut inventory)?,
-        None => {}
+        None => inventory.estate.finish_contracts(flags.complete),
     }
     inventory.diagnostics.iter().for_each(tell);
     if flags.contracts {

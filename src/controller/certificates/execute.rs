@@ -5,7 +5,7 @@ use serde_json::json;
 use super::observe::{CERTIFICATE, FORMER_UNTIL, KEY, NEXT_CERTIFICATE, NEXT_KEY, Stored, TRUSTED};
 use super::{Process, canary};
 use crate::api::{Kind, names};
-use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
+use crate::cluster::objects::{self, MUTATING_WEBHOOK_CONFIGURATIONS, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::certificates::plan::{Former, Step, Validity};
@@ -47,6 +47,10 @@ impl Process {
                 let (name, patch) = (names::WEBHOOK_CONFIGURATION, json!(wanted));
                 // Server-side apply could not take out what another client has added.
                 written(objects::merge(&self.client, WEBHOOK_CONFIGURATIONS, name, &patch).await.map(drop))
+            }
+            (Step::ApplyInjectionBundle(wanted), _) => {
+                let (path, name) = (MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION);
+                written(objects::merge(&self.client, path, name, &json!(wanted)).await.map(drop))
             }
             // The other steps are planned only where both Secrets were read.
             (_, None) => Outcome::Conflict,

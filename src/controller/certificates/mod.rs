@@ -1,6 +1,6 @@
-//! The controller of the webhook's certificates and its configuration: [`plan`] decides, the other modules read and write.
+//! The controller of the webhook's certificates and its configurations: [`plan`] decides, the other modules read and write.
 //!
-//! A reconcile reads the configuration and, where the controller is the CA, the two Secrets, and takes one step. It runs when
+//! A reconcile reads the configurations and, where the controller is the CA, the two Secrets, and takes one step. It runs when
 //! one of them changes, when the plan asks for it, and every 45 s, because what is due depends on the wall clock.
 
 #[cfg(feature = "controller")]

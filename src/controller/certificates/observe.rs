@@ -5,10 +5,10 @@ use kube::Client;
 use serde::Deserialize;
 
 use crate::api::names;
-use crate::cluster::objects::{self, WEBHOOK_CONFIGURATIONS};
+use crate::cluster::objects::{self, MUTATING_WEBHOOK_CONFIGURATIONS, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::certificates::plan::{
-    CaSecret, Certificate, Configuration, Entry, Leaf, Memory, Secrets,
+    CaSecret, Certificate, Configuration, Entry, Injection, Leaf, Memory, Secrets,
 };
 use crate::pki::{self, Authority, Places, ServingPair};
 use crate::rules::facts::Lookup;
@@ -58,6 +58,21 @@ pub(super) async fn configuration(
     let absent = "so that the webhook is not asked; apply the manifests of this installation again";
     let configuration = serde_json::from_value(found(read, &what, absent, problems)?);
     configuration.inspect_err(|error| problems.push(format!("{what} cannot be read: {error}"))).ok()
+}
+
+/// The configuration for injection as it is now.
+pub(super) async fn injection(client: &Client, problems: &mut Vec<String>) -> Injection {
+    let read = objects::read(client, MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
+    let otherwise = match read {
+        Lookup::Absent => return Injection::Absent,
+        // A role from before injection must not hold up the rotation of the CA.
+        Lookup::Forbidden => Injection::Absent,
+        _ => Injection::Unread,
+    };
+    let what = format!("MutatingWebhookConfiguration {:?}", names::WEBHOOK_CONFIGURATION);
+    let configuration =
+        found(read, &what, "", problems).and_then(|object| serde_json::from_value(object).ok());
+    configuration.map_or(otherwise, Injection::Found)
 }
 
 impl Stored {

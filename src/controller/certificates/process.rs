@@ -2,7 +2,9 @@
 
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
-use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
+use k8s_openapi::api::admissionregistration::v1::{
+    MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
+};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::ApiResource;
 use kube::{Api, Client};
@@ -44,10 +46,23 @@ impl Process {
 
     /// Something each time that one of the objects may have changed.
     pub(super) fn changes(&self) -> BoxStream<'static, ()> {
-        let resource = ApiResource::erase::<ValidatingWebhookConfiguration>(&());
-        let api = Api::all_with(self.client.clone(), &resource);
-        let mut changes =
-            vec![watch::changes_of(api, names::WEBHOOK_CONFIGURATION, "validatingwebhookconfigurations")];
+        let configuration = |resource: ApiResource, what| {
+            watch::changes_of(
+                Api::all_with(self.client.clone(), &resource),
+                names::WEBHOOK_CONFIGURATION,
+                what,
+            )
+        };
+        let mut changes = vec![
+            configuration(
+                ApiResource::erase::<ValidatingWebhookConfiguration>(&()),
+                "validatingwebhookconfigurations",
+            ),
+            configuration(
+                ApiResource::erase::<MutatingWebhookConfiguration>(&()),
+                "mutatingwebhookconfigurations",
+            ),
+        ];
         if self.certificates == Certificates::SelfManaged {
             let resource = ApiResource::erase::<Secret>(&());
             for name in [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET] {

@@ -58,6 +58,7 @@ impl Reconciler {
         if let Some(found) = &configuration {
             self.memory.observe(found, signed(started.elapsed()));
         }
+        let injection = observe::injection(client, &mut problems).await;
         let (mode, stored) = match process.certificates {
             Certificates::External => (Mode::External, None),
             Certificates::SelfManaged => {
@@ -74,6 +75,7 @@ impl Reconciler {
             shipped: shipped.to_vec(),
             configuration,
             memory: self.memory.clone(),
+            injection,
         };
         let decision = plan(&observed);
         if decision.is_right {
@@ -94,6 +96,9 @@ impl Reconciler {
             && let Err(pause) = self.repairs.take(Instant::now())
         {
             return pause;
+        }
+        if matches!(decision.step, Step::ApplyInjectionBundle(_)) {
+            self.memory.restart_wait(signed(started.elapsed()));
         }
         let outcome = process.execute(&decision.step, stored.as_ref()).await;
         let outcome = outcome.unwrap_or_else(|error| Outcome::Failed(error.to_string()));

@@ -29,7 +29,7 @@ use crate::controller::runtime::queue::LONGEST_DELAY;
 use crate::controller::runtime::retry::spread;
 use crate::process::clock;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
-use crate::rules::secret_contract::state::{Evaluator, Report};
+use crate::rules::secret_contract::state::{Evaluator, Report, apply_injection};
 use crate::rules::{Installation, shape, spec_of};
 use crate::status::{contract as status, stored};
 
@@ -189,11 +189,13 @@ impl Contracts {
             self.with_cached(key, |cached| cached.failed_reads = 0);
             return Ok(Evaluation { report, facts: None });
         }
-        let facts = self.read(key, contract, &spec).await?;
+        let mut facts = self.read(key, contract, &spec).await?;
         let evaluator = self.evaluator.clone();
         // Patterns may cost a tenth of a second of CPU, which must not block the async workers.
         let evaluation = tokio::task::spawn_blocking(move || {
-            let report = evaluator.judge(&EffectiveContract::of_object(&spec), &facts, now);
+            let contract = EffectiveContract::of_object(&spec);
+            let report = evaluator.judge(&contract, &facts, now);
+            apply_injection(&contract, &mut facts);
             Evaluation { report, facts: Some(facts) }
         });
         evaluation.await.map_err(|_| panicked())
@@ -206,7 +208,9 @@ impl Contracts {
         spec: &Value,
     ) -> Result<ContractFacts, RequestError> {
         let effective = EffectiveContract::of_object(spec);
-        let facts = contract_facts::read(&self.client, &key.namespace, &effective, &self.installation).await;
+        let mut facts =
+            contract_facts::read(&self.client, &key.namespace, &effective, &self.installation).await;
+        self.read_injection(key, &effective, &mut facts).await;
         let Some((what, failure)) = contract_facts::failure(&effective, &facts) else {
             self.with_cached(key, |cached| cached.failed_reads = 0);
             return Ok(facts);

@@ -12,11 +12,15 @@ use crate::controller::ObjectName;
 pub(crate) const SECRET: &str = "Secret";
 /// The kind of an ExternalSecret, likewise.
 pub(crate) const EXTERNAL_SECRET: &str = "ExternalSecret";
+/// The kind of another contract, which injects into the same workload.
+pub(crate) const CONTRACT: &str = "SecretContract";
+/// The kind of the webhook configuration for injection.
+pub(crate) const WEBHOOK_CONFIGURATION: &str = "MutatingWebhookConfiguration";
 
 /// An object that a contract refers to, in the contract's own namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct Referent {
-    /// `Secret`, `ExternalSecret`, or the kind of a workload.
+    /// One of the kinds above, or the kind of a workload.
     pub(crate) kind: String,
     pub(crate) name: String,
 }

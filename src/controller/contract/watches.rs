@@ -12,8 +12,8 @@ use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, ResourceExt as _};
 
 use super::reconcile::Contracts;
-use super::references::{EXTERNAL_SECRET, References, Referent, SECRET};
-use crate::api::Kind;
+use super::references::{CONTRACT, EXTERNAL_SECRET, References, Referent, SECRET, WEBHOOK_CONFIGURATION};
+use crate::api::{Kind, names};
 use crate::cluster::watch;
 use crate::controller::ObjectName;
 use crate::controller::runtime::engine::Trigger;
@@ -66,7 +66,7 @@ impl Watched {
     }
 }
 
-/// The contracts to reconcile because they are new or have another spec.
+/// The contracts to reconcile because they are new or have another spec, or because one that injects into their workloads has.
 pub(crate) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,
@@ -79,7 +79,7 @@ pub(crate) fn contracts(
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
     let mut listed = HashSet::new();
     let mut is_first_list = true;
-    let triggers = events.filter_map(move |event| {
+    let triggers = events.flat_map(move |event| {
         let queued = contracts.follow(&event, &mut listed);
         match (&event, &queued) {
             (_, Some(contract)) if is_first_list => contracts.pods.slots.expect(contract),
@@ -87,9 +87,36 @@ pub(crate) fn contracts(
             _ => {}
         }
         let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
-        std::future::ready(queued.map(|contract| (contract, priority)))
+        let dependent = |it: &ObjectName| {
+            contracts.references.contracts(&it.namespace, Referent::new(CONTRACT, &it.name))
+        };
+        let others = match &event {
+            Event::Delete(object) => dependent(&key(object)),
+            // A deletion during the gap of a watch has no event.
+            Event::InitDone => contracts.references.contracts_of_kind(CONTRACT),
+            _ => queued.as_ref().map(dependent).unwrap_or_default(),
+        };
+        stream::iter(queued.into_iter().chain(others).map(move |contract| (contract, priority)))
     });
     triggers.boxed()
+}
+
+/// The contracts to reconcile after the component for injection was installed, changed or removed. The watch starts once a
+/// contract depends on it.
+pub(crate) fn injection(client: &Client, references: Arc<References>) -> BoxStream<'static, Trigger> {
+    let plural = "mutatingwebhookconfigurations";
+    let watched = Watched {
+        group: "admissionregistration.k8s.io",
+        kind: WEBHOOK_CONFIGURATION,
+        plural,
+        by_generation: false,
+    };
+    let changes = watch::changes_of(watched.api(client, "v1", None), names::WEBHOOK_CONFIGURATION, plural);
+    let start = async move {
+        references.until_referenced(watched.kind).await;
+        changes.flat_map(move |()| stream::iter(references.contracts_of_kind(watched.kind)))
+    };
+    stream::once(start).flatten().map(|contract| (contract, Priority::Urgent)).boxed()
 }
 
 /// The contracts to reconcile after a change of a kind that every API server serves.

@@ -4,16 +4,19 @@
 //! Only data lives here: no client, no clock, no judgement. What is read from a Secret stays in [`SecretBytes`].
 
 mod external_secret;
+mod injection;
 mod secret;
 mod secret_bytes;
 mod workload;
 
 pub use external_secret::{ExternalSecretFacts, ReadyCondition, produced_keys};
+pub use injection::InjectionFacts;
 pub use secret::{OwnerReference, SecretFacts};
 pub use secret_bytes::SecretBytes;
 pub use workload::{
-    Container, EnvFrom, EnvFromSource, EnvSource, EnvVar, KeyToPath, Obstacle, PodTemplate, ProjectedSource,
-    Reference, Rollout, SecretSource, Volume, VolumeMount, VolumeSource, WorkloadFacts, references,
+    Container, EnvFrom, EnvFromSource, EnvSource, EnvVar, InjectLabel, InjectionRequest, KeyToPath, Obstacle,
+    PodTemplate, ProjectedSource, Reference, Rollout, SecretSource, Volume, VolumeMount, VolumeSource,
+    WorkloadFacts, references,
 };
 
 use std::collections::BTreeSet;
@@ -41,8 +44,13 @@ pub enum Lookup<T> {
 impl<T> Lookup<T> {
     /// The same outcome with something else made of what was found.
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Lookup<U> {
+        self.and_then(|found| Lookup::Found(change(found)))
+    }
+
+    /// The same outcome, or what `next` makes of what was found.
+    pub fn and_then<U>(self, next: impl FnOnce(T) -> Lookup<U>) -> Lookup<U> {
         match self {
-            Self::Found(found) => Lookup::Found(change(found)),
+            Self::Found(found) => next(found),
             Self::Absent => Lookup::Absent,
             Self::Forbidden => Lookup::Forbidden,
             Self::Failed(failure) => Lookup::Failed(failure),
@@ -101,6 +109,8 @@ pub struct ContractFacts {
     pub future_type: Option<String>,
     /// The name that kustomize has generated for the Secret, where the contract does not follow it.
     pub generated_name: Option<String>,
+    /// What else decides which variables are injected into the workloads.
+    pub injection: InjectionFacts,
 }
 
 impl ContractFacts {
@@ -116,6 +126,7 @@ impl ContractFacts {
             produced_keys: None,
             future_type: None,
             generated_name: None,
+            injection: InjectionFacts::NONE,
         }
     }
 }

@@ -6,6 +6,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use jiff::Timestamp;
 use serde_json::Value;
 
+use super::injection::Injection;
 use super::makers::{Maker, Makers};
 use super::users::{Owners, User, is_finished};
 use super::{Content, Declaration, Finding, Identity, ObjectRef, ScanReason, SecretName, template};
@@ -48,9 +49,10 @@ pub struct Estate {
     pub(super) listed: BTreeSet<SecretName>,
     /// Namespace and name of the existing contracts.
     pub(super) contracts: BTreeSet<SecretName>,
+    pub(super) injection: Injection,
     digests: HashMap<Identity, u64>,
     owners: Owners,
-    pod_templates: usize,
+    pub(super) pod_templates: usize,
 }
 
 impl Estate {
@@ -63,6 +65,7 @@ impl Estate {
     pub fn add(&mut self, object: &Value, reference: &ObjectRef) -> bool {
         if Kind::of(&reference.api_version, &reference.kind) == Some(Kind::SecretContract) {
             self.contracts.insert(SecretName::new(&reference.namespace, &reference.name));
+            self.injection.add_contract(object, reference);
         }
         self.errors.remove(&reference.identity());
         let is_maker = self.add_maker(object, reference);
@@ -92,6 +95,11 @@ impl Estate {
     /// Whether the cluster has listed a Secret.
     pub fn is_listed(&self, name: &SecretName) -> bool {
         self.listed.contains(name)
+    }
+
+    /// Whether a contract of this name was added.
+    pub(super) fn has_contract(&self, namespace: &str, name: &str) -> bool {
+        self.contracts.contains(&SecretName::new(namespace, name))
     }
 
     /// Whether the caller has said that nothing else makes Secrets.
@@ -189,16 +197,22 @@ impl Estate {
         }
     }
 
-    fn add_user(&mut self, object: &Value, reference: &ObjectRef, only_if_affected: bool) -> bool {
-        let Some(mut user) = User::of_object(object, reference) else { return false };
-        self.pod_templates += usize::from(user.workload.is_some());
+    pub(super) fn add_user(&mut self, object: &Value, reference: &ObjectRef, only_if_affected: bool) -> bool {
         let mut identity = reference.identity();
         if object.pointer("/metadata/name").is_none() {
             // Objects with the same generateName do not replace each other.
             identity[3] = format!("{}#{}", reference.name, reference.id);
         }
+        self.injection.pending.remove(&identity);
+        let mut not_injected = Vec::new();
+        let inject = |pod: &mut _| not_injected = self.injection.apply(object, reference, &identity, pod);
+        let Some(mut user) = User::with_injection(object, reference, inject) else { return false };
+        self.pod_templates += usize::from(user.workload.is_some());
         if is_finished(object, &reference.kind) || !self.owners.deduplicate(object, &mut user) {
             return true;
+        }
+        if !only_if_affected && !not_injected.is_empty() {
+            self.errors.entry(identity.clone()).or_default().extend(not_injected);
         }
         if only_if_affected {
             let is_made =
@@ -207,6 +221,7 @@ impl Estate {
             if self.users.contains_key(&identity) {
                 return true;
             }
+            self.injection.affected.insert(identity.clone());
         } else if let Some(workload) = user.workload.as_ref().filter(|_| !user.uses.is_empty()) {
             for (error, remedy) in mount_errors(&workload.pod) {
                 let summary = format!("{reference} {error}");

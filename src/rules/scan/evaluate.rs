@@ -115,6 +115,7 @@ impl Estate {
     /// All errors and warnings, in the order of the objects.
     pub fn findings(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let mut findings: Vec<_> = self.errors.values().flatten().chain(&self.duplicates).cloned().collect();
+        findings.extend(self.injection_errors());
         let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
         let made = self.makers.iter().filter(|maker| maker.reach == Reach::Namespace);
         let (byproducts, made): (Vec<_>, Vec<_>) = made.partition(|maker| maker.is_byproduct);

@@ -22,6 +22,11 @@ closed_words! {
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
         ContainerCannotStart,
+        /// The Pods of a workload do not get the variables that a contract should inject: they are refused, or the webhook is not
+        /// asked about them.
+        NotInjected,
+        /// A workload asks for the variables of a contract that is not in the input. An error (NotInjected) with --complete.
+        ContractUnknown,
         /// Nothing in the input makes some of the Secrets that are used. A Job, an operator or a person may.
         MakerUnknown,
         /// You may not read some objects of the cluster, so they are not checked.

@@ -6,6 +6,7 @@ mod declaration;
 mod estate;
 mod evaluate;
 mod finding;
+mod injection;
 pub mod makers;
 mod similar;
 mod template;

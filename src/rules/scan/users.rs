@@ -7,7 +7,8 @@ use serde_json::Value;
 use super::makers::tls_secrets;
 use super::{ObjectRef, SecretName, items_at, word_at};
 use crate::rules::facts::{
-    Container, EnvFromSource, EnvSource, PodTemplate, SecretSource, VolumeSource, WorkloadFacts,
+    Container, EnvFromSource, EnvSource, InjectionRequest, PodTemplate, SecretSource, VolumeSource,
+    WorkloadFacts,
 };
 
 /// An object that uses Secrets.
@@ -21,6 +22,8 @@ pub struct User {
     pub is_running: bool,
     /// Its pod template, if it has one.
     pub workload: Option<WorkloadFacts>,
+    /// What its pod template asks of injection.
+    pub injection: InjectionRequest,
 }
 
 /// One reference to a Secret.
@@ -56,6 +59,15 @@ pub enum Way {
 impl User {
     /// The object as a user; none for an object without a pod template that is neither Ingress nor Gateway.
     pub fn of_object(object: &Value, reference: &ObjectRef) -> Option<Self> {
+        Self::with_injection(object, reference, |_| ())
+    }
+
+    /// The same, with the variables that `inject` adds to its pod template.
+    pub(super) fn with_injection(
+        object: &Value,
+        reference: &ObjectRef,
+        inject: impl FnOnce(&mut PodTemplate),
+    ) -> Option<Self> {
         let (uses, workload) = match (reference.group(), reference.kind.as_str()) {
             ("networking.k8s.io", "Ingress") | ("gateway.networking.k8s.io", "Gateway") => {
                 (of_tls(object, &reference.namespace), None)
@@ -66,14 +78,16 @@ impl User {
                     .try_fold(object, |parent, name| parent.get(name))?
                     .get("containers")?
                     .as_array()?;
-                let workload = WorkloadFacts::of_object(object);
+                let mut workload = WorkloadFacts::of_object(object);
+                inject(&mut workload.pod);
                 (of_pod(&workload.pod, &reference.namespace), Some(workload))
             }
         };
         let count = |pointer| object.pointer(pointer).and_then(Value::as_u64).unwrap_or_default();
         let is_running = count("/status/readyReplicas") + count("/status/numberReady") > 0
             || word_at(object, "/status/phase") == Some("Running");
-        Some(Self { object: reference.clone(), uses, is_running, workload })
+        let injection = workload.as_ref().map(|workload| workload.pod.injection.clone()).unwrap_or_default();
+        Some(Self { object: reference.clone(), uses, is_running, workload, injection })
     }
 }
 
@@ -95,7 +109,7 @@ pub(super) fn is_finished(object: &Value, kind: &str) -> bool {
 }
 
 /// The UID of the object's controller.
-fn controller(object: &Value) -> Option<&str> {
+pub(super) fn controller(object: &Value) -> Option<&str> {
     let mut owners = items_at(object, "/metadata/ownerReferences");
     word_at(owners.find(|owner| owner.get("controller") == Some(&Value::Bool(true)))?, "/uid")
 }

@@ -55,7 +55,10 @@ fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
 /// Legal, but suspicious: the kubelet would take the key's name as a variable that not every program can read. Where a file will
 /// do as well, nothing is suspicious.
 fn not_portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
-    if !contract.workloads.iter().any(|workload| workload.consumption == Consumption::EnvVars) {
+    // With injection it is an error.
+    if contract.injects()
+        || !contract.workloads.iter().any(|workload| workload.consumption == Consumption::EnvVars)
+    {
         return;
     }
     for key in contract.keys.iter().filter(|key| key.env_name.is_none()) {

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 mod duration;
 mod environment;
+mod injection;
 mod keys;
 mod references;
 mod shape;

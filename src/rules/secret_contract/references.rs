@@ -50,7 +50,7 @@ fn external_secret_version(version: &str, installation: &Installation, findings:
 }
 
 /// Where a workload reference stands; it is identified by version, kind and name together.
-fn path(workload: &EffectiveWorkload<'_>) -> FieldPath {
+pub(super) fn path(workload: &EffectiveWorkload<'_>) -> FieldPath {
     let refs = FieldPath::dotted("spec.workloadRefs");
     match (workload.api_version, workload.kind, workload.name) {
         (Some(version), Some(kind), Some(name)) => {

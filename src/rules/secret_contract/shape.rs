@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{environment, keys, references, written};
+use super::{environment, injection, keys, references, written};
 use crate::api::Message;
 use crate::api::secret_contract::effective::{EffectiveContract, EffectiveWorkload};
 use crate::rules::Installation;
@@ -61,19 +61,9 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
         keys::check(key, &mut findings);
     }
     environment::check(object, &contract, &mut findings);
-    later_versions(&contract, &mut findings);
+    injection::validate(object, &contract, &mut findings);
     policy(object, &contract, &mut findings);
     findings
-}
-
-/// Fields that a later version gives a meaning to.
-fn later_versions(contract: &EffectiveContract<'_>, findings: &mut Findings) {
-    if !contract.injection_mode.is_known() {
-        let shown = Shown::text(contract.injection_mode.as_str());
-        let field = FieldPath::dotted("spec.injection.mode");
-        let detail = "must be Disabled in this version";
-        findings.push(Finding::invalid(RuleId::ContractInjectionMode, field, shown, detail));
-    }
 }
 
 fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mut Findings) {

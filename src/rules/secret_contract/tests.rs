@@ -137,7 +137,7 @@ fn each_rule_refuses_and_accepts() {
         (key(json!({"required": false, "envName": "A"})), &[]),
         (
             json!({"secretRef": {"name": "s"}, "injection": {"mode": "Volume"}}),
-            &["spec.injection.mode: Invalid value: \"Volume\": must be Disabled in this version"],
+            &["spec.injection.mode: Invalid value: \"Volume\": must be Disabled or EnvVars"],
         ),
         (
             json!({"secretRef": {"name": "s"}, "rotation": {"restartOnChange": true, "maxAge": "1h"}}),

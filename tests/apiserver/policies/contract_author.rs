@@ -317,3 +317,35 @@ fn a_contract_that_restarts_needs_the_right_to_patch_each_workload() {
     spec["requiredKeys"] = json!([{"name": "other"}]);
     assert!(apply(&most, &spec).failure().contains("and to patch each workload"));
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_contract_that_injects_needs_the_right_to_patch_each_workload() {
+    install();
+    let namespace = namespace("author-injects");
+    let user = |name: &str, groups: &[&str]| {
+        let mut rules = rules(None);
+        let patch = json!({"apiGroups": groups, "verbs": ["patch"], "resources": KINDS.map(resource)});
+        rules.as_array_mut().unwrap().push(patch);
+        User::new(name).with_rules(&namespace, &rules)
+    };
+    let reader = User::new("injects-nothing").with_rules(&namespace, &rules(None));
+    let (most, all) = (user("injects-no-jobs", &["apps"]), user("injects-all", &["apps", "batch"]));
+    let apply = |user: &User, spec: &Value| {
+        user.kubectl(&["apply", "-f", "-"], &contract(&namespace, "web", spec).to_string())
+    };
+    let is_refused = |spec: &Value| {
+        [&reader, &most]
+            .iter()
+            .all(|user| apply(user, spec).failure().contains("because injection.mode is or was EnvVars"))
+    };
+    let mut spec = full_spec();
+    spec["injection"] = json!({"mode": "EnvVars"});
+    assert!(is_refused(&spec), "creation");
+    apply(&reader, &full_spec()).success();
+    assert!(is_refused(&spec), "turning it on");
+    apply(&all, &spec).success();
+    spec["requiredKeys"] = json!([{"name": "token", "envName": "LD_PRELOAD"}]);
+    assert!(is_refused(&spec), "a change");
+    assert!(is_refused(&full_spec()), "turning it off");
+}

@@ -7,6 +7,7 @@ mod envelopes;
 mod faults;
 pub(crate) mod fuzz;
 mod hostile;
+mod injection;
 mod json_texts;
 mod life;
 mod lifecycle;
@@ -39,6 +40,7 @@ pub(crate) fn all() -> Vec<Row> {
         provisioning::rows(),
         fuzz::rows(),
         hostile::rows(),
+        injection::rows(),
         json_texts::rows(),
         lifecycle::rows(),
         texts::rows(),

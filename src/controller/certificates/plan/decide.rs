@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::entries::Configuration;
-use super::observed::{CaSecret, Certificate, Leaf, Lifetimes, Mode, Observed};
+use super::observed::{CaSecret, Certificate, Injection, Leaf, Lifetimes, Mode, Observed};
 use super::step::{Decision, Former, Problem, Step, Validity};
 
 /// How far before its making a certificate begins to be valid: some clocks are behind.
@@ -21,11 +21,13 @@ pub fn plan(observed: &Observed) -> Decision {
         Mode::SelfManaged(None) | Mode::External => None,
     };
     let bundle = stored.as_ref().and_then(StoredCertificates::bundle);
-    let is_in_sync = configuration.is_some_and(|configuration| match (&observed.mode, &bundle) {
-        (Mode::SelfManaged(_), Some(bundle)) => configuration.has_bundle(bundle),
-        (Mode::SelfManaged(_), None) => false,
-        (Mode::External, _) => configuration.can_be_tried() && observed.memory.canary_after.is_some(),
-    });
+    let injection = injection_bundle(observed, bundle.as_deref());
+    let is_in_sync = injection.is_none()
+        && configuration.is_some_and(|configuration| match (&observed.mode, &bundle) {
+            (Mode::SelfManaged(_), Some(bundle)) => configuration.has_bundle(bundle),
+            (Mode::SelfManaged(_), None) => false,
+            (Mode::External, _) => configuration.can_be_tried() && observed.memory.canary_after.is_some(),
+        });
     let problem = match configuration {
         Some(found) if found.lacks_entries() => Some(Problem::NoEntries),
         Some(found) if observed.mode == Mode::External && !found.can_be_tried() => Some(Problem::NoBundle),
@@ -38,6 +40,7 @@ pub fn plan(observed: &Observed) -> Decision {
         .and_then(StoredCertificates::urgent)
         .or(repair)
         .or_else(|| stored.as_ref().and_then(StoredCertificates::routine))
+        .or(injection)
         .or_else(|| canary(observed));
     let due_in = if step.is_some() { None } else { stored.as_ref().and_then(StoredCertificates::due_in) };
     Decision { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
@@ -48,6 +51,13 @@ fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> O
     let wanted = found.wanted(&observed.shipped, bundle, &observed.memory);
     let changes = found.changes(observed.memory.last_right.as_ref(), &wanted);
     (wanted != *found).then_some(Step::ApplyConfiguration(wanted, changes))
+}
+
+/// Gives the configuration for injection our own bundle, or else the one that an external issuer has written.
+fn injection_bundle(observed: &Observed, own: Option<&str>) -> Option<Step> {
+    let Injection::Found(found) = &observed.injection else { return None };
+    let bundle = own.map(str::as_bytes).or_else(|| observed.configuration.as_ref()?.trusted_bundle())?;
+    found.with_injection_bundle(bundle).map(Step::ApplyInjectionBundle)
 }
 
 /// A canary for bundles that none has come back with.
@@ -114,7 +124,10 @@ impl StoredCertificates<'_> {
     fn when_seen(&self, step: Step) -> Option<Step> {
         let (configuration, bundle) = self.observed.configuration.as_ref().zip(self.bundle())?;
         let (memory, enough) = (&self.observed.memory, self.observed.lifetimes.seen_after);
-        let stands = configuration.has_bundle(&bundle) && configuration.can_be_tried();
+        let stands = configuration.has_bundle(&bundle)
+            && configuration.can_be_tried()
+            && self.observed.injection != Injection::Unread
+            && injection_bundle(self.observed, Some(&bundle)).is_none();
         if !stands || memory.held_for < enough {
             return None;
         }

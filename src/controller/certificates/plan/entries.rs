@@ -32,7 +32,7 @@ pub const FIELDS: [&str; 12] = [
     "failurePolicy",
 ];
 
-/// The ValidatingWebhookConfiguration `covenant`. Serialized, it is a merge patch of the version that was read.
+/// A webhook configuration `covenant`. Serialized, it is a merge patch of the version that was read.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Configuration {
     /// The version that was read.
@@ -145,6 +145,19 @@ impl Configuration {
     /// Whether every entry has this bundle.
     pub(super) fn has_bundle(&self, bundle: &str) -> bool {
         self.bundles().all(|found| found == bundle.as_bytes())
+    }
+
+    /// The bundle that API servers verify the webhook with, if there is one.
+    pub(super) fn trusted_bundle(&self) -> Option<&[u8]> {
+        self.entry(names::CONTRACT_ENTRY).map(Entry::bundle).filter(|bundle| !bundle.is_empty())
+    }
+
+    /// The configuration for injection with this bundle in our entry; none if that changes nothing.
+    pub(super) fn with_injection_bundle(&self, bundle: &[u8]) -> Option<Self> {
+        let mut wanted = self.clone();
+        let entry = wanted.entries.iter_mut().find(|entry| entry.name == names::INJECT_ENTRY)?;
+        entry.client_config.bundle = ByteString(bundle.to_vec());
+        (wanted != *self).then_some(wanted)
     }
 
     /// Whether the canary can meet an entry that has a bundle.

@@ -34,6 +34,11 @@ impl Memory {
         self.is_proven |= found.is_strict();
     }
 
+    /// The configuration for injection is about to get the bundle, so the wait until API servers know it begins anew.
+    pub fn restart_wait(&mut self, uptime: SignedDuration) {
+        (self.since, self.held_for) = (uptime, SignedDuration::ZERO);
+    }
+
     /// A canary has come back through the configuration that was observed last.
     pub fn canary_came_back(&mut self) {
         self.canary_after = Some(self.held_for);

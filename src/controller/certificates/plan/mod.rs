@@ -21,6 +21,9 @@
 //! What the entries ask about is put back as shipped after a change ([`FIELDS`] lists what that is), all in one
 //! write. A configuration that was deleted is not made again: that is how a person takes the webhook out of the way.
 //!
+//! The MutatingWebhookConfiguration for injection is optional. It gets the same `caBundle`, also from an external issuer, and a
+//! new CA waits for it too. Nothing else of it is managed.
+//!
 //! `failurePolicy` of the two validating entries goes to Fail once a canary came back refused by the webhook, and never back;
 //! that of the third is Ignore, always. What the memory does not know after a restart is found out again: the wait begins
 //! anew, a canary is sent again.
@@ -36,5 +39,5 @@ mod tests;
 pub use decide::plan;
 pub use entries::{Change, Configuration, Entry, FIELDS, Version, describe};
 pub use memory::Memory;
-pub use observed::{CaSecret, Certificate, Leaf, Lifetimes, Mode, Observed, Secrets};
+pub use observed::{CaSecret, Certificate, Injection, Leaf, Lifetimes, Mode, Observed, Secrets};
 pub use step::{Decision, Former, Problem, Step, Validity};

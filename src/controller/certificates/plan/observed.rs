@@ -65,6 +65,17 @@ pub enum Mode {
     External,
 }
 
+/// The MutatingWebhookConfiguration for injection.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Injection {
+    /// The component is not installed.
+    Absent,
+    /// It could not be read.
+    Unread,
+    /// It was read.
+    Found(Configuration),
+}
+
 /// How long things live.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifetimes {
@@ -102,4 +113,6 @@ pub struct Observed {
     pub configuration: Option<Configuration>,
     /// What the process has seen of it.
     pub memory: Memory,
+    /// The configuration for injection.
+    pub injection: Injection,
 }

@@ -55,6 +55,8 @@ pub enum Step {
     IssueLeaf(Validity),
     /// Replace the entries of the configuration. The changes say which of that undoes somebody's edit.
     ApplyConfiguration(Configuration, Vec<Change>),
+    /// Replace the entries of the configuration for injection by these, which have the right `caBundle`.
+    ApplyInjectionBundle(Configuration),
     /// Send the canary: a dry run that the webhook must refuse.
     SendCanary,
 }
@@ -88,6 +90,7 @@ impl Step {
             Self::RecordAuthorities(..) => "RecordAuthorities",
             Self::IssueLeaf(..) => "IssueLeaf",
             Self::ApplyConfiguration(..) => "ApplyConfiguration",
+            Self::ApplyInjectionBundle(..) => "ApplyInjectionBundle",
             Self::SendCanary => "SendCanary",
         })
     }

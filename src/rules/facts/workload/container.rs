@@ -30,8 +30,8 @@ pub struct EnvVar {
     pub name: String,
     /// What it is set from.
     pub source: EnvSource,
-    /// The variables that its literal value uses, of those that the container sets from keys of Secrets. Nothing else of the
-    /// value is kept.
+    /// The variables that its literal value uses, of those that the container sets from keys of Secrets or may get by
+    /// injection. Nothing else of the value is kept.
     pub uses: Vec<Reference>,
 }
 
@@ -88,12 +88,12 @@ pub struct VolumeMount {
 }
 
 impl Container {
-    /// `context` is the pod's `securityContext`.
-    pub(super) fn of_item(item: &Value, context: Option<&Value>) -> Self {
+    /// `context` is the pod's `securityContext`, and `is_labelled` whether the pod asks for injection.
+    pub(super) fn of_item(item: &Value, context: Option<&Value>, is_labelled: bool) -> Self {
         let item = Some(item);
         Self {
             name: text(item, "name"),
-            env: environment(item),
+            env: environment(item, is_labelled),
             env_from: objects(item, "envFrom").filter_map(EnvFrom::of_item).collect(),
             volume_mounts: objects(item, "volumeMounts").map(VolumeMount::of_item).collect(),
             non_root: is_non_root([raw::object(item, "securityContext"), context]),
@@ -101,7 +101,7 @@ impl Container {
     }
 }
 
-fn environment(container: Option<&Value>) -> Vec<EnvVar> {
+fn environment(container: Option<&Value>, is_labelled: bool) -> Vec<EnvVar> {
     let mut env: Vec<EnvVar> = objects(container, "env").filter_map(EnvVar::of_item).collect();
     let is_secret = |variable: &&EnvVar| matches!(variable.source, EnvSource::SecretKey { .. });
     let secret: HashSet<String> =
@@ -109,7 +109,7 @@ fn environment(container: Option<&Value>) -> Vec<EnvVar> {
     let values = objects(container, "env").filter(|item| raw::text(Some(*item), "name").is_some());
     for (variable, item) in env.iter_mut().zip(values) {
         let uses = references(raw::text(Some(item), "value").unwrap_or_default());
-        variable.uses = uses.into_iter().filter(|used| secret.contains(&used.name)).collect();
+        variable.uses = uses.into_iter().filter(|used| is_labelled || secret.contains(&used.name)).collect();
     }
     env
 }

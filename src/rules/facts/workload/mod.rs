@@ -4,6 +4,7 @@
 //! too. Everything is read leniently: what has the wrong type reads as absent.
 
 mod container;
+mod injection;
 mod reference;
 mod rollout;
 mod volume;
@@ -13,6 +14,7 @@ use std::collections::HashSet;
 use serde_json::Value;
 
 pub use container::{Container, EnvFrom, EnvFromSource, EnvSource, EnvVar, VolumeMount};
+pub use injection::{InjectLabel, InjectionRequest};
 pub use reference::{Reference, references};
 pub use rollout::{Obstacle, Rollout};
 pub use volume::{KeyToPath, ProjectedSource, SecretSource, Volume, VolumeSource};
@@ -43,6 +45,8 @@ pub struct PodTemplate {
     pub fs_group: bool,
     /// The names in `imagePullSecrets`, in written order.
     pub image_pull_secrets: Vec<String>,
+    /// What its label and annotation ask of injection.
+    pub injection: InjectionRequest,
 }
 
 impl WorkloadFacts {
@@ -60,15 +64,20 @@ impl WorkloadFacts {
         let metadata = raw::object(Some(object), "metadata");
         let spec = raw::object(Some(object), "spec");
         let path = Self::pod_spec_path(raw::text(Some(object), "kind").unwrap_or_default());
-        let pod = path.iter().try_fold(object, |parent, name| raw::object(Some(parent), name));
+        let above = path.split_last().map_or(path, |(_, above)| above);
+        let template = above.iter().try_fold(object, |parent, name| raw::object(Some(parent), name));
+        let pod = raw::object(template, "spec");
+        let injection = InjectionRequest::of_metadata(raw::object(template, "metadata"));
+        let is_labelled = injection.is_labelled();
         // A claim of a StatefulSet takes the place of a volume of its name.
         let claims: HashSet<&str> = objects(spec, "volumeClaimTemplates")
             .filter_map(|claim| raw::text(raw::object(Some(claim), "metadata"), "name"))
             .collect();
         let volumes = objects(pod, "volumes").map(Volume::of_item);
         let context = raw::object(pod, "securityContext");
-        let containers =
-            |list| objects(pod, list).map(|container| Container::of_item(container, context)).collect();
+        let containers = |list| {
+            objects(pod, list).map(|container| Container::of_item(container, context, is_labelled)).collect()
+        };
         Self {
             terminating: raw::text(metadata, "deletionTimestamp").is_some(),
             rollout: Rollout::of_object(object),
@@ -80,6 +89,7 @@ impl WorkloadFacts {
                 image_pull_secrets: objects(pod, "imagePullSecrets")
                     .map(|secret| text(Some(secret), "name"))
                     .collect(),
+                injection,
             },
         }
     }

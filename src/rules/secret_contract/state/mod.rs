@@ -23,7 +23,8 @@ pub use keys::variable_error;
 pub use plausibility::is_sops_ciphertext;
 pub use ready::counts;
 pub use workloads::{
-    doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, mount_errors, selected_containers,
+    apply_injection, doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, mount_errors,
+    selected_containers,
 };
 
 use crate::api::Message;
@@ -112,7 +113,14 @@ impl Evaluator {
         let content = secret::content(contract, facts).ok();
         let permitted = content.filter(|secret| !self.is_denied(secret));
         let future = secret::future_keys(facts).map(|(keys, _)| keys);
-        let workloads = workloads::judge(contract, permitted, future, secret::type_(facts), &facts.workloads);
+        let workloads = workloads::judge(
+            contract,
+            permitted,
+            future,
+            secret::type_(facts),
+            &facts.workloads,
+            &facts.injection,
+        );
         let (keys_valid, keys) = keys::evaluate(contract, facts, &workloads.variables, self, now);
         let rotation = rotation::judge(contract, facts, &self.settings, now);
         let mut conditions = vec![

@@ -7,6 +7,7 @@ mod container;
 mod cost;
 mod environment;
 mod files;
+mod injection;
 pub(super) mod message;
 mod notes;
 mod pull;
@@ -17,6 +18,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+pub use self::injection::apply_injection;
+use self::injection::{Injected, Injector};
 pub use self::message::{has_note, of_findings as message_of_findings};
 pub use self::selection::selected_containers;
 use self::start::Variables;
@@ -28,7 +31,7 @@ use crate::api::conditions::{ContractReason, WorkloadFindingReason};
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{Consumption, EffectiveWorkload, WorkloadKind};
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Container, Lookup, SecretFacts, WorkloadFacts};
+use crate::rules::facts::{Container, InjectionFacts, Lookup, PodTemplate, SecretFacts, WorkloadFacts};
 use crate::rules::text::counted;
 
 /// How many findings are kept: more than anybody reads, and few enough to hold in memory, for several contracts at once
@@ -98,6 +101,7 @@ pub(super) fn judge(
     future: Option<&BTreeSet<String>>,
     type_: Option<&str>,
     workloads: &[Lookup<WorkloadFacts>],
+    injection: &InjectionFacts,
 ) -> Workloads {
     let mut outcome = Outcome::default();
     if contract.workloads.is_empty() {
@@ -112,10 +116,16 @@ pub(super) fn judge(
         content,
         type_,
     };
+    let injector = Injector::new(contract, injection);
     for (index, reference) in contract.workloads.iter().enumerate() {
         match workloads.get(index).unwrap_or(&Lookup::NotInInput) {
             lookup if is_deleted_job(reference, lookup) => outcome.deleted_job(reference),
-            Lookup::Found(facts) => outcome.found(contract, &declared, reference, facts),
+            Lookup::Found(facts) => {
+                let injected = injector.inject(reference, &facts.pod);
+                if facts.terminating || outcome.injection(contract, reference, &injected) {
+                    outcome.found(contract, &declared, reference, &injected.pod, facts.terminating);
+                }
+            }
             other => outcome.tell(not_found(reference, other)),
         }
     }
@@ -163,19 +173,46 @@ impl Outcome {
         self.sentences.entry(verdict.reason).or_default().insert(verdict.text.sentence());
     }
 
+    /// Reports what is wrong with injection, and returns whether the Pods' variables are known well enough to go on.
+    fn injection(
+        &mut self,
+        contract: &EffectiveContract<'_>,
+        reference: &EffectiveWorkload<'_>,
+        injected: &Injected<'_>,
+    ) -> bool {
+        for error in &injected.errors {
+            self.advise(
+                reference,
+                "",
+                (None, WorkloadFindingReason::NotInjected, error.of_workload()),
+                error.remedy(),
+            );
+        }
+        if !injected.errors.is_empty() && !injected.pod.injection.is_labelled() {
+            // With the label, its Pods would be refused for these.
+            for (container, finding) in selection::faults(reference, &injected.pod) {
+                self.finding(reference, container, finding);
+            }
+        }
+        for verdict in &injected.unread {
+            self.tell(verdict.clone());
+        }
+        injected.errors.is_empty() && (injected.unread.is_empty() || contract.injects())
+    }
+
     fn found(
         &mut self,
         contract: &EffectiveContract<'_>,
         declared: &Declared<'_>,
         reference: &EffectiveWorkload<'_>,
-        facts: &WorkloadFacts,
+        pod: &PodTemplate,
+        terminating: bool,
     ) {
         let workload = name(reference);
-        let selected = selected_containers(reference, &facts.pod);
+        let selected = selected_containers(reference, pod);
         let keys = contract.keys.len();
         let present = declared.present.as_ref().map_or(0, BTreeSet::len);
-        let cost = cost::of_workload(&selected, &facts.pod, keys)
-            .saturating_add(cost::of_start(&facts.pod, present));
+        let cost = cost::of_workload(&selected, pod, keys).saturating_add(cost::of_start(pod, present));
         if cost > cost::STEPS {
             let summary = format!("The pod template of {workload} has more entries than are evaluated");
             let verdict = Verdict::unknown(ContractReason::EvaluationLimitExceeded, summary);
@@ -184,10 +221,10 @@ impl Outcome {
         let note_on = |container: &Container, note: String| {
             format!("{workload}, container {}: {note}", quote_bounded(&container.name))
         };
-        for container in facts.pod.init_containers.iter().chain(&facts.pod.containers) {
+        for container in pod.init_containers.iter().chain(&pod.containers) {
             let variables = Variables::of_container(container, declared);
-            if !facts.terminating {
-                for finding in start::judge(container, &facts.pod, declared, &variables) {
+            if !terminating {
+                for finding in start::judge(container, pod, declared, &variables) {
                     self.finding(reference, &container.name, finding);
                 }
                 let note = declared.content.and_then(|secret| notes::not_utf_8(&variables, secret));
@@ -201,30 +238,36 @@ impl Outcome {
                 }
             }
         }
-        if facts.terminating {
+        if terminating {
             // It is being deleted, so it needs no fix. Its containers may still start, so what they hold counts.
             let summary = format!("{workload} is being deleted");
             return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
-        for (container, finding) in selection::faults(reference, &facts.pod) {
+        for (container, finding) in selection::faults(reference, pod) {
             self.finding(reference, container, finding);
         }
         if reference.consumption == Consumption::ImagePull {
-            for (finding, remedy) in pull::evaluate(&facts.pod, declared) {
+            for (finding, remedy) in pull::evaluate(pod, declared) {
                 self.advise(reference, "", finding, remedy);
             }
         } else {
             for container in selected {
                 let judged =
-                    container::judge(container, &facts.pod, declared, &contract.keys, reference.consumption);
+                    container::judge(container, pod, declared, &contract.keys, reference.consumption);
                 for finding in judged.findings {
-                    let remedy = pull::remedy(finding.1, &facts.pod, declared);
+                    let is_overridden =
+                        contract.injects() && finding.1 == WorkloadFindingReason::ReferenceMissing;
+                    let remedy = if is_overridden {
+                        injection::OVERRIDDEN
+                    } else {
+                        pull::remedy(finding.1, pod, declared)
+                    };
                     self.advise(reference, &container.name, finding, remedy);
                 }
                 self.notes.extend(judged.notes.into_iter().map(|note| note_on(container, note)));
             }
         }
-        for (container, finding) in start::volumes(&facts.pod, declared) {
+        for (container, finding) in start::volumes(pod, declared) {
             self.finding(reference, &container.name, finding);
         }
     }

@@ -20,7 +20,7 @@ use crate::support::claims;
 use crate::webhook::Webhook;
 
 /// Rules that need more than one object and its old form, each with where it is shown.
-const ELSEWHERE: [(RuleId, &str); 19] = [
+const ELSEWHERE: [(RuleId, &str); 20] = [
     (RuleId::ContractNonPortableKey, ADVICE),
     (RuleId::InstanceInsecureTransport, ADVICE),
     (RuleId::TenantTarget, TRANSITION),
@@ -38,6 +38,7 @@ const ELSEWHERE: [(RuleId, &str); 19] = [
     (RuleId::InstanceOwnDatabase, BESIDE),
     (RuleId::DatabaseDeletion, DELETION),
     (RuleId::InstanceDeletion, DELETION),
+    (RuleId::PodInjection, "it is about new Pods: tests/apiserver/injection.rs"),
     (RuleId::FieldPattern, "no schema of ours has a pattern that no other rule says in better words"),
     (RuleId::FieldUnknown, "the API server drops or refuses what it does not know before anybody is asked"),
 ];

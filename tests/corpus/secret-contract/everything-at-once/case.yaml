@@ -45,7 +45,7 @@ expect:
     message: 'Invalid value: "App": a lowercase RFC 1123 label must consist of lower case alphanumeric characters or ''-'', and must start and end with an alphanumeric character (e.g. ''my-name'',  or ''123-abc'', regex used for validation is ''[a-z0-9]([-a-z0-9]*[a-z0-9])?'')'
   - rule: contract/injection-mode
     field: spec.injection.mode
-    message: 'Invalid value: "Enabled": must be Disabled in this version'
+    message: 'Invalid value: "Enabled": must be Disabled or EnvVars'
   - rule: contract/max-age
     field: spec.rotation.maxAge
     message: 'Invalid value: "30d": must be a Go duration (e.g. ''720h''): time: unknown unit "d" in duration "30d"'

@@ -1,4 +1,4 @@
-# Injection belongs to a later version.
+# A mode that this version does not know may belong to a later one.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract
@@ -10,5 +10,5 @@ expect:
   faults:
   - rule: contract/injection-mode
     field: spec.injection.mode
-    message: 'Invalid value: "Enabled": must be Disabled in this version'
+    message: 'Invalid value: "Enabled": must be Disabled or EnvVars'
   conditions: NotSupported

@@ -1,6 +1,7 @@
 //! The plan against worlds that are built by hand, and against one that lives.
 
 mod entries;
+mod injection;
 mod memory;
 mod model;
 mod restoring;
@@ -81,6 +82,7 @@ fn settled() -> Observed {
         now: noon() + days(1),
         lifetimes: Lifetimes::default(),
         shipped: shipped(),
+        injection: Injection::Absent,
         configuration: Some(configuration(&a.pem, "Fail")),
         mode: Mode::SelfManaged(Some(Box::new(Secrets {
             leaf: Some(leaf(&a, noon())),

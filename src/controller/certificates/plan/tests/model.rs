@@ -113,6 +113,7 @@ impl Model {
             lifetimes: self.lifetimes,
             mode: Mode::SelfManaged(Some(Box::new(Secrets { authority: self.ca.clone(), leaf }))),
             shipped: shipped(),
+            injection: Injection::Absent,
             configuration: Some(self.configuration.clone()),
             memory: self.processes[process].0.clone(),
         }
@@ -176,6 +177,7 @@ impl Model {
                     self.bundles.push((self.now, bundle));
                 }
             }
+            Step::ApplyInjectionBundle(_) => panic!("the model has no injection"),
             Step::SendCanary => {
                 let is_accepted = self.leaf.as_ref().is_some_and(|leaf| {
                     let issuer = leaf.issuer.as_ref().unwrap();

@@ -65,8 +65,14 @@ fn judged_with(
     keys_of_secret: Option<&BTreeSet<String>>,
 ) -> Workloads {
     let spec = spec(keys, reference);
-    let judged =
-        judge(&EffectiveContract::of_spec(Some(&spec)), None, keys_of_secret, None, &[workload(pod)]);
+    let judged = judge(
+        &EffectiveContract::of_spec(Some(&spec)),
+        None,
+        keys_of_secret,
+        None,
+        &[workload(pod)],
+        &InjectionFacts::NONE,
+    );
     check(&judged);
     judged
 }

@@ -36,7 +36,14 @@ fn named(names: &[String], workloads: &[Lookup<WorkloadFacts>]) -> Workloads {
     let spec =
         json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "K"}], "workloadRefs": references});
     let there = present(&["K"]);
-    let judged = judge(&EffectiveContract::of_spec(Some(&spec)), None, Some(&there), None, workloads);
+    let judged = judge(
+        &EffectiveContract::of_spec(Some(&spec)),
+        None,
+        Some(&there),
+        None,
+        workloads,
+        &InjectionFacts::NONE,
+    );
     check(&judged);
     judged
 }
@@ -75,7 +82,8 @@ fn the_worst_decides() {
         assert_eq!((judged.verdict.status, judged.verdict.reason), (status, reason), "{what}");
     }
     let spec = json!({"workloadRefs": [{"kind": "Deployment", "name": "web"}]});
-    let unread = judge(&EffectiveContract::of_spec(Some(&spec)), None, None, None, &[]);
+    let unread =
+        judge(&EffectiveContract::of_spec(Some(&spec)), None, None, None, &[], &InjectionFacts::NONE);
     assert_eq!(unread.verdict.reason, Why::NotInInput, "a reference without a lookup");
 }
 

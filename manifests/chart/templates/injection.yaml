@@ -1,0 +1,3 @@
+{{- if .Values.injection.enabled -}}
+  {{- include "covenant.folder" (dict "root" $ "folder" "injection") -}}
+{{- end -}}

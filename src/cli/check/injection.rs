@@ -1,0 +1,53 @@
+//! What injection into a contract's workloads depends on: the other contracts of the input, or else those of the cluster.
+
+use std::collections::HashMap;
+
+use super::facts::key;
+use super::inventory::Inventory;
+use crate::api::Kind;
+use crate::api::secret_contract::EffectiveContract;
+use crate::cli::server::Server;
+use crate::rules::facts::{ContractFacts, Lookup};
+use crate::rules::injection::{Contract, Coverage};
+
+/// The contracts of the input that inject, by namespace and name.
+pub struct InputContracts(HashMap<(String, String), Contract>);
+
+impl InputContracts {
+    /// Collects them before the objects are evaluated and freed.
+    pub fn new(inventory: &Inventory) -> Self {
+        let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
+        let contracts = contracts.filter_map(|(_, object)| {
+            let contract = Contract::of_object(&object.value, &inventory.installation)?;
+            Some(((inventory.namespace_of(object).to_owned(), object.name()?.to_owned()), contract))
+        });
+        Self(contracts.collect())
+    }
+
+    /// Completes the facts of a contract, once they have its workloads.
+    pub fn complete(
+        &self,
+        facts: &mut ContractFacts,
+        contract: &EffectiveContract<'_>,
+        namespace: &str,
+        inventory: &Inventory,
+        server: Option<&Server>,
+    ) {
+        if !facts.involves_injection(contract) {
+            return;
+        }
+        let coverage = server.and_then(|server| server.injection_coverage(namespace));
+        facts.injection.coverage = Lookup::Found(coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)));
+        for name in facts.other_contracts(contract) {
+            let is_given =
+                inventory.place_of(&key(Kind::SecretContract.as_str(), namespace, &name)).is_some();
+            let other = match (self.0.get(&(namespace.to_owned(), name.clone())), server) {
+                (Some(given), _) => Lookup::Found(given.clone()),
+                _ if is_given => Lookup::Absent,
+                (None, Some(server)) => server.injecting_contract(namespace, &name, &inventory.installation),
+                (None, None) => Lookup::NotInInput,
+            };
+            facts.injection.contracts.insert(name, other);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! The contracts that inject, in the webhook's memory. The API server selects them, so other contracts cost nothing.
+
+use std::collections::HashMap;
+use std::mem::take;
+
+use futures::{Stream, StreamExt as _};
+use kube::runtime::watcher::Event;
+use parking_lot::RwLock;
+use serde_json::Value;
+
+use crate::api::raw;
+use crate::rules::Installation;
+use crate::rules::injection::{Contract, Contracts};
+
+/// The field selector for them.
+pub(super) const SELECTOR: &str = "spec.injection.mode=EnvVars";
+
+/// The contracts by namespace; none until they have been listed.
+#[derive(Debug, Default)]
+pub struct ContractCache(RwLock<Option<Namespaces>>);
+
+type Namespaces = HashMap<String, Contracts>;
+
+impl ContractCache {
+    /// Follows the events of a watch. A list counts once it is complete.
+    pub async fn follow(&self, events: impl Stream<Item = Event<Value>>, installation: &Installation) {
+        let mut events = std::pin::pin!(events);
+        let mut list = Namespaces::new();
+        while let Some(event) = events.next().await {
+            match event {
+                Event::Init => list.clear(),
+                Event::InitApply(object) => {
+                    set(&mut list, &object, Contract::of_object(&object, installation));
+                }
+                Event::InitDone => *self.0.write() = Some(take(&mut list)),
+                Event::Apply(object) => self.update(&object, Contract::of_object(&object, installation)),
+                Event::Delete(object) => self.update(&object, None),
+            }
+        }
+    }
+
+    /// Calls `read` with the contracts of a namespace; none if they have not been listed yet.
+    pub fn in_namespace<T>(&self, namespace: &str, read: impl FnOnce(&Contracts) -> T) -> Option<T> {
+        Some(read(self.0.read().as_ref()?.get(namespace).unwrap_or(&Contracts::new())))
+    }
+
+    fn update(&self, object: &Value, contract: Option<Contract>) {
+        if let Some(namespaces) = &mut *self.0.write() {
+            set(namespaces, object, contract);
+        }
+    }
+}
+
+fn set(namespaces: &mut Namespaces, object: &Value, contract: Option<Contract>) {
+    let [namespace, name] = ["namespace", "name"]
+        .map(|field| raw::text(raw::object(Some(object), "metadata"), field).unwrap_or_default());
+    let contracts = namespaces.entry(namespace.to_owned()).or_default();
+    match contract {
+        Some(contract) => contracts.insert(name.to_owned(), contract),
+        None => contracts.remove(name),
+    };
+    if contracts.is_empty() {
+        namespaces.remove(namespace);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_list_counts_once_it_is_complete_and_nothing_is_left_behind() {
+        let (cache, installation) = (ContractCache::default(), Installation::default());
+        let follow = |events: Vec<_>| cache.follow(futures::stream::iter(events), &installation);
+        let contract = |name| json!({"metadata": {"namespace": "shop", "name": name}, "spec": {"injection": {"mode": "EnvVars"}}});
+        let names = |namespace| {
+            cache.in_namespace(namespace, |all| all.keys().cloned().collect::<Vec<_>>().join(" "))
+        };
+
+        follow(vec![Event::Init, Event::InitApply(contract("a"))]).await;
+        assert_eq!(names("shop"), None);
+        follow(vec![
+            Event::Init,
+            Event::InitApply(contract("a")),
+            Event::InitDone,
+            Event::Apply(contract("b")),
+        ])
+        .await;
+        assert_eq!((names("shop").unwrap(), names("other").unwrap()), ("a b".to_owned(), String::new()));
+        follow(vec![Event::Init, Event::InitApply(contract("c"))]).await;
+        assert_eq!(names("shop").unwrap(), "a b");
+        follow(vec![Event::Delete(contract("a")), Event::Delete(contract("b"))]).await;
+        assert_eq!(*cache.0.read(), Some(Namespaces::new()));
+    }
+}

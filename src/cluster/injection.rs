@@ -1,0 +1,60 @@
+//! Reads what injection depends on: contracts, and whether API servers call the webhook for a namespace.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use kube::Client;
+use kube::core::{Selector, SelectorExt as _};
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use super::objects::{self, MUTATING_WEBHOOK_CONFIGURATIONS};
+use crate::api::{Kind, names, raw};
+use crate::rules::Installation;
+use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::injection::{Contract, Coverage};
+
+/// Reads a contract. One that does not inject is absent.
+pub async fn contract(
+    client: &Client,
+    namespace: &str,
+    name: &str,
+    installation: &Installation,
+) -> Lookup<Contract> {
+    match objects::read(client, &objects::collection(Kind::SecretContract, Some(namespace)), name).await {
+        Lookup::NotServed => Lookup::Absent,
+        read => read.and_then(|object| {
+            Contract::of_object(&object, installation).map_or(Lookup::Absent, Lookup::Found)
+        }),
+    }
+}
+
+/// Reads the webhook configuration, and matches its `namespaceSelector` against the namespace.
+pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
+    let configuration =
+        match objects::read(client, MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await {
+            Lookup::Found(configuration) => configuration,
+            Lookup::Absent => return Lookup::Found(Coverage::NotInstalled),
+            unread => return unread.map(|_| Coverage::Covered),
+        };
+    let mut entries = raw::items(Some(&configuration), "webhooks").map(|item| Some(item.value));
+    let Some(entry) = entries.find(|entry| raw::text(*entry, "name") == Some(names::INJECT_ENTRY)) else {
+        return Lookup::Found(Coverage::NotInstalled);
+    };
+    let Some(selector) = namespace_selector(entry) else { return Lookup::Failed(ReadFailure::Malformed) };
+    let labels = match objects::read(client, "/api/v1/namespaces", namespace).await {
+        Lookup::Found(object) => object
+            .pointer("/metadata/labels")
+            .and_then(|labels| BTreeMap::deserialize(labels).ok())
+            .unwrap_or_default(),
+        // Manifests can be checked before their namespace is created.
+        Lookup::Absent => BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]),
+        unread => return unread.map(|_| Coverage::Covered),
+    };
+    Lookup::Found(if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
+}
+
+/// API servers fill in an empty selector where there is none.
+fn namespace_selector(entry: Option<&Value>) -> Option<Selector> {
+    Selector::try_from(LabelSelector::deserialize(raw::object(entry, "namespaceSelector")?).ok()?).ok()
+}

@@ -1,0 +1,34 @@
+//! Reads what injection into a contract's workloads depends on. Only their pod templates say which other contracts those are.
+
+use super::reconcile::Contracts;
+use super::references::{CONTRACT, Referent, WEBHOOK_CONFIGURATION};
+use crate::api::names;
+use crate::api::secret_contract::EffectiveContract;
+use crate::cluster::injection;
+use crate::controller::ObjectName;
+use crate::rules::facts::ContractFacts;
+
+impl Contracts {
+    /// Completes `facts`. A contract that has nothing to do with injection costs no request.
+    pub(super) async fn read_injection(
+        &self,
+        key: &ObjectName,
+        contract: &EffectiveContract<'_>,
+        facts: &mut ContractFacts,
+    ) {
+        if !facts.involves_injection(contract) {
+            return;
+        }
+        let others = facts.other_contracts(contract);
+        // Indexed before they are read, so that no change of theirs is missed.
+        let mut referents = Referent::all_of(contract);
+        referents.insert(Referent::new(WEBHOOK_CONFIGURATION, names::WEBHOOK_CONFIGURATION));
+        referents.extend(others.iter().map(|name| Referent::new(CONTRACT, name)));
+        self.references.set(key, referents);
+        facts.injection.coverage = injection::coverage(&self.client, &key.namespace).await;
+        for name in others {
+            let other = injection::contract(&self.client, &key.namespace, &name, &self.installation).await;
+            facts.injection.contracts.insert(name, other);
+        }
+    }
+}

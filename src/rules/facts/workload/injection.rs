@@ -1,0 +1,52 @@
+//! The label and the annotation by which a pod template asks for injection.
+
+use serde_json::Value;
+
+use crate::api::secret_contract::limits;
+use crate::api::{names, raw};
+
+/// What a pod template asks of injection.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct InjectionRequest {
+    /// The label `secrets.codepop.tech/inject`.
+    pub label: InjectLabel,
+    /// The names in the annotation `secrets.codepop.tech/contracts`, each once. Of too many, one more than the limit is kept.
+    pub contracts: Vec<String>,
+}
+
+/// The value of the label. The webhook's `objectSelector` selects all but `Off`, so that a mistyped value is refused and not
+/// overlooked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum InjectLabel {
+    /// There is no label, or it is `"false"`.
+    #[default]
+    Off,
+    /// It is `"true"`.
+    On,
+    /// It is anything else.
+    Invalid,
+}
+
+impl InjectionRequest {
+    pub(super) fn of_metadata(metadata: Option<&Value>) -> Self {
+        let label = match raw::field(raw::object(metadata, "labels"), names::INJECT_LABEL).map(Value::as_str)
+        {
+            None | Some(Some("false")) => InjectLabel::Off,
+            Some(Some("true")) => InjectLabel::On,
+            Some(_) => InjectLabel::Invalid,
+        };
+        let annotation = raw::text(raw::object(metadata, "annotations"), names::CONTRACTS_ANNOTATION);
+        let mut contracts: Vec<String> = Vec::new();
+        for name in annotation.unwrap_or_default().split(',').flat_map(str::split_whitespace) {
+            if contracts.len() <= limits::CONTRACTS_PER_POD && contracts.iter().all(|known| known != name) {
+                contracts.push(name.to_owned());
+            }
+        }
+        Self { label, contracts }
+    }
+
+    /// Whether API servers send its Pods to the webhook.
+    pub fn is_labelled(&self) -> bool {
+        self.label != InjectLabel::Off
+    }
+}

@@ -1,0 +1,200 @@
+//! Why a Pod does not get its variables. Each text follows a subject, such as `the Pod` or `Deployment "api"`.
+
+use std::fmt;
+
+use crate::api::names::{CONTRACTS_ANNOTATION, INJECT_LABEL};
+use crate::api::secret_contract::limits;
+use crate::go::quote::{quote_bounded, visible};
+
+/// One reason. A field without a name is the name of a contract.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Error {
+    /// The cluster has no webhook configuration for injection.
+    NotInstalled,
+    /// The webhook configuration leaves out the namespace.
+    NamespaceExcluded,
+    /// A contract lists the workload, but its pod template lacks the label.
+    NoLabel(String),
+    /// The label is neither `"true"` nor `"false"`.
+    LabelValue,
+    /// A contract lists the workload, but the annotation does not name it.
+    NotNamed(String),
+    /// The annotation names no contract, and none lists the workload.
+    NoContracts,
+    /// The annotation names too many contracts.
+    TooManyContracts,
+    /// The contract does not exist, or does not inject.
+    UnknownContract(String),
+    /// The contract was stored with an invalid spec.
+    InvalidContract {
+        /// The contract.
+        contract: String,
+        /// Its first error.
+        error: String,
+    },
+    /// The Pod has no controller.
+    NoOwner(String),
+    /// The contract does not list the Pod's workload.
+    NotListed {
+        /// The contract.
+        contract: String,
+        /// The workload's kind.
+        kind: String,
+        /// The workload's name.
+        name: String,
+    },
+    /// The Pod lacks a listed container.
+    NoContainer {
+        /// The contract.
+        contract: String,
+        /// The container.
+        container: String,
+    },
+    /// A listed container is an init container, and those are not included.
+    InitContainer {
+        /// The contract.
+        contract: String,
+        /// The container.
+        container: String,
+    },
+    /// Two contracts give one container the same variable.
+    Conflict {
+        /// The contracts.
+        contracts: [String; 2],
+        /// The container.
+        container: String,
+        /// The variable.
+        variable: String,
+    },
+}
+
+impl Error {
+    /// What to change.
+    pub fn remedy(&self) -> &'static str {
+        match self {
+            Self::NotInstalled => {
+                "an administrator can apply manifests/injection, or set the Helm value injection.enabled; then restart the workload"
+            }
+            Self::NamespaceExcluded => {
+                "use secretKeyRef in place of injection, or move it to another namespace"
+            }
+            Self::NoLabel(_) | Self::LabelValue => {
+                "set that label to \"true\", in quotes, in the pod template"
+            }
+            Self::NotNamed(_) => {
+                "add the name to that annotation of the pod template, where commas separate names"
+            }
+            Self::NoContracts => {
+                "name its contracts in that annotation of the pod template, or remove the label"
+            }
+            Self::TooManyContracts => "merge contracts, or use secretKeyRef for some Secrets",
+            Self::UnknownContract(_) => {
+                "create the contract in this namespace, set its spec.injection.mode to EnvVars, or correct the annotation"
+            }
+            Self::InvalidContract { .. } => "correct the contract",
+            Self::NoOwner(_) => {
+                "run it as a Job that the contract lists, or use secretKeyRef and remove the label"
+            }
+            Self::NotListed { kind, .. } => match kind.as_str() {
+                "Deployment" | "StatefulSet" | "DaemonSet" | "CronJob" => {
+                    "add the workload to spec.workloadRefs of the contract, or correct the annotation"
+                }
+                "Job" => {
+                    "add the Job or its CronJob to spec.workloadRefs of the contract; a Job that you create from a CronJob \
+                     needs the name CRONJOB-NUMBER"
+                }
+                _ => "a contract cannot list this kind, so use secretKeyRef and remove the label",
+            },
+            Self::NoContainer { .. } => {
+                "correct spec.workloadRefs[].containers of the contract, or the pod template"
+            }
+            Self::InitContainer { .. } => {
+                "set spec.workloadRefs[].includeInitContainers of the contract to true"
+            }
+            Self::Conflict { .. } => "give the key another envName in one of them",
+        }
+    }
+
+    /// The text as it follows a workload, with what becomes of its Pods.
+    pub fn of_workload(&self) -> String {
+        let consequence = match self {
+            Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) => "run without the variables",
+            Self::NotNamed(_) => "do not get those variables",
+            _ => "are refused",
+        };
+        format!("{self}, so its Pods {consequence}")
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let named = |name: &str| format!("SecretContract {}", quote_bounded(name));
+        match self {
+            Self::NotInstalled => write!(out, "needs injection, which is not installed in this cluster"),
+            Self::NamespaceExcluded => {
+                write!(out, "is in a namespace that the webhook for injection leaves out")
+            }
+            Self::NoLabel(name) => {
+                write!(
+                    out,
+                    "is listed by {}, but does not turn injection on with the label {INJECT_LABEL}",
+                    named(name)
+                )
+            }
+            Self::LabelValue => {
+                write!(out, "has a label {INJECT_LABEL} that is neither \"true\" nor \"false\"")
+            }
+            Self::NotNamed(name) => {
+                write!(out, "does not name {} in the annotation {CONTRACTS_ANNOTATION}", named(name))
+            }
+            Self::NoContracts => write!(
+                out,
+                "has the label {INJECT_LABEL}, but names no SecretContract in the annotation {CONTRACTS_ANNOTATION}"
+            ),
+            Self::TooManyContracts => write!(
+                out,
+                "names more than {} SecretContracts in the annotation {CONTRACTS_ANNOTATION}",
+                limits::CONTRACTS_PER_POD
+            ),
+            Self::UnknownContract(name) => {
+                write!(
+                    out,
+                    "names {}, which does not exist or does not have injection turned on",
+                    named(name)
+                )
+            }
+            Self::InvalidContract { contract, error } => {
+                write!(out, "names {}, which is invalid ({error})", named(contract))
+            }
+            Self::NoOwner(name) => {
+                write!(out, "has no owner, and {} injects only into the workloads that it lists", named(name))
+            }
+            Self::NotListed { contract, kind, name } => {
+                write!(
+                    out,
+                    "names {}, which does not list {} {}",
+                    named(contract),
+                    visible(kind),
+                    quote_bounded(name)
+                )
+            }
+            Self::NoContainer { contract, container } => {
+                write!(out, "has no container {}, which {} lists", quote_bounded(container), named(contract))
+            }
+            Self::InitContainer { contract, container } => write!(
+                out,
+                "has {} as an init container, and {} does not include those",
+                quote_bounded(container),
+                named(contract)
+            ),
+            Self::Conflict { contracts: [first, second], container, variable } => write!(
+                out,
+                "would get the variable {} of container {} from both {} and {}",
+                quote_bounded(variable),
+                quote_bounded(container),
+                named(first),
+                named(second)
+            ),
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Injection: the variables that a Pod gets from the contracts that it names.
+//!
+//! [`plan`] is the one rule. The webhook turns its result into a patch. The controller, `check` and `scan` apply it to a pod
+//! template, and so evaluate the Pods as they will be.
+
+mod contract;
+mod error;
+mod owner;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+pub use contract::{Contract, Variable};
+pub use error::Error;
+pub use owner::Owner;
+
+use self::contract::Target;
+use crate::api::names;
+use crate::api::secret_contract::limits;
+use crate::rules::facts::{Container, EnvSource, EnvVar, InjectLabel, InjectionRequest, PodTemplate};
+
+/// The contracts of one namespace that have `injection.mode: EnvVars`, by name.
+pub type Contracts = BTreeMap<String, Contract>;
+
+/// What injection does to a Pod.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Plan<'a> {
+    /// The variables to put before the `env` of each container, by the container's name.
+    pub variables: BTreeMap<&'a str, Vec<&'a Variable>>,
+    /// Why the Pod is refused. It is admitted if there are none.
+    pub errors: Vec<Error>,
+}
+
+/// Whether API servers send the labelled Pods of a namespace to the webhook.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Coverage {
+    /// They do.
+    Covered,
+    /// The cluster has no webhook configuration for injection.
+    NotInstalled,
+    /// The configuration's `namespaceSelector` does not select the namespace.
+    Excluded,
+}
+
+impl Coverage {
+    /// What holds for a namespace if the component is installed as it is shipped.
+    pub fn as_shipped(namespace: &str) -> Self {
+        if ["kube-system", names::NAMESPACE].contains(&namespace) { Self::Excluded } else { Self::Covered }
+    }
+
+    /// Why labelled Pods get no variables.
+    pub const fn error(self) -> Option<Error> {
+        match self {
+            Self::Covered => None,
+            Self::NotInstalled => Some(Error::NotInstalled),
+            Self::Excluded => Some(Error::NamespaceExcluded),
+        }
+    }
+}
+
+/// The variables of a Pod of `owner`, or all reasons to refuse it. A Pod without the label gets none, and so does one that
+/// has them already.
+pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Contracts) -> Plan<'a> {
+    let mut plan = Plan::default();
+    match pod.injection.label {
+        InjectLabel::Off => return plan,
+        InjectLabel::Invalid => plan.errors.push(Error::LabelValue),
+        InjectLabel::On => {}
+    }
+    let named = &pod.injection.contracts;
+    if named.len() > limits::CONTRACTS_PER_POD {
+        plan.errors.push(Error::TooManyContracts);
+        return plan;
+    }
+    if named.is_empty() {
+        let listing =
+            contracts.iter().filter(|(_, it)| owner.is_some_and(|owner| it.target(owner).is_some()));
+        let mut errors: Vec<_> = listing.map(|(name, _)| Error::NotNamed(name.clone())).collect();
+        errors.extend(errors.is_empty().then_some(Error::NoContracts));
+        plan.errors.extend(errors);
+    }
+    // The contract that gives each variable of each container.
+    let mut sources = HashMap::new();
+    for name in named {
+        let (contract, target) = match select(name, owner, contracts) {
+            Ok(selected) => selected,
+            Err(error) => {
+                plan.errors.push(error);
+                continue;
+            }
+        };
+        for listed in &target.containers {
+            let container = match container(pod, name, target, listed) {
+                Ok(container) => container,
+                Err(error) => {
+                    plan.errors.push(error);
+                    continue;
+                }
+            };
+            let own: HashSet<&str> = container.env.iter().map(|variable| variable.name.as_str()).collect();
+            for variable in &contract.variables {
+                if let Some(first) = sources.insert((listed, &variable.name), name) {
+                    plan.errors.push(Error::Conflict {
+                        contracts: [first.clone(), name.clone()],
+                        container: listed.clone(),
+                        variable: variable.name.clone(),
+                    });
+                } else if !own.contains(variable.name.as_str()) {
+                    plan.variables.entry(listed).or_default().push(variable);
+                }
+            }
+        }
+    }
+    plan
+}
+
+/// What a pod template lacks to get the variables of a contract that lists its workload.
+pub fn missing_opt_in(request: &InjectionRequest, contract: &str) -> Vec<Error> {
+    let is_named = request.contracts.iter().any(|name| name == contract);
+    let label = (!request.is_labelled()).then(|| Error::NoLabel(contract.to_owned()));
+    label.into_iter().chain((!is_named).then(|| Error::NotNamed(contract.to_owned()))).collect()
+}
+
+/// The contract of this name, and its entry for the Pod's workload.
+fn select<'a>(
+    name: &str,
+    owner: Option<Owner<'_>>,
+    contracts: &'a Contracts,
+) -> Result<(&'a Contract, &'a Target), Error> {
+    let contract = contracts.get(name).ok_or_else(|| Error::UnknownContract(name.to_owned()))?;
+    if let Some(error) = &contract.error {
+        return Err(Error::InvalidContract { contract: name.to_owned(), error: error.clone() });
+    }
+    let owner = owner.ok_or_else(|| Error::NoOwner(name.to_owned()))?;
+    let target = contract.target(owner).ok_or_else(|| Error::NotListed {
+        contract: name.to_owned(),
+        kind: owner.kind.to_owned(),
+        name: owner.name.to_owned(),
+    })?;
+    Ok((contract, target))
+}
+
+fn container<'p>(
+    pod: &'p PodTemplate,
+    contract: &str,
+    target: &Target,
+    name: &str,
+) -> Result<&'p Container, Error> {
+    let find = |containers: &'p [Container]| containers.iter().find(|container| container.name == name);
+    let (contract, container) = (|| contract.to_owned(), || name.to_owned());
+    match (find(&pod.containers), find(&pod.init_containers)) {
+        (Some(regular), _) => Ok(regular),
+        (None, Some(init)) if target.include_init_containers => Ok(init),
+        (None, Some(_)) => Err(Error::InitContainer { contract: contract(), container: container() }),
+        (None, None) => Err(Error::NoContainer { contract: contract(), container: container() }),
+    }
+}
+
+impl Plan<'_> {
+    /// Adds the variables to a pod template, as the webhook's patch adds them to a Pod.
+    pub fn apply(&self, pod: &mut PodTemplate) {
+        let entry = |variable: &&Variable| {
+            let Variable { name, secret, key, optional } = (*variable).clone();
+            EnvVar { name, source: EnvSource::SecretKey { name: secret, key, optional }, uses: Vec::new() }
+        };
+        for container in pod.containers.iter_mut().chain(&mut pod.init_containers) {
+            if let Some(variables) = self.variables.get(container.name.as_str()) {
+                container.env.splice(..0, variables.iter().map(entry));
+            }
+        }
+    }
+}

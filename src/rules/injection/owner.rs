@@ -1,0 +1,51 @@
+//! The workload of a Pod, from the Pod alone: a review never waits for the API server.
+//!
+//! Owner references are not verified. That is harmless, because a person who may create a Pod may reference every Secret of its
+//! namespace anyway.
+
+use serde_json::Value;
+
+use crate::api::raw;
+use crate::format::name::MAX_NAME_BYTES;
+
+/// The workload that a Pod belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Owner<'a> {
+    pub(super) kind: &'a str,
+    pub(super) name: &'a str,
+    /// Whether `name` may be only the start of the name.
+    is_prefix: bool,
+}
+
+impl<'a> Owner<'a> {
+    /// The workload of this kind and name.
+    pub const fn new(kind: &'a str, name: &'a str) -> Self {
+        Self { kind, name, is_prefix: false }
+    }
+
+    /// The Pod's controller, or the Deployment of that ReplicaSet.
+    pub fn of_pod(pod: &'a Value) -> Option<Self> {
+        let metadata = raw::object(Some(pod), "metadata");
+        let mut owners = raw::items(metadata, "ownerReferences").map(|item| Some(item.value));
+        let controller = owners.find(|owner| raw::flag(*owner, "controller") == Some(true))?;
+        let (kind, name) = (raw::text(controller, "kind")?, raw::text(controller, "name")?);
+        // A Deployment names its ReplicaSets NAME-HASH, and shortens NAME if that would be too long.
+        let hash = raw::text(raw::object(metadata, "labels"), "pod-template-hash");
+        Some(match hash.and_then(|hash| name.strip_suffix(hash)?.strip_suffix('-')) {
+            Some(prefix) if kind == "ReplicaSet" => {
+                Self { kind: "Deployment", name: prefix, is_prefix: name.len() == MAX_NAME_BYTES }
+            }
+            _ => Self::new(kind, name),
+        })
+    }
+
+    pub(super) fn is(self, kind: &str, name: &str) -> bool {
+        self.kind == kind && if self.is_prefix { name.starts_with(self.name) } else { name == self.name }
+    }
+
+    /// The CronJob that would give a Job this name: NAME-MINUTES.
+    pub(super) fn cron_job(self) -> Option<Self> {
+        let (name, minutes) = self.name.rsplit_once('-').filter(|_| self.kind == "Job")?;
+        minutes.bytes().all(|byte| byte.is_ascii_digit()).then_some(Self::new("CronJob", name))
+    }
+}

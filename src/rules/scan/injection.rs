@@ -1,0 +1,154 @@
+//! Injection in a scan: a labelled workload uses the Secrets of the contracts that it names.
+//!
+//! A contract may follow its workload in the input, so such workloads are added again once all contracts are known.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::users::controller;
+use super::{Estate, Finding, Identity, ObjectRef, ScanReason};
+use crate::api::secret_contract::effective::WorkloadKind;
+use crate::go::quote::quote_bounded;
+use crate::rules::Installation;
+use crate::rules::facts::PodTemplate;
+use crate::rules::finding::Severity;
+use crate::rules::injection::{self, Contract, Contracts, Coverage, Error, Owner};
+
+/// What a scan knows about injection.
+#[derive(Debug, Default)]
+pub(super) struct Injection {
+    /// The contracts that inject, by namespace.
+    contracts: BTreeMap<String, Contracts>,
+    /// None while contracts are being added. Then, whether a contract that was not added does not exist.
+    knows_absence: Option<bool>,
+    /// The labelled workloads that wait for that.
+    pub(super) pending: BTreeMap<Identity, (Value, ObjectRef)>,
+    /// The workloads of the cluster that were added only because they use what the input makes.
+    pub(super) affected: BTreeSet<Identity>,
+    /// What the cluster says of namespaces.
+    coverage: BTreeMap<String, Coverage>,
+}
+
+impl Injection {
+    pub(super) fn add_contract(&mut self, object: &Value, reference: &ObjectRef) {
+        let contracts = self.contracts.entry(reference.namespace.clone()).or_default();
+        match Contract::of_object(object, &Installation::default()) {
+            Some(contract) => contracts.insert(reference.name.clone(), contract),
+            None => contracts.remove(&reference.name),
+        };
+    }
+
+    /// Adds the injected variables to the pod template of `object`, and returns what is wrong.
+    pub(super) fn apply(
+        &mut self,
+        object: &Value,
+        reference: &ObjectRef,
+        identity: &Identity,
+        pod: &mut PodTemplate,
+    ) -> Vec<Finding> {
+        if !pod.injection.is_labelled() || !is_evaluated(object, &reference.kind) {
+            return Vec::new();
+        }
+        let Some(knows_absence) = self.knows_absence else {
+            self.pending.insert(identity.clone(), (object.clone(), reference.clone()));
+            return Vec::new();
+        };
+        let owner = (reference.kind != "Pod").then(|| Owner::new(&reference.kind, &reference.name));
+        let plan =
+            injection::plan(pod, owner, self.contracts.entry(reference.namespace.clone()).or_default());
+        plan.apply(pod);
+        let finding = |error: &Error| match error {
+            Error::UnknownContract(name) if !knows_absence => Some(unknown_contract(reference, name)),
+            // `injection_errors` reports it.
+            Error::NotNamed(_) => None,
+            _ => Some(not_injected(reference, error)),
+        };
+        plan.errors.iter().filter_map(finding).collect()
+    }
+}
+
+/// Whether the object is a workload of its own. A Pod of a workload has its variables already, and the pod template of an
+/// operator's kind may end up in a workload of any name.
+fn is_evaluated(object: &Value, kind: &str) -> bool {
+    match kind {
+        "Pod" | "ReplicaSet" | "Job" => controller(object).is_none(),
+        _ => kind == "Rollout" || WorkloadKind::from_word(kind).is_known(),
+    }
+}
+
+fn not_injected(workload: &ObjectRef, error: &Error) -> Finding {
+    let summary = match workload.kind.as_str() {
+        "Pod" => format!("{workload} {error}"),
+        _ => format!("{workload} {}", error.of_workload()),
+    };
+    Finding::error(ScanReason::NotInjected, workload, summary, error.remedy())
+}
+
+fn unknown_contract(workload: &ObjectRef, name: &str) -> Finding {
+    let name = quote_bounded(name);
+    let summary = format!(
+        "{workload} names SecretContract {name}, which is not known, so its variables are not checked"
+    );
+    let remedy = "add the contract to the input; --server looks in your cluster, if you may list contracts";
+    Finding::error(ScanReason::ContractUnknown, workload, summary, remedy).with_severity(Severity::Note)
+}
+
+impl Estate {
+    /// Adds a contract of the cluster, unless the input has its own version.
+    pub fn add_stored_contract(&mut self, object: &Value, reference: &ObjectRef) {
+        if !self.has_contract(&reference.namespace, &reference.name) {
+            self.injection.add_contract(object, reference);
+        }
+    }
+
+    /// Says that no more contracts follow, and gives the labelled workloads their variables. `knows_absence` is whether a
+    /// contract that was not added does not exist.
+    pub fn finish_contracts(&mut self, knows_absence: bool) {
+        self.injection.knows_absence = Some(knows_absence);
+        for (identity, (object, reference)) in std::mem::take(&mut self.injection.pending) {
+            self.errors.remove(&identity);
+            self.pod_templates -= 1;
+            self.add_user(&object, &reference, false);
+        }
+    }
+
+    /// The namespaces that have a labelled pod template.
+    pub fn namespaces_with_injection(&self) -> BTreeSet<String> {
+        let labelled = self.users.values().filter(|user| user.injection.is_labelled());
+        labelled.map(|user| user.object.namespace.clone()).collect()
+    }
+
+    /// Records whether the cluster injects in a namespace. Without this, it is taken to do so as shipped.
+    pub fn set_coverage(&mut self, namespace: String, coverage: Coverage) {
+        self.injection.coverage.insert(namespace, coverage);
+    }
+
+    /// The workloads whose Pods are admitted without the variables that they should have.
+    pub(super) fn injection_errors(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for (namespace, contracts) in &self.injection.contracts {
+            for (name, contract) in contracts {
+                for (kind, workload) in contract.workloads() {
+                    let group = if WorkloadKind::from_word(kind).is_batch() { "batch" } else { "apps" };
+                    let identity = [group, kind, namespace, workload].map(str::to_owned);
+                    let Some(user) = self.users.get(&identity) else { continue };
+                    if self.injection.affected.contains(&identity) && !self.has_contract(namespace, name) {
+                        // The input has neither of the two.
+                        continue;
+                    }
+                    let errors = injection::missing_opt_in(&user.injection, name);
+                    findings.extend(errors.iter().map(|error| not_injected(&user.object, error)));
+                }
+            }
+        }
+        let own = self.users.iter().filter(|(identity, _)| !self.injection.affected.contains(*identity));
+        for (_, user) in own.filter(|(_, user)| user.injection.is_labelled()) {
+            let namespace = &user.object.namespace;
+            let coverage = self.injection.coverage.get(namespace).copied();
+            let error = coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)).error();
+            findings.extend(error.map(|error| not_injected(&user.object, &error)));
+        }
+        findings
+    }
+}

@@ -1,0 +1,101 @@
+//! The pod templates of a contract's workloads as their Pods will be, with the variables that are injected.
+
+use std::borrow::Cow;
+
+use super::Verdict;
+use crate::api::names;
+use crate::api::secret_contract::EffectiveContract;
+use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
+use crate::go::quote::quote_bounded;
+use crate::rules::facts::{ContractFacts, InjectionFacts, Lookup, PodTemplate};
+use crate::rules::injection::{self, Contract, Contracts, Error, Owner};
+
+/// What to do where a container's own `env` keeps an injected variable out.
+pub(super) const OVERRIDDEN: &str = "remove the variable from the container's env, which wins over injection";
+
+/// Applies injection for one contract.
+pub(super) struct Injector<'a> {
+    contract: &'a EffectiveContract<'a>,
+    facts: &'a InjectionFacts,
+    /// The contract itself and the others, as far as they inject.
+    contracts: Contracts,
+}
+
+/// What injection makes of one pod template.
+pub(super) struct Injected<'a> {
+    pub(super) pod: Cow<'a, PodTemplate>,
+    /// Why its Pods are refused, or do not get the contract's variables.
+    pub(super) errors: Vec<Error>,
+    /// What could not be read, and may change the result.
+    pub(super) unread: Vec<Verdict>,
+}
+
+impl<'a> Injector<'a> {
+    pub(super) fn new(contract: &'a EffectiveContract<'a>, facts: &'a InjectionFacts) -> Self {
+        let others = facts.contracts.iter().filter_map(|(name, other)| match other {
+            Lookup::Found(other) => Some((name.clone(), other.clone())),
+            _ => None,
+        });
+        let own = Contract::of_valid(contract).map(|own| (contract.name.unwrap_or_default().to_owned(), own));
+        Self { contract, facts, contracts: others.chain(own).collect() }
+    }
+
+    pub(super) fn inject<'p>(&self, reference: &EffectiveWorkload<'_>, pod: &'p PodTemplate) -> Injected<'p> {
+        let mut injected = Injected { pod: Cow::Borrowed(pod), errors: Vec::new(), unread: Vec::new() };
+        if self.contract.injects() {
+            injected.errors =
+                injection::missing_opt_in(&pod.injection, self.contract.name.unwrap_or_default());
+        } else if !pod.injection.is_labelled() {
+            return injected;
+        }
+        match &self.facts.coverage {
+            Lookup::Found(coverage) => injected.errors.extend(coverage.error()),
+            Lookup::NotInInput => {}
+            unread => {
+                let object = format!("MutatingWebhookConfiguration \"{}\"", names::WEBHOOK_CONFIGURATION);
+                injected.unread.push(Self::unread(&object, unread));
+            }
+        }
+        let kind = reference.kind.map_or("", WorkloadKind::as_str);
+        let plan =
+            injection::plan(pod, Some(Owner::new(kind, reference.name.unwrap_or_default())), &self.contracts);
+        if !plan.variables.is_empty() {
+            plan.apply(injected.pod.to_mut());
+        }
+        for error in plan.errors {
+            if let Error::UnknownContract(name) = &error
+                && Some(name.as_str()) != self.contract.name
+                && let lookup = self.facts.contracts.get(name).unwrap_or(&Lookup::NotInInput)
+                && !matches!(lookup, Lookup::Absent)
+            {
+                injected
+                    .unread
+                    .push(Self::unread(&format!("SecretContract {}", quote_bounded(name)), lookup));
+            } else if !injected.errors.contains(&error) {
+                injected.errors.push(error);
+            }
+        }
+        injected
+    }
+
+    fn unread<T>(object: &str, lookup: &Lookup<T>) -> Verdict {
+        let verdict = Verdict::unread(object, lookup);
+        // The usual remedy names the role for Secrets and workloads.
+        if matches!(lookup, Lookup::Forbidden) {
+            return verdict.advising("an administrator can apply manifests/rbac again");
+        }
+        verdict
+    }
+}
+
+/// Adds the injected variables to the pod templates in `facts`, for code that asks which containers use the Secret.
+pub fn apply_injection(contract: &EffectiveContract<'_>, facts: &mut ContractFacts) {
+    let injector = Injector::new(contract, &facts.injection);
+    for (reference, workload) in contract.workloads.iter().zip(&mut facts.workloads) {
+        if let Lookup::Found(workload) = workload
+            && let Cow::Owned(pod) = injector.inject(reference, &workload.pod).pod
+        {
+            workload.pod = pod;
+        }
+    }
+}

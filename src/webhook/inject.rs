@@ -1,0 +1,137 @@
+//! From the review of a new Pod to a JSON patch with its variables, or to a refusal.
+
+use json_patch::jsonptr::PointerBuf;
+use json_patch::{AddOperation, Patch, PatchOperation};
+use serde_json::{Value, json};
+
+use super::admit::Decision;
+use super::review::{Operation, Review};
+use crate::api::raw;
+use crate::cluster::view::View;
+use crate::rules::Installation;
+use crate::rules::facts::WorkloadFacts;
+use crate::rules::id::RuleId;
+use crate::rules::injection::{self, Error, Owner, Plan, Variable};
+use crate::rules::protection::Refusal;
+use crate::rules::text::counted;
+
+/// How many errors a refusal lists before it counts the rest. An Event holds about that many.
+const LISTED: usize = 4;
+
+/// Decides on the creation of a Pod. Everything else passes unchanged, and so does a Pod without the label.
+pub fn inject(review: &Review, _: &Installation, view: &View) -> Decision {
+    let is_new_pod =
+        review.is_of_pod() && review.operation == Operation::Create && review.sub_resource.is_empty();
+    let Some(pod) = review.object.as_ref().filter(|_| is_new_pod) else { return Decision::default() };
+    let facts = WorkloadFacts::of_object(pod).pod;
+    if !facts.injection.is_labelled() {
+        return Decision::default();
+    }
+    let decision = view.contracts().in_namespace(&review.namespace, |contracts| {
+        let plan = injection::plan(&facts, Owner::of_pod(pod), contracts);
+        if plan.errors.is_empty() {
+            return Decision { patch: patch(pod, &plan), ..Decision::default() };
+        }
+        let misses_contract = plan.errors.iter().any(|error| matches!(error, Error::UnknownContract(_)));
+        Decision { misses_contract, ..refuse(describe(&plan.errors)) }
+    });
+    decision.unwrap_or_else(|| Decision {
+        misses_contract: true,
+        ..refuse(
+            "covenant-webhook has not listed the SecretContracts yet; if this stays, see its log".to_owned(),
+        )
+    })
+}
+
+fn refuse(message: String) -> Decision {
+    let rule = RuleId::PodInjection;
+    Decision {
+        refusal: Some(Refusal { rule, message }),
+        rule_ids: rule.as_str().to_owned(),
+        ..Decision::default()
+    }
+}
+
+fn describe(errors: &[Error]) -> String {
+    let sentences = errors.iter().take(LISTED).map(|error| format!("The Pod {error}; {}.", error.remedy()));
+    let rest =
+        (errors.len() > LISTED).then(|| format!("And {}.", counted(errors.len() - LISTED, "more error")));
+    sentences.chain(rest).collect::<Vec<_>>().join(" ")
+}
+
+/// Only adds: a patch that replaced `env` would repeat its literal values, and API servers write patches to the audit log.
+fn patch(pod: &Value, plan: &Plan<'_>) -> Patch {
+    let mut operations = Vec::new();
+    let mut add = |path, value| operations.push(PatchOperation::Add(AddOperation { path, value }));
+    for list in ["initContainers", "containers"] {
+        for container in raw::items(raw::object(Some(pod), "spec"), list) {
+            let name = raw::text(Some(container.value), "name").unwrap_or_default();
+            let Some(variables) = plan.variables.get(name) else { continue };
+            let env = PointerBuf::from_tokens(["spec", list, &container.index.to_string(), "env"]);
+            if raw::field(Some(container.value), "env").is_none() {
+                add(env.clone(), json!([]));
+            }
+            for (index, variable) in variables.iter().enumerate() {
+                add(env.with_trailing_token(index), entry(variable));
+            }
+        }
+    }
+    Patch(operations)
+}
+
+fn entry(Variable { name, secret, key, optional }: &Variable) -> Value {
+    let reference = if *optional {
+        json!({"name": secret, "key": key, "optional": true})
+    } else {
+        json!({"name": secret, "key": key})
+    };
+    // `json!` would copy the reference.
+    let source = Value::from_iter([("secretKeyRef", reference)]);
+    Value::from_iter([("name", Value::from(name.as_str())), ("valueFrom", source)])
+}
+
+#[cfg(test)]
+mod tests {
+    use kube::runtime::watcher::Event;
+
+    use super::*;
+
+    fn review(operation: &str, label: &str) -> Review {
+        let pod = json!({"kind": "Pod",
+            "metadata": {
+                "labels": {"secrets.codepop.tech/inject": label},
+                "annotations": {"secrets.codepop.tech/contracts": "db"},
+                "ownerReferences": [{"kind": "Job", "name": "migrate", "controller": true}]},
+            "spec": {"containers": [{"name": "app", "env": [{"name": "OWN", "value": "CANARY"}]}]}});
+        let review = json!({"uid": "u", "operation": operation, "namespace": "shop", "kind": {"kind": "Pod"}, "object": pod});
+        serde_json::from_value(review).unwrap()
+    }
+
+    #[test]
+    fn before_the_contracts_are_listed_only_new_labelled_pods_are_refused() {
+        let decide =
+            |operation, label| inject(&review(operation, label), &Installation::default(), &View::default());
+        let refused = decide("CREATE", "true");
+        assert!(!refused.is_allowed() && refused.misses_another_object());
+        for passed in [decide("UPDATE", "true"), decide("CREATE", "false")] {
+            assert!(passed.is_allowed() && passed.patch.is_empty());
+        }
+    }
+
+    #[tokio::test]
+    async fn the_patch_has_references_and_no_literal_of_the_pod() {
+        let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": {"namespace": "shop", "name": "db"},
+            "spec": {"secretRef": {"name": "db"}, "injection": {"mode": "EnvVars"}, "requiredKeys": [{"name": "URL"}],
+                "workloadRefs": [{"apiVersion": "batch/v1", "kind": "Job", "name": "migrate", "containers": ["app"]}]}});
+        let (view, installation) = (View::default(), Installation::default());
+        view.contracts()
+            .follow(futures::stream::iter([Event::InitApply(contract), Event::InitDone]), &installation)
+            .await;
+        let value = json!({"name": "URL", "valueFrom": {"secretKeyRef": {"name": "db", "key": "URL"}}});
+        assert_eq!(
+            json!(inject(&review("CREATE", "true"), &installation, &view).patch),
+            json!([{"op": "add", "path": "/spec/containers/0/env/0", "value": value}])
+        );
+    }
+}

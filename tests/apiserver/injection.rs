@@ -1,0 +1,264 @@
+//! Injection on a real API server, with the webhook and the controller under their service accounts. The certificate is an
+//! external one here; the demo and `tests/node` show the self-managed one.
+
+use std::process::Command;
+use std::sync::OnceLock;
+
+use serde_json::{Value, json};
+
+use crate::installation::Installation;
+use crate::support::{COVENANT, Finished as _, eventually, eventually_or, program};
+
+const LABEL: &str = "secrets.codepop.tech/inject";
+const ANNOTATION: &str = "secrets.codepop.tech/contracts";
+
+/// Covenant without the component for injection.
+fn start() -> Installation {
+    let covenant = Installation::new();
+    let kubeconfig =
+        covenant.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller").unwrap();
+    let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"));
+    controller
+        .arg("--kubeconfig")
+        .arg(kubeconfig)
+        .args(["--metrics-listen=127.0.0.1:0", "--leader-elect=false"]);
+    covenant.plane.processes().start("controller", controller).unwrap();
+    covenant
+}
+
+fn component(covenant: &Installation, verb: &str) {
+    covenant
+        .kubectl(&[verb, "-k", covenant.plane.folder().join("manifests/injection").to_str().unwrap()])
+        .success();
+}
+
+fn install_component(covenant: &Installation) {
+    component(covenant, "apply");
+    eventually("Pods are sent to the webhook", || {
+        create(covenant, &pod("default", "")).err().filter(|refusal| refusal.contains("denied the request"))
+    });
+}
+
+fn shared() -> &'static Installation {
+    static SHARED: OnceLock<Installation> = OnceLock::new();
+    SHARED.get_or_init(|| {
+        let covenant = start();
+        install_component(&covenant);
+        covenant
+    })
+}
+
+/// A namespace in which Pods can be created.
+fn namespace(covenant: &Installation, name: &str) -> String {
+    covenant.namespace(name);
+    covenant.apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"namespace": name, "name": "default"}}));
+    covenant
+        .apply(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": name, "name": "db"},
+        "stringData": {"uri": "CANARY"}}));
+    name.to_owned()
+}
+
+fn contract(namespace: &str, name: &str, variable: &str, workload: &str, container: &str) -> Value {
+    json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"namespace": namespace, "name": name},
+        "spec": {"secretRef": {"name": "db"}, "injection": {"mode": "EnvVars"},
+            "requiredKeys": [{"name": "uri", "envName": variable}],
+            "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": workload, "containers": [container]}]}})
+}
+
+fn template(contracts: &str) -> Value {
+    json!({"metadata": {"labels": {"app": "api", LABEL: "true"}, "annotations": {ANNOTATION: contracts}},
+        "spec": {"containers": [
+            {"name": "proxy", "image": "example.com/proxy"},
+            {"name": "app", "image": "example.com/app", "env": [{"name": "OWN", "value": "$(URL)"}]}]}})
+}
+
+fn deployment(namespace: &str, name: &str, contracts: &str) -> Value {
+    json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"namespace": namespace, "name": name},
+        "spec": {"selector": {"matchLabels": {"app": "api"}}, "template": template(contracts)}})
+}
+
+/// A Pod as the Deployment `api` makes it.
+fn pod(namespace: &str, contracts: &str) -> Value {
+    let mut pod = template(contracts);
+    (pod["apiVersion"], pod["kind"]) = (json!("v1"), json!("Pod"));
+    let metadata = &mut pod["metadata"];
+    (metadata["namespace"], metadata["generateName"]) = (json!(namespace), json!("api-5d8f-"));
+    metadata["labels"]["pod-template-hash"] = json!("5d8f");
+    metadata["ownerReferences"] = json!([{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "api-5d8f", "uid": "u", "controller": true}]);
+    pod
+}
+
+/// The Pod as it would be stored, or the refusal.
+fn create(covenant: &Installation, pod: &Value) -> Result<Value, String> {
+    let output =
+        covenant.kubectl_with_input(&["create", "--dry-run=server", "-o=json", "-f=-"], &pod.to_string());
+    if output.is_success() { Ok(serde_json::from_str(&output.stdout).unwrap()) } else { Err(output.stderr) }
+}
+
+fn reference(variable: &str) -> Value {
+    json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": "db", "key": "uri"}}})
+}
+
+/// Waits until the output of `kubectl` has `expected`.
+#[track_caller]
+fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
+    let output = || covenant.kubectl(arguments).stdout;
+    eventually_or(expected, || output().contains(expected).then_some(()), || format!(": {}", output()));
+}
+
+#[track_caller]
+fn until_configured(covenant: &Installation, namespace: &str, contract: &str, expected: &str) {
+    let path = r#"-o=jsonpath={range .status.conditions[?(@.type=="WorkloadsConfigured")]}{.status} {.message}{end}"#;
+    until(covenant, &["get", "sctr", contract, "-n", namespace, path], expected);
+}
+
+fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
+    let mut command = Command::new(COVENANT);
+    command.args(arguments).arg("--server").arg("--kubeconfig").arg(covenant.plane.kubeconfig());
+    let run = program::run(command.env_remove("GITHUB_ACTIONS"), input);
+    (run.out + &run.err).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+#[ignore = "slow"]
+fn bad_input_is_refused_with_the_contract_and_what_to_change() {
+    let covenant = shared();
+    let namespace = &namespace(covenant, "bad-input");
+    let mut disabled = contract(namespace, "disabled", "URL", "api", "app");
+    disabled["spec"]["injection"]["mode"] = json!("Disabled");
+    covenant.apply(&disabled);
+    for (name, workload, container) in
+        [("typo", "api", "ap"), ("other", "web", "app"), ("twin", "api", "app"), ("db", "api", "app")]
+    {
+        covenant.apply(&contract(namespace, name, "URL", workload, container));
+    }
+    eventually("the webhook knows the contracts", || create(covenant, &pod(namespace, "db")).ok());
+    let changed = |pointer: &str, value: Value| {
+        let mut pod = pod(namespace, "db");
+        *pod.pointer_mut(pointer).unwrap() = value;
+        pod
+    };
+    let label = "/metadata/labels/secrets.codepop.tech~1inject";
+    for (pod, error, remedy) in [
+        (
+            changed("/metadata/annotations", json!(null)),
+            "does not name SecretContract \"db\"",
+            "add the name to that annotation",
+        ),
+        (pod(namespace, "absent"), "SecretContract \"absent\", which does not exist", "create the contract"),
+        (
+            pod(namespace, "disabled"),
+            "SecretContract \"disabled\", which",
+            "set its spec.injection.mode to EnvVars",
+        ),
+        (
+            pod(namespace, "typo"),
+            "no container \"ap\", which SecretContract \"typo\" lists",
+            "correct spec.workloadRefs[].containers",
+        ),
+        (
+            pod(namespace, "db,twin"),
+            "both SecretContract \"db\" and SecretContract \"twin\"",
+            "another envName",
+        ),
+        (pod(namespace, "other"), "\"other\", which does not list Deployment \"api\"", "add the workload"),
+        (
+            changed("/metadata/ownerReferences", json!(null)),
+            "has no owner, and SecretContract \"db\"",
+            "use secretKeyRef",
+        ),
+        (changed(label, json!("enabled")), "neither \"true\" nor \"false\"", "set that label to \"true\""),
+    ] {
+        let refusal = create(covenant, &pod).unwrap_err();
+        assert!(refusal.contains(error) && refusal.contains(remedy), "{error}: {refusal}");
+    }
+    let off = create(covenant, &changed(label, json!("false"))).unwrap();
+    assert_eq!(off["spec"]["containers"][1]["env"].as_array().unwrap().len(), 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_patch_adds_references_once_and_follows_the_contract() {
+    let covenant = shared();
+    let namespace = &namespace(covenant, "patch");
+    let mut db = contract(namespace, "db", "URL", "api", "app");
+    db["spec"]["requiredKeys"].as_array_mut().unwrap().push(json!({"name": "POOL", "required": false}));
+    let mut migration = contract(namespace, "migration", "URL", "api", "migrate");
+    migration["spec"]["workloadRefs"][0]["includeInitContainers"] = json!(true);
+    covenant.apply(&db);
+    covenant.apply(&migration);
+    let mut given = pod(namespace, "db, migration");
+    given["spec"]["initContainers"] = json!([{"name": "migrate", "image": "example.com/app"}]);
+    let stored = eventually("the Pod is admitted", || create(covenant, &given).ok());
+    let optional = json!({"name": "POOL", "valueFrom": {"secretKeyRef": {"name": "db", "key": "POOL", "optional": true}}});
+    assert_eq!(
+        stored["spec"]["containers"][1]["env"],
+        json!([reference("URL"), optional, {"name": "OWN", "value": "$(URL)"}])
+    );
+    assert_eq!(stored["spec"]["initContainers"][0]["env"], json!([reference("URL")]));
+    assert_eq!(stored["spec"]["containers"][0]["env"], Value::Null);
+    assert_eq!(create(covenant, &stored).unwrap()["spec"], stored["spec"]);
+
+    db["spec"]["injection"]["mode"] = json!("Disabled");
+    covenant.apply(&db);
+    eventually("the Pod is refused", || create(covenant, &given).err());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
+    let covenant = shared();
+    let namespace = &namespace(covenant, "order");
+    // Its ReplicaSet has only the start of this name.
+    let name = &"n".repeat(253);
+    covenant.apply(&deployment(namespace, name, "db,mail"));
+    until(
+        covenant,
+        &["get", "events", "-n", namespace, "--field-selector=reason=FailedCreate"],
+        "SecretContract \"db\"",
+    );
+    covenant.apply(&contract(namespace, "db", "URL", name, "app"));
+    until_configured(covenant, namespace, "db", "names SecretContract \"mail\", which does not exist");
+    assert_eq!(covenant.kubectl(&["get", "pods", "-n", namespace, "-o=name"]).success(), "");
+    covenant.apply(&contract(namespace, "mail", "MAIL", name, "app"));
+    until_configured(covenant, namespace, "db", "True");
+    until(covenant, &["get", "pods", "-n", namespace, "-o=jsonpath={..env[*].name}"], "URL MAIL OWN");
+
+    let scanned = cli(covenant, &["scan", "--all", "-n", namespace], "");
+    assert!(
+        scanned.contains("Deployment/") && !scanned.contains("Pod/") && scanned.contains("0 errors"),
+        "{scanned}"
+    );
+    let emptied = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": namespace, "name": "db"},
+        "stringData": {"other": "x"}});
+    let scanned = cli(covenant, &["scan", "-"], &emptied.to_string());
+    assert!(scanned.contains("takes the key \"uri\"") && scanned.contains("1 error"), "{scanned}");
+    let checked = cli(covenant, &["check", "-"], &contract(namespace, "db", "MAIL", name, "app").to_string());
+    assert!(checked.contains("from both SecretContract \"db\" and SecretContract \"mail\""), "{checked}");
+
+    covenant.kubectl(&["delete", "sctr", "mail", "-n", namespace]).success();
+    until_configured(covenant, namespace, "db", "False");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_cluster_or_namespace_without_injection_is_a_finding() {
+    let covenant = &start();
+    let namespace = &namespace(covenant, "shop");
+    covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
+    covenant.apply(&deployment(namespace, "api", "db"));
+    until_configured(covenant, namespace, "db", "apply manifests/injection");
+    assert!(cli(covenant, &["scan", "-n", namespace], "").contains("not installed in this cluster"));
+    install_component(covenant);
+    until_configured(covenant, namespace, "db", "True");
+
+    let path = "/webhooks/0/namespaceSelector/matchExpressions/0/values/-";
+    let exclude = json!([{"op": "add", "path": path, "value": namespace}]).to_string();
+    covenant
+        .kubectl(&["patch", "mutatingwebhookconfiguration/covenant", "--type=json", "-p", &exclude])
+        .success();
+    until_configured(covenant, namespace, "db", "leaves out");
+    component(covenant, "delete");
+    until_configured(covenant, namespace, "db", "not installed in this cluster");
+}

@@ -1,0 +1,107 @@
+//! `covenant check` and `covenant scan` count the variables that are injected.
+
+use std::path::Path;
+
+use crate::check::harness::run;
+
+const PAYMENTS: &str = include_str!("../../src/cli/demo/payments.yaml");
+
+/// The Secret, the contract and the Deployment.
+fn parts() -> [&'static str; 3] {
+    PAYMENTS.split("---\n").collect::<Vec<_>>().try_into().unwrap()
+}
+
+/// The output in one line.
+fn covenant(arguments: &[&str], documents: &[&str]) -> String {
+    let run = run(&[arguments, &["-"]].concat(), Path::new("."), &documents.join("---\n"));
+    assert!(run.code < 2 && !run.out.contains("an-example-token"), "{}{}", run.out, run.err);
+    run.out.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn both_say(documents: &[&str], expected: &str) {
+    for command in ["check", "scan"] {
+        let out = covenant(&[command], documents);
+        assert!(out.contains(expected), "{command}: {out}");
+    }
+}
+
+#[track_caller]
+fn both_find_nothing(documents: &[&str]) {
+    for command in ["check", "scan"] {
+        let out = covenant(&[command], documents);
+        assert!(!out.contains("error:") && !out.contains("warning:"), "{command}: {out}");
+    }
+}
+
+#[test]
+fn injected_variables_are_checked_wherever_the_contract_is_in_the_input() {
+    let [secret, contract, deployment] = parts();
+    let mount = "{name: api, volumeMounts: [{name: data, mountPath: /data, subPathExpr: $(PAYMENTS_TOKEN)}],";
+    let mounting = deployment.replace("{name: api,", mount) + "      volumes: [{name: data, emptyDir: {}}]\n";
+    both_find_nothing(&[&mounting, contract, secret]);
+    assert!(covenant(&["scan"], &[deployment, contract, secret]).contains("1 Pod template, 1 Secret in use"));
+    let renamed = secret.replace("token:", "other:");
+    for documents in [[&renamed, contract, deployment], [deployment, contract, &renamed]] {
+        let out = covenant(&["scan"], &documents);
+        assert!(
+            out.contains("Deployment \"payments\" takes the key \"token\"") && out.contains("1 error"),
+            "{out}"
+        );
+    }
+}
+
+#[test]
+fn pods_that_would_be_refused_or_get_nothing_are_found() {
+    for (from, to, expected) in [
+        (", secrets.codepop.tech/inject: \"true\"", "", "so its Pods run without the variables"),
+        ("inject: \"true\"", "inject: true", "set that label to \"true\", in quotes"),
+        (
+            "secrets.codepop.tech/contracts",
+            "secrets.codepop.tech/contract",
+            "does not name SecretContract \"payments\"",
+        ),
+        (
+            "containers: [api]",
+            "containers: [app]",
+            "has no container \"app\", which SecretContract \"payments\" lists",
+        ),
+        ("metadata: {name: payments}", "metadata: {name: payments, namespace: kube-system}", "leaves out"),
+    ] {
+        both_say(&[&PAYMENTS.replace(from, to)], expected);
+    }
+    let [secret, contract, deployment] = parts();
+    let second = contract.replace("metadata: {name: payments}", "metadata: {name: second}");
+    let both = deployment.replace("contracts: payments", "contracts: 'payments,second'");
+    both_say(
+        &[secret, contract, &second, &both],
+        "from both SecretContract \"payments\" and SecretContract \"second\"",
+    );
+}
+
+#[test]
+fn a_contract_that_is_not_in_the_input_is_no_error_unless_the_input_is_complete() {
+    let input = PAYMENTS.replace("contracts: payments", "contracts: 'payments,mail'");
+    both_find_nothing(&[&input]);
+    assert!(
+        covenant(&["check", "-o", "json"], &[&input])
+            .contains(r#"SecretContract \"mail\" is not part of the input"#)
+    );
+    assert!(covenant(&["scan"], &[&input]).contains("SecretContract \"mail\", which is not known"));
+    assert!(covenant(&["scan", "--complete"], &[&input]).contains("so its Pods are refused"));
+}
+
+#[test]
+fn a_contract_without_injection_counts_the_variables_of_another() {
+    let [_, contract, _] = parts();
+    let observer = contract
+        .replace("metadata: {name: payments}", "metadata: {name: observer}")
+        .replace("EnvVars", "Disabled");
+    both_find_nothing(&[PAYMENTS, &observer]);
+}
+
+#[test]
+fn a_variable_that_the_container_sets_itself_is_reported() {
+    let input = PAYMENTS.replace("{name: api,", "{name: api, env: [{name: PAYMENTS_TOKEN, value: none}],");
+    assert!(covenant(&["check"], &[&input]).contains("which wins over injection"));
+}

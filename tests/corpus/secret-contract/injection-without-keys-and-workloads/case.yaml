@@ -1,0 +1,17 @@
+# Injection that has nothing to inject, or nowhere, is a mistake.
+object:
+  apiVersion: secrets.codepop.tech/v1alpha1
+  kind: SecretContract
+  metadata: {name: web}
+  spec:
+    secretRef: {name: web}
+    injection: {mode: EnvVars}
+expect:
+  faults:
+  - rule: contract/injection
+    field: spec.requiredKeys
+    message: 'Required value: injection.mode EnvVars needs the keys to inject'
+  - rule: contract/injection
+    field: spec.workloadRefs
+    message: 'Required value: injection.mode EnvVars needs the workloads to inject into'
+  conditions: InvalidSpec
