@@ -1,8 +1,7 @@
 # The ClusterSecretStore covenant can read every team's password. So only holders of the virtual verb `deliver` on it may
 # name it in an ExternalSecret. The controller holds that verb, and in turn may write no other ExternalSecret.
 #
-# Before it writes one, the controller tries a forbidden one in a dry run. If this policy does not refuse that, it delivers
-# nothing.
+# Before it writes one, the controller tries a forbidden one in a dry run. If that is accepted, it delivers nothing.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

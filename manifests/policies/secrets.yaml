@@ -3,8 +3,8 @@
 # the namespace covenant-credentials, the key of the fingerprints, and the webhook's certificate with its authority. It is
 # about the controller's service account alone, in whichever namespace Covenant is installed.
 #
-# At its start the controller tries to create another namespace, in a dry run. If that is not refused by this policy, it
-# delivers nothing.
+# Before its first delivery the controller tries to create another namespace, in a dry run. If that is accepted, it delivers
+# nothing.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,11 +1,12 @@
 //! `covenant-secrets`: the controller may write Secrets everywhere and yet only its own.
 
-use covenant::controller::database::delivery::check_guard;
+use covenant::controller::database::delivery::{DeliveryError, check_guard};
 use serde_json::{Value, json};
 
 use super::{SECRET, Team, credential};
+use crate::fault::Fault;
 use crate::shipped::User;
-use crate::support::{Finished as _, kubectl, kubectl_with_input};
+use crate::support::{Finished as _, eventually, kubectl, kubectl_with_input};
 
 const CONTROLLER: &str = "system:serviceaccount:covenant-system:covenant-controller";
 
@@ -79,4 +80,51 @@ fn a_controller_that_nothing_holds_finds_that_out() {
     let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(fault.to_string().contains("covenant-secrets is not in force"), "{fault}");
     assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
+}
+
+/// The API server names only one of the policies that refuse a request. For this account it is always the other one.
+#[test]
+#[ignore = "slow"]
+fn another_policy_on_namespaces_does_not_stop_delivery() {
+    let team = Team::new("neighbour");
+    let client = team.account("neighbour");
+    let account = format!("system:serviceaccount:{}:neighbour", team.namespace);
+    let user = User::new(&account).with_cluster_role("covenant-controller");
+    let object = |kind: &str, spec: Value| {
+        json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind,
+            "metadata": {"name": "namespaces-need-owner"}, "spec": spec})
+    };
+    let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["namespaces"]});
+    let policy = json!({
+        "matchConstraints": {"resourceRules": [rule]},
+        "matchConditions": [{"name": "this-test", "expression": format!("request.userInfo.username == '{account}'")}],
+        "validations": [{"expression": "object.metadata.?labels.?owner.hasValue()"}],
+    });
+    let binding = json!({"policyName": "namespaces-need-owner", "validationActions": ["Deny"]});
+    let items =
+        [object("ValidatingAdmissionPolicy", policy), object("ValidatingAdmissionPolicyBinding", binding)];
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
+    kubectl_with_input(&["create", "-f", "-"], &list).success();
+    eventually("the other policy is in force", || {
+        let output = user.kubectl(&["create", "namespace", "unowned", "--dry-run=server"], "");
+        output.stderr.contains("namespaces-need-owner").then_some(())
+    });
+    assert_eq!(team.runtime.block_on(check_guard(&client)), Ok(()));
+    kubectl_with_input(&["delete", "-f", "-"], &list).success();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_webhook_on_namespaces_does_not_stop_delivery_and_an_outage_is_retried() {
+    let team = Team::new("webhook");
+    let check = |code, message: &str| {
+        team.rig.on(1, Fault::Say(code, message.to_owned()), |write| write.target.contains("dryRun"));
+        team.runtime.block_on(check_guard(&team.client))
+    };
+    assert_eq!(check(400, r#"admission webhook "labels.example.com" denied the request: no owner"#), Ok(()));
+    assert_eq!(
+        check(500, r#"Internal error occurred: failed calling webhook "labels.example.com": EOF"#),
+        Ok(())
+    );
+    assert!(matches!(check(500, "etcdserver: leader changed"), Err(DeliveryError::Unavailable(_))));
 }

@@ -1,7 +1,7 @@
-//! Whether the API server holds this controller to the Secrets that are its own.
+//! Checks that an admission policy restricts what the controller may write.
 //!
-//! The role that lets it deliver a Secret would let it write every Secret; the admission policy `covenant-secrets` takes the
-//! rest away. Nothing is delivered where that policy is not in force.
+//! The role that lets the controller deliver a Secret would let it write every Secret. The policy `covenant-secrets` limits it to
+//! its own, so nothing is delivered if that policy is found to be missing.
 
 use kube::Client;
 use serde_json::{Value, json};
@@ -10,15 +10,21 @@ use super::DeliveryError;
 use crate::cluster::objects;
 use crate::controller::database::credentials::secrets::is_passing;
 
-/// Fails unless that policy is in force. It forbids a namespace of another name than that of the credentials, which can be tried in
-/// every cluster: it needs no namespace that exists and no permission beyond those that the controller has.
+/// How the API server names an admission policy or webhook that has refused a request or could not be called.
+const ADMISSION: [&str; 3] = ["' with binding '", "admission webhook \"", "failed calling webhook \""];
+
+/// Fails if `covenant-secrets` is missing. That policy also forbids creating namespaces, which can be tried in every cluster and
+/// needs no further permission.
 pub async fn check_guard(client: &Client) -> Result<(), DeliveryError> {
     let namespace =
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"generateName": "covenant-forbidden-"}});
     check_policy(client, "covenant-secrets", "manifests/policies", "/api/v1/namespaces", &namespace).await
 }
 
-/// Fails unless the admission policy refuses a dry run that creates `forbidden` below `path`. A policy names itself in each refusal.
+/// Fails if a dry run that creates `forbidden` below `path` is accepted, or does not reach admission.
+///
+/// The API server reports only one refusal, and which one can change at any time. So a refusal by another policy or webhook
+/// does not show that `policy` is missing.
 pub(super) async fn check_policy(
     client: &Client,
     policy: &str,
@@ -32,6 +38,13 @@ pub(super) async fn check_policy(
         )));
     };
     if refusal.code() == Some(403) && refusal.message.contains(policy) {
+        return Ok(());
+    }
+    if ADMISSION.iter().any(|words| refusal.message.contains(words)) {
+        tracing::warn!(
+            error = refusal.message,
+            "cannot verify the admission policy {policy}: another policy or webhook refused the dry run first"
+        );
         return Ok(());
     }
     let text =
