@@ -3,6 +3,7 @@
 #
 # Do not sync PostgreSQLTenants with Force: Argo CD would delete a Tenant whose edit is refused, and with reclaimPolicy Delete that
 # drops its database. Annotate other objects with `argocd.argoproj.io/sync-options: Force=true,Replace=true` instead.
+# No annotation exempts a Tenant from a forced sync; only reclaimPolicy Retain keeps its data then.
 # To keep a Tenant that is removed from Git, annotate it with `argocd.argoproj.io/sync-options: Prune=false,Delete=false`.
 apiVersion: v1
 kind: ConfigMap

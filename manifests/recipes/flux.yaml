@@ -4,6 +4,7 @@
 #
 # Do not set `force: true` here if the path has PostgreSQLTenants: Flux would delete a Tenant whose edit is refused, and with
 # reclaimPolicy Delete that drops its database. Annotate other objects with `kustomize.toolkit.fluxcd.io/force: enabled` instead.
+# Under `force: true`, only `kustomize.toolkit.fluxcd.io/ssa: IfNotPresent` exempts a Tenant, and then Flux applies no edit of it.
 # To keep a Tenant that is removed from Git, annotate it with `kustomize.toolkit.fluxcd.io/prune: disabled`.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
