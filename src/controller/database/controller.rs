@@ -17,7 +17,7 @@ use super::backend::Backend;
 use super::binding::{Object, ObjectKey, Resource};
 use super::reconcile::KindReconciler;
 use super::store::{Affected, Store};
-use super::watches;
+use super::{uninstall, watches};
 use crate::api::{Kind, names};
 use crate::cluster::events::Events;
 use crate::controller::ObjectName;
@@ -81,6 +81,12 @@ impl DatabaseController {
         self.readiness.clone()
     }
 
+    /// Whether this controller is responsible for an object. Only Tenants can be out of its scope.
+    pub(super) fn serves(&self, (resource, name): &ObjectKey) -> bool {
+        let covers = |scope: &Option<String>| scope.as_ref().is_none_or(|scope| *scope == name.namespace);
+        *resource != Resource::Tenant || self.scopes.iter().any(covers)
+    }
+
     /// Starts the controller. It runs until `stop`.
     pub fn start(self, tasks: &TaskTracker, stop: &CancellationToken) {
         let resources = [Resource::Instance, Resource::Database, Resource::Tenant];
@@ -108,7 +114,12 @@ impl DatabaseController {
         let stop = stop.clone();
         tasks.spawn(async move {
             let objects = async {
-                if crds::are_served(&shared.controller.client, Kind::PostgreSQLTenant, &checks, &stop).await {
+                let client = &shared.controller.client;
+                let are_served = tokio::select! {
+                    are_served = crds::are_served(client, Kind::PostgreSQLTenant, &checks, &stop) => are_served,
+                    () = uninstall::finalize_deleted_objects(&shared) => false,
+                };
+                if are_served {
                     let kinds = resources.into_iter().zip(checks);
                     join_all(kinds.map(|(resource, check)| watches::objects(&shared, resource, check))).await;
                 }

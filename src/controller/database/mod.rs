@@ -25,6 +25,8 @@ mod reconcile;
 #[cfg(feature = "controller")]
 mod store;
 #[cfg(feature = "controller")]
+mod uninstall;
+#[cfg(feature = "controller")]
 mod watches;
 
 #[cfg(feature = "controller")]

@@ -41,13 +41,12 @@ impl Reconciler for KindReconciler {
     const CONCURRENCY: usize = usize::MAX;
 
     async fn reconcile(&self, name: &ObjectName) -> Result<Next, RequestError> {
-        let covers = |scope: &Option<String>| scope.as_ref().is_none_or(|scope| *scope == name.namespace);
-        let is_served = self.resource != Resource::Tenant || self.shared.controller.scopes.iter().any(covers);
+        let key = (self.resource, name.clone());
         // Every object is enqueued once the store has synced.
-        if !is_served || !self.shared.store.lock().has_synced() {
+        if !self.shared.controller.serves(&key) || !self.shared.store.lock().has_synced() {
             return Ok(Next::Change);
         }
-        Reconcile::new(&self.shared, self.kind, (self.resource, name.clone())).run().await
+        Reconcile::new(&self.shared, self.kind, key).run().await
     }
 
     fn retry_after(&self, name: &ObjectName) -> Option<Duration> {

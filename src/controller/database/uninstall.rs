@@ -1,0 +1,74 @@
+//! Lets deletions end in a controller that starts while one of the three CRDs is gone.
+//!
+//! The reconcilers wait for all three CRDs. Without this, the finalizers on the remaining objects would block their deletion, and
+//! that of their namespaces and CRDs. Nothing is dropped here: deleting a CRD is never a request to drop data.
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::api::Api;
+use super::binding::{Crds, Metadata, Resource};
+use super::controller::Shared;
+use crate::api::names;
+use crate::cluster::objects;
+use crate::cluster::request::RequestError;
+use crate::rules::facts::ReadFailure;
+
+/// The pause before each check.
+const PAUSE: Duration = Duration::from_secs(2);
+
+const FINALIZERS: [(Resource, &str); 3] = [
+    (Resource::Tenant, names::TENANT_FINALIZER),
+    (Resource::Database, names::DATABASE_FINALIZER),
+    (Resource::Instance, names::INSTANCE_FINALIZER),
+];
+
+/// Removes Covenant's finalizers from deleted objects whenever a CRD is gone or being deleted. Never returns.
+pub(super) async fn finalize_deleted_objects(shared: &Shared) {
+    loop {
+        tokio::time::sleep(PAUSE).await;
+        if !matches!(Api::new(shared).read_crds().await, Ok(Crds::Deleted)) {
+            continue;
+        }
+        for (resource, finalizer) in FINALIZERS {
+            if let Err(error) = finalize(shared, resource, finalizer).await {
+                tracing::warn!(%error, "cannot remove the finalizer {finalizer}");
+            }
+        }
+    }
+}
+
+async fn finalize(shared: &Shared, resource: Resource, finalizer: &str) -> Result<(), RequestError> {
+    let (controller, Some(kind)) = (&shared.controller, resource.kind()) else { return Ok(()) };
+    let objects = match objects::list(&controller.client, &objects::collection(kind, None), &[]).await {
+        Err(ReadFailure::Status(404)) => return Ok(()),
+        list => list.map_err(|failure| {
+            RequestError::new(failure, format!("cannot list {}: {failure}", kind.plural()))
+        })?,
+    };
+    // One object that cannot be written must not hold up the others.
+    let mut result = Ok(());
+    for mut object in objects {
+        let Some(metadata) = Metadata::of_object(resource, &object) else { continue };
+        let Metadata { namespace, name, .. } = &metadata;
+        if !metadata.is_deleting || !metadata.has_finalizer(finalizer) || !controller.serves(&metadata.key())
+        {
+            continue;
+        }
+        if let Some(Value::Array(finalizers)) = object.pointer_mut("/metadata/finalizers") {
+            finalizers.retain(|present| present != finalizer);
+        }
+        let path = objects::collection(kind, kind.namespaced().then_some(namespace.as_str()));
+        match objects::replace(&controller.client, &path, name, None, &object, false).await {
+            Ok(_) => tracing::info!(
+                kind = kind.as_str(),
+                namespace,
+                name,
+                "finalizer removed because a CRD was deleted; the data is kept"
+            ),
+            Err(error) => result = Err(error),
+        }
+    }
+    result
+}
