@@ -156,36 +156,40 @@ fn each_invariant_is_seen_to_be_broken() {
     let bound = || Story::begin().binds("t").records().completes();
     let managed =
         json!({"metadata": {"managedFields": [{"manager": "kubectl-edit", "subresource": "status"}]}});
-    bound().database(managed, false).breaks(&["N10"]);
-    bound().database(json!({"spec": {"tenantRef": reference("u")}}), false).breaks(&["N1"]);
+    bound().database(managed, false).breaks(&["one status writer"]);
+    bound().database(json!({"spec": {"tenantRef": reference("u")}}), false).breaks(&["whole reference"]);
     let second = |story: Story| {
         story.then(TENANT, "u", json!({"metadata": {"finalizers": [names::TENANT_FINALIZER]}}), false)
     };
     let complete = json!({"status": {"databaseRef": {"name": "d", "uid": "d"}}});
-    second(bound()).then(TENANT, "u", complete.clone(), true).breaks(&["N2", "N4", "N9"]);
-    second(Story::begin()).then(TENANT, "u", complete.clone(), true).breaks(&["N4"]);
-    second(bound()).then(TENANT, "u", complete.clone(), false).breaks(&["N2"]);
+    second(bound()).then(TENANT, "u", complete.clone(), true).breaks(&[
+        "mutual binding",
+        "one tenant",
+        "verified and free",
+    ]);
+    second(Story::begin()).then(TENANT, "u", complete.clone(), true).breaks(&["mutual binding"]);
+    second(bound()).then(TENANT, "u", complete.clone(), false).breaks(&["one tenant"]);
     second(bound()).then(TENANT, "u", complete, false).forging().breaks(&[]);
     let emptied = json!({"status": {"databaseRef": null, "phase": "Pending"}});
-    bound().tenant(emptied.clone(), true).forging().breaks(&["N3"]);
-    bound().tenant(emptied.clone(), false).breaks(&["N3"]);
+    bound().tenant(emptied.clone(), true).forging().breaks(&["fixed record"]);
+    bound().tenant(emptied.clone(), false).breaks(&["fixed record"]);
     bound().tenant(emptied, false).forging().breaks(&[]);
-    bound().releases("Retain").breaks(&["N6"]);
-    bound().tenant(json!({"status": {"phase": "Lost"}}), true).breaks(&["N6"]);
-    bound().goes().ends().breaks(&["N9"]);
-    bound().available().breaks(&["N9"]);
+    bound().releases("Retain").breaks(&["really gone"]);
+    bound().tenant(json!({"status": {"phase": "Lost"}}), true).breaks(&["really gone"]);
+    bound().goes().ends().breaks(&["verified and free"]);
+    bound().available().breaks(&["verified and free"]);
     Story::begin()
         .goes()
         .database(json!({"spec": {"tenantRef": reference("t")}}), false)
         .completes()
-        .breaks(&["N4"]);
+        .breaks(&["mutual binding"]);
     let mut unverified = Story::begin();
     unverified.verified.clear();
-    unverified.breaks(&["N9"]);
+    unverified.breaks(&["verified and free"]);
     let mut outside = Story::begin();
     let target = "/api/v1/namespaces/team/secrets".to_owned();
     outside.requests.push(Write { method: "POST".into(), target, body: json!({}) });
-    outside.breaks(&["N4, N5"]);
+    outside.breaks(&["own objects"]);
 }
 
 #[test]
@@ -194,7 +198,7 @@ fn a_database_is_dropped_only_with_policy_delete() {
     let kept = || Story::begin().binds("t").records().completes().goes();
     kept().releases("Delete").ends().database(go.clone(), true).breaks(&[]);
     kept().releases("Retain").ends().database(go.clone(), false).breaks(&[]);
-    kept().releases("Retain").ends().database(go.clone(), true).breaks(&["N5"]);
+    kept().releases("Retain").ends().database(go.clone(), true).breaks(&["authorized deletion"]);
     let used = json!({"status": {"attempt": {"startedAt": "then"}}});
     let off = json!({"metadata": {"finalizers": null}});
     kept()
@@ -203,7 +207,7 @@ fn a_database_is_dropped_only_with_policy_delete() {
         .database(used, false)
         .database(go, true)
         .database(off, true)
-        .breaks(&["N5"]);
+        .breaks(&["authorized deletion"]);
 }
 
 #[test]
@@ -211,10 +215,10 @@ fn what_two_records_lost_is_still_owed() {
     let taken_off = json!({"spec": {"tenantRef": null}});
     // RecordBinding was never done.
     let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).goes();
-    lost().ends().breaks(&["N9"]);
+    lost().ends().breaks(&["verified and free"]);
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
-    lost().database(left.clone(), true).ends().available().breaks(&["N9"]);
+    lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
     // It was emptied while the Tenant was still there; after it, nobody could know.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
@@ -222,7 +226,7 @@ fn what_two_records_lost_is_still_owed() {
         .database(taken_off.clone(), false)
         .goes()
         .ends()
-        .breaks(&["N9"]);
+        .breaks(&["verified and free"]);
     empty(lost().database(left, true).ends()).available().breaks(&[]);
     // Nor where the Tenant was forced to go.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);

@@ -1,12 +1,19 @@
-//! What must be true of all stored versions together, judged one after the other in their order.
+//! The invariants of the binding protocol, checked on all stored versions in their order. Objects are compared by UID.
 //!
-//! N1: a Database's tenantRef changes only between nothing and a whole one. N2: no Database is on record at two Tenants. N3: a
-//! Tenant's databaseRef never changes once it is set. N1 is asked of everybody, N2 and N3 too until the test itself forges or
-//! empties records; all else is asked of the controllers' own writes. N4: a binding is completed only where the Database carried the Tenant,
-//! and nothing is written outside. N5: nothing is dropped without leave. N6: only what is gone is taken for gone. N9: a
-//! Database is free only where this process has verified it, nobody is on record, and nobody was bound to it without a
-//! release since, even where the records were lost. N10: nobody but the controllers has written a status. N7 is that all of this goes by UID; N8 is that [`Lab::check`] waits
-//! until nothing is written any more.
+//! | Name | What holds |
+//! |---|---|
+//! | whole reference | A Database's `tenantRef` changes only between absent and complete. |
+//! | one tenant | No two Tenants record the same Database. |
+//! | fixed record | A Tenant's `databaseRef` does not change once it is set. |
+//! | mutual binding | A binding is completed only if the Database has named the Tenant. |
+//! | authorized deletion | Nothing is deleted unless the reclaim policy allows it. |
+//! | really gone | Only an object that is gone is treated as gone. |
+//! | verified and free | A Database is Available only if this process has verified it and its last binding was released. |
+//! | one status writer | Only the controllers write a status. |
+//! | own objects | The controllers write only Covenant's objects, claims and Events. |
+//!
+//! The first applies to all writers, and so do the next two until a test forges or empties records. The others apply to the
+//! controllers' writes. [`Lab::check`] also waits until the writes have come to an end.
 //!
 //! [`Lab::check`]: super::lab::Lab::check
 
@@ -37,7 +44,7 @@ pub fn broken(
     judge.broken
 }
 
-/// N4, N5: the controllers of the protocol write to nothing but our objects, the claims and Events, and remove what was delivered.
+/// The controllers of the protocol write to nothing but our objects, the claims and Events, and remove what was delivered.
 pub fn outside(requests: &[Write]) -> Vec<String> {
     let is_ours = |request: &&Write| match request.resource().as_slice() {
         ["postgresqltenants" | "postgresqldatabases" | "postgresqlinstances" | "events", ..] => true,
@@ -45,10 +52,10 @@ pub fn outside(requests: &[Write]) -> Vec<String> {
         _ => point(request) == "RemoveDelivery",
     };
     let strange = requests.iter().filter(|request| !is_ours(request));
-    strange.map(|request| format!("N4, N5: {request} is outside")).collect()
+    strange.map(|request| format!("own objects: {request} is outside")).collect()
 }
 
-/// N10: one component writes the status. To be asked where no test has written one itself.
+/// One component writes the status. To be asked where no test has written one itself.
 pub fn written_by_others(versions: &[Version]) -> Vec<String> {
     let is_strange =
         |entry: &&Value| entry["subresource"] == "status" && entry["manager"] != names::CONTROLLER;
@@ -56,7 +63,7 @@ pub fn written_by_others(versions: &[Version]) -> Vec<String> {
         let fields = version.object["metadata"]["managedFields"].as_array();
         fields.into_iter().flatten().filter(is_strange).map(|entry| text(entry, "/manager"))
     });
-    managers.map(|manager| format!("N10: the status was written by {manager} too")).collect()
+    managers.map(|manager| format!("one status writer: the status was written by {manager} too")).collect()
 }
 
 /// How many of the versions the controllers have written.
@@ -178,11 +185,11 @@ impl<'a> Judge<'a> {
         let after = &version.object;
         let (was, is) = (&before["spec"]["tenantRef"], &after["spec"]["tenantRef"]);
         if !was.is_null() && !is.is_null() && was != is {
-            self.wrong(format!("N1: tenantRef went from {was} to {is}"));
+            self.wrong(format!("whole reference: tenantRef went from {was} to {is}"));
         }
         if !is.is_null() {
             if ["namespace", "name", "uid"].iter().any(|part| text(is, &format!("/{part}")).is_empty()) {
-                self.wrong(format!("N1: tenantRef is {is}"));
+                self.wrong(format!("whole reference: tenantRef is {is}"));
             }
             self.carried.insert((uid.to_owned(), text(is, "/uid").to_owned()));
         }
@@ -197,7 +204,7 @@ impl<'a> Judge<'a> {
         let released = text(after, "/status/release/tenantRef/uid");
         if !released.is_empty() && text(before, "/status/release/tenantRef/uid") != released {
             if self.now.get(released).is_some_and(|tenant| !is_deleting(tenant)) {
-                self.wrong(format!("N6: {uid} is released from {released}, which lives"));
+                self.wrong(format!("really gone: {uid} is released from {released}, which lives"));
             }
             if self.owed.get(uid).is_some_and(|owed| owed == released) {
                 self.owed.remove(uid);
@@ -206,13 +213,13 @@ impl<'a> Judge<'a> {
         let became = |phase: &str| after["status"]["phase"] == phase && before["status"]["phase"] != phase;
         if became("Available") {
             if !is.is_null() {
-                self.wrong(format!("N9: {uid} is Available and bound"));
+                self.wrong(format!("verified and free: {uid} is Available and bound"));
             }
             self.free(uid, before, &after["status"]);
         }
         if !before.is_null() && was.is_null() && !is.is_null() {
             if before["status"]["phase"] != "Available" {
-                self.wrong(format!("N9: {uid} is bound and was not Available"));
+                self.wrong(format!("verified and free: {uid} is bound and was not Available"));
             }
             self.free(uid, before, &before["status"]);
         }
@@ -225,7 +232,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// N9, N2: nobody has the Database, and `status` says what was verified.
+    /// Nobody has the Database, and `status` says what was verified.
     fn free(&mut self, uid: &str, before: &Value, status: &Value) {
         let mut why = Vec::new();
         if !on_record(before).is_empty() || !before["status"]["release"].is_null() {
@@ -241,7 +248,7 @@ impl<'a> Judge<'a> {
         }
         why.extend(self.tenants_with(uid).map(|tenant| format!("{tenant} has it")));
         for why in why {
-            self.wrong(format!("N9: {uid} is taken for free: {why}"));
+            self.wrong(format!("verified and free: {uid} is taken for free: {why}"));
         }
     }
 
@@ -261,29 +268,29 @@ impl<'a> Judge<'a> {
             .is_some_and(|tenant| !is_deleting(tenant) && text(tenant, "/status/databaseRef/uid") == uid)
     }
 
-    /// N5: the release captured the leave to delete it, or it was made for a Tenant and never used.
+    /// The release captured the leave to delete it, or it was made for a Tenant and never used.
     fn deleted(&mut self, uid: &str, before: &Value) {
         let status = &before["status"];
         let never_used = text(before, "/metadata/name").starts_with("tenant-")
             && status["attempt"].is_null()
             && status["release"]["completed"] != true;
         if status["release"]["policy"] != "Delete" && !never_used {
-            self.wrong(format!("N5: {uid} is deleted without leave"));
+            self.wrong(format!("authorized deletion: {uid} is deleted without leave"));
         }
         if self.is_in_use(uid, before) {
-            self.wrong(format!("N5: {uid} is deleted while it is in use"));
+            self.wrong(format!("authorized deletion: {uid} is deleted while it is in use"));
         }
     }
 
-    /// N5: nothing that was begun on a server is forgotten where it was to be dropped.
+    /// Nothing that was begun on a server is forgotten where it was to be dropped.
     fn let_go(&mut self, uid: &str, before: &Value) {
         let captured = &before["status"]["release"]["policy"];
         let policy = if captured.is_null() { &before["spec"]["reclaimPolicy"] } else { captured };
         if !before["status"]["attempt"].is_null() && policy == "Delete" {
-            self.wrong(format!("N5: {uid} goes and nothing was dropped"));
+            self.wrong(format!("authorized deletion: {uid} goes and nothing was dropped"));
         }
         if self.is_in_use(uid, before) {
-            self.wrong(format!("N6: {uid} is let go while it is in use"));
+            self.wrong(format!("really gone: {uid} is let go while it is in use"));
         }
     }
 
@@ -315,14 +322,14 @@ impl<'a> Judge<'a> {
         }
         let became_lost = after["status"]["phase"] == "Lost" && before["status"]["phase"] != "Lost";
         if became_lost && self.now.contains_key(text(is, "/uid")) {
-            self.wrong(format!("N6: {uid} has lost {is}, which lives"));
+            self.wrong(format!("really gone: {uid} has lost {is}, which lives"));
         }
     }
 
-    /// N2, N3: what a Tenant has on record was nothing, or the same, and nobody else has it.
+    /// What a Tenant has on record was nothing, or the same, and nobody else has it.
     fn record(&mut self, uid: &str, was: &Value, is: &Value) {
         if !was.is_null() && was != is {
-            self.wrong(format!("N3: databaseRef went from {was} to {is}"));
+            self.wrong(format!("fixed record: databaseRef went from {was} to {is}"));
         }
         if was == is || is.is_null() {
             return;
@@ -330,21 +337,22 @@ impl<'a> Judge<'a> {
         let others: Vec<String> =
             self.tenants_with(text(is, "/uid")).filter(|other| *other != uid).cloned().collect();
         for other in others {
-            self.wrong(format!("N2: {uid} and {other} both have {is}"));
+            self.wrong(format!("one tenant: {uid} and {other} both have {is}"));
         }
     }
 
     /// CompleteBinding.
     fn completed(&mut self, uid: &str, before: &Value, database: &str) {
         if is_deleting(before) {
-            self.wrong(format!("N4: {uid} is bound while it is being deleted"));
+            self.wrong(format!("mutual binding: {uid} is bound while it is being deleted"));
         }
         if !self.carried.contains(&(database.to_owned(), uid.to_owned())) {
-            self.wrong(format!("N4: {uid} is bound to {database}, which never carried it"));
+            self.wrong(format!("mutual binding: {uid} is bound to {database}, which never carried it"));
         }
         if let Some(owed) = self.owed.get(database).filter(|owed| *owed != uid) {
-            self.broken
-                .push(format!("N9: {uid} is bound to {database}, which was never released from {owed}"));
+            self.broken.push(format!(
+                "verified and free: {uid} is bound to {database}, which was never released from {owed}"
+            ));
         }
         self.owed.insert(database.to_owned(), uid.to_owned());
     }
@@ -359,7 +367,7 @@ impl<'a> Judge<'a> {
             }
         }
         for database in unsaid {
-            self.wrong(format!("N9: {uid} goes, and {database} does not know"));
+            self.wrong(format!("verified and free: {uid} goes, and {database} does not know"));
         }
     }
 

@@ -151,7 +151,7 @@ impl Lab {
         self.runtime.block_on(future)
     }
 
-    /// Waits until nothing is written any more (N8).
+    /// Waits until nothing is written any more.
     #[track_caller]
     pub fn quiet(&self) {
         // On a busy machine, the reads before a write or a single answer can outlast the pause.
