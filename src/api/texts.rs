@@ -112,8 +112,8 @@ pub const ROLE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another role or have that one deleted");
 /// A name on the server belongs to the database of a former Tenant with the same namespace and name.
 pub const KEPT_FROM_FORMER_TENANT: Message = Message::new(
-    "belongs to the database that was kept from a former tenant of this name",
-    "the tenant's status will show the command that hands it back",
+    "belongs to the PostgreSQLDatabase of a former tenant of this name",
+    "the tenant's status will show how to get the database back or to free the name",
 );
 /// A credential's location belongs to another claim.
 pub const CREDENTIAL_IS_TAKEN: Message =

@@ -84,11 +84,11 @@ closed_words! {
         ImportRefused => "correct what the message lists; the controller checks again automatically",
         /// False: its tenant is being deleted; the release is recorded but not complete.
         Releasing => "wait until its Tenant is gone",
-        /// False: the tenant is gone and the database was retained. It is not bound again until an administrator re-opens
-        /// it; the message prints the command.
+        /// False: the tenant is gone and the database was retained. It is not bound again until an administrator hands it
+        /// back to a new tenant of the same name, or re-opens it; the message prints the command.
         Released
-            => "re-open it with the command in the message (needs the verb reopen), or delete it; with reclaimPolicy Retain, its data \
-                and names stay on the server",
+            => "hand it back or re-open it with the command in the message (needs the verb reopen), or delete it; with \
+                reclaimPolicy Retain, its data and names stay on the server",
         /// False: another owner has the same database or role, or the binding was changed while bypassing admission. An
         /// administrator must decide; the message says what is known.
         Conflict

@@ -21,6 +21,21 @@ pub(super) fn check_controller() -> Remedy {
     Remedy { step: "check that the controller is running", command: Some(command), is_in_faults: false }
 }
 
+/// The next step for a Tenant or Database whose message has a command that gets the data back. The step of its reason would
+/// advise choosing another database or giving this one up.
+pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
+    let sets = |annotation| message.contains(&format!("{annotation}="));
+    if sets(names::HAND_BACK_ANNOTATION) {
+        Some("have an administrator hand the kept database back with the command in the message")
+    } else if sets(names::CONFIRMED_DATABASE_ANNOTATION) {
+        Some(
+            "if this is the restored database, have an administrator confirm it with the command in the message",
+        )
+    } else {
+        None
+    }
+}
+
 /// A deletion that waits for one of Covenant's finalizers.
 pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     let metadata = raw::object(Some(object), "metadata");

@@ -125,6 +125,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         // The other conditions of the PostgreSQL kinds say themselves what to do.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
+        let step = advice::recovery_step(&condition.message).unwrap_or(step);
         let listed = listed(condition, &status);
         let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
         let is_in_faults =
@@ -260,6 +261,7 @@ fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<St
 mod tests {
     use super::*;
     use crate::api::conditions::{DatabaseReason, InstanceReason};
+    use crate::api::names;
 
     #[test]
     fn every_reason_that_is_not_true_has_a_next_step() {
@@ -282,6 +284,23 @@ mod tests {
             of(Kind::PostgreSQLTenant, word.as_str(), word.explain());
         }
         assert!(next_step(Kind::SecretContract, "OfALaterVersion").contains("later version"));
+    }
+
+    #[test]
+    fn a_message_with_a_way_back_to_the_data_decides_the_next_step() {
+        let step = |reason: &str, annotation: &str| {
+            let message = format!("kubectl annotate pgdb orders {annotation}=1");
+            let ready =
+                serde_json::json!({"type": "Ready", "status": "False", "reason": reason, "message": message});
+            let report =
+                Report::of(Kind::PostgreSQLTenant, &serde_json::json!({"status": {"conditions": [ready]}}));
+            report.problems[0].remedy.as_ref().unwrap().step
+        };
+        for reason in ["Conflict", "NotAvailable", "DatabaseLost"] {
+            assert!(step(reason, names::HAND_BACK_ANNOTATION).contains("hand the kept database back"));
+            assert_eq!(step(reason, "other"), next_step(Kind::PostgreSQLTenant, reason));
+        }
+        assert!(step("DatabaseLost", names::CONFIRMED_DATABASE_ANNOTATION).contains("confirm it"));
     }
 
     #[test]

@@ -7,6 +7,7 @@ mod bindings;
 mod caches;
 mod deletions;
 mod duplicates;
+mod hand_back;
 mod protocol;
 
 use std::path::Path;

@@ -16,7 +16,7 @@ use crate::fault::Rig;
 use crate::support::{Finished as _, eventually};
 
 /// Every database was verified, on the Instance with this UID.
-struct Verified(String);
+pub(super) struct Verified(pub(super) String);
 
 impl FakeServers for Verified {
     fn database(&self, database: &Database) -> Observation {
@@ -34,13 +34,17 @@ impl FakeServers for Verified {
 }
 
 /// Controllers in this process, to which every database is verified; dropped, they are killed.
-struct Verifying(Option<Runtime>);
+pub(super) struct Verifying(Option<Runtime>);
 
 impl Verifying {
     fn start(cluster: &Cluster, instance_uid: &str) -> Self {
+        Self::on(cluster, Arc::new(Verified(instance_uid.to_owned())))
+    }
+
+    /// The same with other answers of the servers.
+    pub(super) fn on(cluster: &Cluster, observer: Arc<dyn FakeServers>) -> Self {
         let account = cluster.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller");
         let kubeconfig = account.unwrap();
-        let observer = Arc::new(Verified(instance_uid.to_owned()));
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         runtime.block_on(async {
@@ -63,12 +67,12 @@ impl Drop for Verifying {
 impl Cluster {
     /// Waits until the object is as told.
     #[track_caller]
-    fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
+    pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         eventually(&format!("{object:?} {what}"), || self.get(object).filter(|found| holds(found)))
     }
 }
 
-fn ready(object: &Value) -> (&str, &str) {
+pub(super) fn ready(object: &Value) -> (&str, &str) {
     let conditions = object["status"]["conditions"].as_array();
     let ready = conditions.into_iter().flatten().find(|condition| condition["type"] == "Ready");
     let text = |field: &str| ready.and_then(|ready| ready[field].as_str()).unwrap_or_default();

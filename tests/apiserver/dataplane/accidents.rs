@@ -1,9 +1,15 @@
 //! Operators' accidents drop nothing, and one command gives the data back to its team.
 
+use std::sync::Arc;
+
+use covenant::cluster::fence::Fence;
+use covenant::controller::database::DatabaseController;
+use covenant::controller::database::backend::PostgresBackend;
 use serde_json::{Value, json};
 
-use super::world::{World, majors, new_database};
+use super::world::{World, majors, new_database, store};
 use crate::binding::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
+use crate::support::running::Running;
 use crate::support::{Finished as _, eventually, wait_for_definitions};
 
 const CREDENTIALS: &str = "covenant-credentials";
@@ -107,11 +113,8 @@ fn back_up(world: &World) -> Vec<Value> {
     selections.into_iter().flat_map(list).collect()
 }
 
-/// Removes the objects behind the controller's back, then creates them again as Velero does: with new UIDs, without owners,
-/// and with the status in a second request.
-fn lose_and_restore(world: &World, backup: &[Value], with_status: bool) {
-    let lab = &world.lab;
-    let list = |items: &[Value]| json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
+/// A list of the objects without UIDs and owners.
+fn stripped(backup: &[Value]) -> String {
     let mut objects = backup.to_vec();
     for object in &mut objects {
         let metadata = object["metadata"].as_object_mut().unwrap();
@@ -119,13 +122,26 @@ fn lose_and_restore(world: &World, backup: &[Value], with_status: bool) {
             ["name", "namespace", "labels", "annotations", "finalizers"].contains(&&**field)
         });
     }
-    let (all, no_finalizers) = (list(&objects), r#"{"metadata":{"finalizers":null}}"#);
-    lab.kubectl(&["patch", "-f", "-", "--type=merge", "-p", no_finalizers], Some(&all));
-    lab.kubectl(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], Some(&all));
-    lab.kubectl(&["create", "-f", "-"], Some(&all));
-    for object in objects.iter().filter(|object| with_status && !object["status"].is_null()) {
+    json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string()
+}
+
+/// Removes the objects while the controller is stopped.
+fn lose(world: &World, backup: &[Value]) {
+    let (all, no_finalizers) = (stripped(backup), r#"{"metadata":{"finalizers":null}}"#);
+    world.lab.kubectl(&["patch", "-f", "-", "--type=merge", "-p", no_finalizers], Some(&all));
+    world.lab.kubectl(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], Some(&all));
+}
+
+/// Creates the objects as Velero does: with new UIDs and without owners.
+fn restore(world: &World, backup: &[Value]) {
+    world.lab.kubectl(&["create", "-f", "-"], Some(&stripped(backup)));
+}
+
+/// Velero restores a status in a second request, if at all.
+fn restore_status(world: &World, backup: &[Value]) {
+    for object in backup.iter().filter(|object| !object["status"].is_null()) {
         let (kind, name) = (object["kind"].as_str().unwrap(), object["metadata"]["name"].as_str().unwrap());
-        lab.patch_status(kind, name, &object["status"]);
+        world.lab.patch_status(kind, name, &object["status"]);
     }
 }
 
@@ -143,7 +159,12 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     world.kill();
     // An annotation that is in the backup is no request.
     lab.kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")], None);
-    lose_and_restore(&world, &back_up(&world), with_status);
+    let backup = back_up(&world);
+    lose(&world, &backup);
+    restore(&world, &backup);
+    if with_status {
+        restore_status(&world, &backup);
+    }
     world.start();
 
     for (name, database) in names.iter().zip(&databases) {
@@ -179,6 +200,114 @@ fn ten_tenants_survive_a_restore_with_status() {
     ten_tenants_survive_a_restore(true);
 }
 
+fn tenants_are_restored_before_their_databases(with_status: bool) {
+    let world = world("order");
+    let lab = &world.lab;
+    tenant_with_row(&world, "shop", &new_database(), "Delete");
+    tenant_with_row(&world, "early", &import(&world, "early"), "Delete");
+    let before = ["shop", "early"].map(|name| (name, world.database_of(name), world.secret(name)));
+    world.kill();
+    let backup = back_up(&world);
+    lose(&world, &backup);
+    world.start();
+    let (databases, others): (Vec<_>, Vec<_>) =
+        backup.into_iter().partition(|object| object["kind"] == DATABASE);
+    restore(&world, &others);
+    lab.until_reason(TENANT, "shop", "ProvisioningFailed");
+    if with_status {
+        restore_status(&world, &others);
+    }
+    restore(&world, &databases);
+    if with_status {
+        restore_status(&world, &databases);
+    }
+
+    for (name, database, _) in &before {
+        let is_advised =
+            |object: &Value| message(object).contains(&format!("pgdb {database} {HAND_BACK}=now"));
+        lab.until(DATABASE, database, "it names the command", is_advised);
+        lab.until(TENANT, name, "it names the command", is_advised);
+    }
+    lab.kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")], None);
+    for (name, database, secret) in before {
+        lab.until_reason(TENANT, name, "Ready");
+        assert_eq!((world.database_of(name), world.secret(name)), (database, secret));
+        assert_eq!(as_tenant(&world, name, "SELECT name FROM rows"), name);
+    }
+    assert_eq!((lab.all(DATABASE).len(), lab.claims().len()), (2, 4));
+}
+
+#[test]
+#[ignore = "slow"]
+fn tenants_are_restored_before_their_databases_without_status() {
+    tenants_are_restored_before_their_databases(false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn tenants_are_restored_before_their_databases_with_status() {
+    tenants_are_restored_before_their_databases(true);
+}
+
+/// The Tenant `other` asks for the names of a retained database whose PostgreSQLDatabase is gone. Returns the Tenant's spec
+/// and the name of its Database, which creates nothing.
+fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
+    let lab = &world.lab;
+    tenant_with_row(world, "shop", &new_database(), "Retain");
+    let retained = world.database_of("shop");
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, &retained, "Released");
+    lab.delete(DATABASE, &retained);
+    lab.until_gone(DATABASE, &retained);
+    let spec =
+        json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
+    lab.create(TENANT, "other", &spec);
+    lab.until_reason(TENANT, "other", "ProvisioningFailed");
+    (spec, world.database_of("other"))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_that_was_never_provisioned_is_not_handed_back() {
+    let world = world("never");
+    let lab = &world.lab;
+    let (spec, unused) = blocked_by_a_retained_database(&world);
+    lab.delete(TENANT, "other");
+    lab.until_reason(DATABASE, &unused, "Released");
+    lab.create(TENANT, "other", &spec);
+    let is_advised = |object: &Value| message(object).ends_with(&format!("kubectl delete pgdb {unused}"));
+    lab.until(DATABASE, &unused, "it names the command", is_advised);
+    let waiting = lab.until(TENANT, "other", "it names the command", is_advised);
+    lab.kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")], None);
+    assert_ne!(until_annotation_is_removed(&world, &unused)["spec"]["tenantRef"]["uid"], uid(&waiting));
+
+    lab.delete(DATABASE, &unused);
+    lab.until_reason(TENANT, "other", "ProvisioningFailed");
+    assert_eq!(world.database_of("other"), format!("tenant-{}", uid(&waiting)));
+}
+
+/// Without its status, such a Database looks like any other restored one.
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_never_adopts_the_role_of_another_database() {
+    let world = world("foreign");
+    let lab = &world.lab;
+    let (_, unused) = blocked_by_a_retained_database(&world);
+    let marker = || world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
+    let before = marker();
+    world.kill();
+    let backup = back_up(&world);
+    lose(&world, &backup);
+    restore(&world, &backup);
+    world.start();
+    run_advice(
+        &world,
+        &lab.until(DATABASE, &unused, "it is offered", |found| message(found).contains(HAND_BACK)),
+    );
+    lab.until_reason(TENANT, "other", "ProvisioningFailed");
+    assert_eq!(marker(), before);
+}
+
 /// Installs the CRDs again, for the next test on this control plane.
 struct Reinstall<'a>(&'a World);
 
@@ -209,15 +338,43 @@ fn deleting_the_crds_keeps_the_data_and_ends() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_controller_that_starts_after_one_crd_is_gone_ends_the_deletion_of_the_others() {
+    let world = world("half");
+    let lab = &world.lab;
+    tenant_with_row(&world, "shop", &new_database(), "Delete");
+    let secret = world.secret("shop");
+    let _reinstall = Reinstall(&world);
+    let [instances, databases, tenants] =
+        ["instances", "databases", "tenants"].map(|kind| format!("crd/postgresql{kind}.{GROUP}"));
+    lab.kubectl(&["delete", "--timeout=30s", &instances], None);
+    world.kill();
+    lab.kubectl(&["delete", "--wait=false", &databases, &tenants], None);
+    // It does not become ready without the CRDs, so `World::start` would wait in vain.
+    let _controller = Running::start(&lab.rig.kubeconfig, async |client, tasks, stop| {
+        let backend =
+            PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
+        DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend)).start(tasks, stop);
+    });
+    eventually("the CRDs are gone", || {
+        lab.kubectl(&["get", "--ignore-not-found", &databases, &tenants], None).is_empty().then_some(())
+    });
+    assert!(world.logs_in(&secret));
+}
+
+#[test]
 fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
     let world = world("dump");
     let lab = &world.lab;
     world.tenant("dumped", &import(&world, "dumped"));
     world.kill();
     world.sql("postgres", "DROP DATABASE dumped WITH (FORCE)");
-    world.sql("postgres", "CREATE DATABASE dumped OWNER dumped");
     world.start();
-    run_advice(&world, &lab.until_reason(DATABASE, "dumped", "DatabaseLost"));
+    let lost = message(&lab.until_reason(TENANT, "dumped", "DatabaseLost"));
+    assert!(lost.contains("does not exist any more. If an administrator restores it"), "{lost}");
+    world.sql("postgres", "CREATE DATABASE dumped OWNER dumped");
+    let is_found = |tenant: &Value| message(tenant).contains("was dropped and created again");
+    run_advice(&world, &lab.until(TENANT, "dumped", "the new database is found", is_found));
     lab.until_reason(DATABASE, "dumped", "Bound");
     lab.until_reason(TENANT, "dumped", "Ready");
 }

@@ -27,7 +27,11 @@ impl Worker<'_> {
             let lost = |text| Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
             let (name, object) = (&database.database, &database.metadata.name);
             let Some(oid) = found.database.as_ref().map(|found| found.oid.to_string()) else {
-                return lost(format!("the imported database {name:?} does not exist any more"));
+                return lost(format!(
+                    "the imported database {name:?} does not exist any more. If an administrator restores it under the same name \
+                     and owner, this message shows how to confirm it. To give it up, delete the PostgreSQLTenant and then the \
+                     PostgreSQLDatabase"
+                ));
             };
             // It may be another team's database by now, which reclaimPolicy Delete would drop.
             if database.confirmed_database.as_ref() != Some(&oid) {

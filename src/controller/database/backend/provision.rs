@@ -7,7 +7,7 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::api::{Kind, raw};
+use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
@@ -149,6 +149,19 @@ impl Worker<'_> {
             let text = format!(
                 "the role {:?} belongs to the PostgreSQLDatabase {name}, which still exists, so it is not taken over",
                 self.database.login_role
+            );
+            return Err(Stop::Failed(DatabaseReason::Conflict, text));
+        }
+        // A restored Database keeps its name. Adopting the role of any other takes the annotation former-uid.
+        if let Some((name, _)) = former.as_ref().and_then(Stored::owner)
+            && name != self.database.metadata.name
+            && self.database.former_uid.as_deref() != Some(former_uid)
+        {
+            let text = format!(
+                "the role {:?} was created for the PostgreSQLDatabase {name}, so it is not handed back to this one. If its data \
+                 is for this one, annotate this PostgreSQLDatabase with {}={former_uid}",
+                self.database.login_role,
+                names::FORMER_UID_ANNOTATION
             );
             return Err(Stop::Failed(DatabaseReason::Conflict, text));
         }

@@ -114,8 +114,11 @@ pub(super) struct Claim<'a> {
     pub(super) standing: Standing,
 }
 
-/// The claims that a Database needs: that on its name, and that on its role's.
-pub(super) type Claims<'a> = [Claim<'a>; 2];
+/// A Database needs two claims: one on the database's name and one on the role's.
+pub(super) const CLAIMS: usize = 2;
+
+/// The claims of one Database.
+pub(super) type Claims<'a> = [Claim<'a>; CLAIMS];
 
 impl Graph {
     /// The claims that a Database needs. None where its Instance does not exist.
@@ -137,10 +140,8 @@ impl Graph {
     /// A claim of an earlier Database with this one's name. A restored claim has no owner, so it is never garbage collected.
     pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {
         let Metadata { name, uid, .. } = &database.metadata;
-        self.objects(Resource::Lease).find_map(|object| match object {
-            Object::Lease(lease) if lease.database.as_ref() == Some(name) && lease.holder != *uid => {
-                Some(&**lease)
-            }
+        self.linked(Resource::Lease, &Link::Database(name.clone())).find_map(|object| match object {
+            Object::Lease(lease) if lease.holder != *uid => Some(&**lease),
             _ => None,
         })
     }
@@ -159,22 +160,23 @@ impl Graph {
             let lease = lease_name(kind, instance_uid, name);
             let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
             let rival = |other: &Database| Standing::Taken(Holder::Rival(other.metadata.name.clone()));
+            // A claim without a holder goes back to the Database that had it, not to the first that asks.
+            let unless_reserved = |standing| {
+                if own.is_some_and(Database::keeps_its_names) {
+                    return standing;
+                }
+                let mut others = self.databases_by(Link::claim(instance, kind, name));
+                others.find(|other| other.keeps_its_names()).map_or(standing, rival)
+            };
             let standing = match self.lease(&lease) {
                 Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => Standing::Held,
                 Some(lease) => match self.holder(lease) {
                     None if lease.database.is_none() => Standing::Taken(Holder::Nameless),
-                    None => Standing::Stale(lease.metadata.clone()),
+                    None => unless_reserved(Standing::Stale(lease.metadata.clone())),
                     Some(holder) if needs_it(holder) => rival(holder),
                     Some(holder) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
                 },
-                // Claims that were lost go back to whose they were, not to the first that asks.
-                None if own.is_some_and(Database::keeps_its_names) => Standing::Free,
-                None => {
-                    let keeper = self
-                        .databases_by(Link::claim(instance, kind, name))
-                        .find(|other| other.keeps_its_names());
-                    keeper.map_or(Standing::Free, rival)
-                }
+                None => unless_reserved(Standing::Free),
             };
             Claim { kind, name, instance, lease, standing }
         }))

@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::Value;
 
-use super::claims::Lease;
+use super::claims::{CLAIMS, Lease};
 use super::index::{Index, Link};
 use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
+use crate::api::conditions::DatabaseReason;
 use crate::controller::ObjectName;
 use crate::rules::{Installation, shape, spec_of};
 
@@ -164,7 +165,11 @@ impl Graph {
     }
 
     /// The objects of one kind that have this link, by name.
-    fn linked<'a>(&'a self, resource: Resource, link: &Link) -> impl Iterator<Item = &'a Object> + use<'a> {
+    pub(super) fn linked<'a>(
+        &'a self,
+        resource: Resource,
+        link: &Link,
+    ) -> impl Iterator<Item = &'a Object> + use<'a> {
         self.index.keys(resource, link).filter_map(|key| self.objects.get(key))
     }
 
@@ -269,6 +274,17 @@ impl Graph {
     /// outweighs them, for a status is never proof.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
+    }
+
+    /// Whether a Database was created for this Tenant, met a conflict before it provisioned anything, and duplicates the Database
+    /// of a former Tenant of the same name. A complete binding that has lost a claim is left to an administrator.
+    pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
+        let holds_claims = || self.leases_of(database).count() >= CLAIMS;
+        database.is_made_for(&tenant.metadata.uid)
+            && database.reason() == Some(DatabaseReason::Conflict)
+            && !database.has_provisioning_record()
+            && (!tenant.records(database) || holds_claims())
+            && self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|kept| kept.is_kept_for(tenant))
     }
 
     /// The Database that a Tenant asks for, or that was made for it or handed back to it.

@@ -43,7 +43,10 @@ impl Link {
         let mut links = Vec::new();
         match object {
             Object::Instance(_) => links.push(Self::Instance(metadata.name.clone())),
-            Object::Lease(lease) => links.push(Self::DatabaseUid(lease.holder.clone())),
+            Object::Lease(lease) => {
+                links.push(Self::DatabaseUid(lease.holder.clone()));
+                links.extend(lease.database.clone().map(Self::Database));
+            }
             Object::Database(database) => {
                 links
                     .extend([Self::Database(metadata.name.clone()), Self::DatabaseUid(metadata.uid.clone())]);

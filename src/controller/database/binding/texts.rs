@@ -81,6 +81,22 @@ pub(super) fn kept_from_former_tenant(name: &str) -> String {
     )
 }
 
+pub(super) fn left_by_former_tenant(name: &str) -> String {
+    format!(
+        "{} was left by a former PostgreSQLTenant of this name before provisioning began, and still claims the names. To free \
+         them, an administrator runs: kubectl delete pgdb {name}",
+        database(name)
+    )
+}
+
+pub(super) fn superseded(unused: &str) -> String {
+    format!(
+        "The PostgreSQLDatabase of a former PostgreSQLTenant of this name exists, so the unprovisioned {} is being deleted. This \
+         message then shows the next step.",
+        database(unused)
+    )
+}
+
 /// The one text for a Database that cannot be bound, whatever the cause.
 pub(super) fn not_bindable(name: &str) -> String {
     format!(
@@ -186,8 +202,9 @@ pub(super) fn differs(name: &str, fields: &[&str]) -> String {
 
 pub(super) fn lost(name: &str) -> String {
     format!(
-        "{} that this tenant was bound to is gone, for good: nothing is created again, and a new one of the same name is not \
-         taken. What was delivered was left. Once you need it no more, delete this tenant and make a new one.",
+        "{} that this tenant was bound to is gone. It is not created again, and the Secret was left as it is. If the \
+         PostgreSQLDatabase is restored from a backup, this message shows how to get it back. Otherwise, delete this tenant and \
+         make a new one.",
         database(name)
     )
 }

@@ -51,16 +51,22 @@ pub(super) fn no_login(place: &str, wrong: &str) -> StoreError {
     ))
 }
 
+impl Stored {
+    /// Name and UID of the PostgreSQLDatabase that Covenant has stored this credential for.
+    pub(crate) fn owner(&self) -> Option<(String, &str)> {
+        match &self.origin {
+            Origin::Secret(secret) => {
+                let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
+                metadata.annotation(names::DATABASE_NAME_ANNOTATION).map(|name| (name, secret.name()))
+            }
+            Origin::Entry(entry) => entry.owner().map(|owner| (owner.name.to_owned(), owner.uid)),
+        }
+    }
+}
+
 /// The PostgreSQLDatabase that Covenant keeps this credential for, while it exists.
 pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<String>, StoreError> {
-    let owner = match &stored.origin {
-        Origin::Secret(secret) => {
-            let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
-            metadata.annotation(names::DATABASE_NAME_ANNOTATION).map(|name| (name, secret.name()))
-        }
-        Origin::Entry(entry) => entry.owner().map(|owner| (owner.name.to_owned(), owner.uid)),
-    };
-    let Some((name, uid)) = owner else { return Ok(None) };
+    let Some((name, uid)) = stored.owner() else { return Ok(None) };
     match objects::read(client, &objects::collection(Kind::PostgreSQLDatabase, None), &name).await {
         Lookup::Found(database) => {
             Ok((raw::text(database.get("metadata"), "uid") == Some(uid)).then_some(name))

@@ -7,14 +7,12 @@ use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::refs::TenantRef;
+use crate::controller::database::binding::claims::CLAIMS;
 use crate::controller::database::binding::objects::Tenant;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
 use crate::controller::database::binding::texts;
-
-/// How many claims a Database has: its name and its role's.
-const CLAIMS: usize = 2;
 
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let database = planner.database;
@@ -69,7 +67,8 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     }
     let was_managed = tenant.metadata.has_finalizer(names::TENANT_FINALIZER);
     if was_managed && tenant.phase() == Some(TenantPhase::Pending) {
-        return planner.graph.leases_of(planner.database).count() >= CLAIMS;
+        return planner.graph.leases_of(planner.database).count() >= CLAIMS
+            && !planner.graph.is_superseded(planner.database, tenant);
     }
     tenant.may_be_bound()
 }

@@ -37,7 +37,11 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
-    if let Some(tenant) = waiting_tenant(planner).filter(|_| is_released(planner)) {
+    // A hand-back adopts the role on the server. If this Database never created one, that role is another team's.
+    if let Some(tenant) = waiting_tenant(planner)
+        && is_released(planner)
+        && !database.was_never_provisioned()
+    {
         return begin(planner, &tenant.identity());
     }
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
@@ -45,7 +49,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     if planner.has_referrers() {
         return ignore;
     }
-    ignore.with_event(EventReason::HandBackIgnored, texts::HAND_BACK_IGNORED.to_owned())
+    ignore.with_event(EventReason::HandBackIgnored, texts::hand_back_ignored(database))
 }
 
 /// The Tenant that the Database can be handed back to: it asks for this database and has no other.

@@ -6,6 +6,7 @@
 mod bind;
 mod bound;
 mod release;
+mod superseded;
 mod unbound;
 
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -48,6 +49,7 @@ fn decide(planner: &Planner<'_>) -> Decided {
         return Break(planner.wrong(planner.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
     }
     match (tenant.recorded_database(), planner.carrying.as_slice()) {
+        (_, [one]) if planner.graph.is_superseded(one, tenant) => Break(superseded::plan(planner, one)),
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
         (None, [one]) => bind::plan(planner, one),
@@ -150,7 +152,12 @@ impl<'a> Planner<'a> {
     fn hand_back_advice(&self, name: &str) -> Option<String> {
         let database = self.graph.database(name)?;
         let is_kept = database.phase() == Some(DatabasePhase::Released) && database.is_kept_for(self.tenant);
-        is_kept.then(|| texts::kept_from_former_tenant(name))
+        let text = if database.was_never_provisioned() {
+            texts::left_by_former_tenant
+        } else {
+            texts::kept_from_former_tenant
+        };
+        is_kept.then(|| text(name))
     }
 
     /// Our finalizer, unless nothing may be begun in the namespace.

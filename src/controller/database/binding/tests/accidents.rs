@@ -2,9 +2,11 @@
 
 use super::build::*;
 use super::simulation::{Simulation, Weather};
+use super::world::{Referred, TenantWorld, held, rival, world};
+use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
-    Context, Crds, Database, Graph, Object, Observation, Operation, Status, Step, Target, Tenant, Withdrawal,
-    plan_database, plan_tenant,
+    Context, Crds, Database, Graph, Object, Observation, Operation, Resource, Status, Step, Target, Tenant,
+    Withdrawal, plan_database, plan_tenant,
 };
 
 fn to_be_dropped() -> Database {
@@ -111,5 +113,30 @@ fn nothing_is_handed_to_a_tenant_in_another_namespace_or_with_another_role() {
         let database = &simulation.server.databases[&name];
         assert_eq!((database.wants_hand_back, database.status.phase.as_deref()), (false, Some("Released")));
         assert!(simulation.server.tenants.values().all(|tenant| tenant.recorded_database().is_none()));
+    }
+}
+
+#[test]
+fn only_an_unprovisioned_database_gives_way_to_a_restored_one() {
+    let tenant = tenant().bound_to("tenant-t1", "d1");
+    let mut restored = made().carrying("t0");
+    restored.metadata = metadata(Resource::Database, "tenant-t0", "d0");
+    let in_conflict = |mut database: Database| {
+        database.status.conditions = vec![condition("Conflict", ConditionStatus::False)];
+        database
+    };
+    let step = |own: Database, claims| {
+        let databases = [own, restored.clone()].map(|database| Referred { database, referrers: Vec::new() });
+        let world = TenantWorld { claims, ..world(tenant.clone(), databases.into()) };
+        shown(&super::world::plan_tenant(&world, now()))
+    };
+    let unprovisioned = made().on_record("t1");
+    assert_eq!(step(in_conflict(unprovisioned.clone()), held()), "BackToPending Pending/Conflict");
+    for (own, claims) in [
+        (unprovisioned.clone(), held()),
+        (in_conflict(unprovisioned.clone().attempted()), held()),
+        (in_conflict(unprovisioned), [rival(), rival()]),
+    ] {
+        assert!(step(own, claims).starts_with("ReportStatus Bound/"));
     }
 }

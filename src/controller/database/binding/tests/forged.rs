@@ -1,5 +1,5 @@
-//! N9, H02: statuses that were emptied or written by somebody else. They never give more than a new object would get, and they
-//! cost at most an object of which nothing stands on a server.
+//! Statuses that were emptied or forged. They never grant more than a new object would get, and cost at most a Database object
+//! that has nothing on a server.
 
 use super::build::*;
 use super::databases::{self, complete};
@@ -65,7 +65,7 @@ fn an_emptied_tenant_gets_what_a_new_one_would_get() {
 }
 
 /// A Tenant that is bound, and whose status somebody makes look as if its binding had not got that far while its Database is being
-/// deleted: this is what a crash before CompleteBinding leaves (P17, R14), when that Database has to go. So the object goes. What was begun
+/// deleted: this is what a crash before CompleteBinding leaves, when that Database has to go. So the object goes. What was begun
 /// on a server does not: it is recorded, and then only the end of the Tenant lets it go.
 #[test]
 fn a_forged_status_may_cost_the_object_and_nothing_on_a_server() {

@@ -1,11 +1,20 @@
-//! N1 to N10, as far as they bind our writes: what is about to be written is compared with what is stored, and with what
-//! was bound and never released. N1 stands in the model itself, N8 in the property, and N4, N5 and N10 in that there is no
-//! other write.
+//! The invariants of the protocol. Each write of a controller is compared with what is stored, and with the bindings that were
+//! completed and never released. The model checks that `spec.tenantRef` is never replaced, and the property test that the
+//! writes come to an end.
 
 use super::model::Server;
 use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Resource, Status, StepName};
+
+/// The UID of a Tenant's unprovisioned Database, if the Database of a former Tenant of its name exists too. Only such a binding
+/// may be undone.
+fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
+    let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
+    let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;
+    let is_restored = server.databases.values().any(|database| database.is_kept_for(tenant));
+    (is_restored && own.status.attempt.is_none()).then_some(&own.metadata.uid)
+}
 
 impl Simulation {
     /// The invariants, as far as they bind our writes: what is about to be written to what is stored.
@@ -16,7 +25,9 @@ impl Simulation {
                     let key = format!("{}/{}", object.namespace, object.name);
                     let stored = &before.tenants[&key].status.database_ref;
                     if stored.as_ref().is_some_and(|record| !record.uid.is_empty()) {
-                        assert_eq!(*stored, status.database_ref, "N3: the record never changes");
+                        let is_undone =
+                            status.database_ref.is_none() && duplicate(before, &object.uid).is_some();
+                        assert!(*stored == status.database_ref || is_undone, "the record has changed");
                     } else if let Some(record) = &status.database_ref {
                         self.check_completion(before, &key, record);
                     }
@@ -26,7 +37,7 @@ impl Simulation {
                     {
                         let uid = &record.uid;
                         let lives = before.databases.values().any(|database| database.metadata.uid == *uid);
-                        assert!(!lives, "N6: lost, and it lives");
+                        assert!(!lives, "lost, and it lives");
                     }
                 }
                 Status::Database(status) => {
@@ -37,16 +48,16 @@ impl Simulation {
                             .tenants
                             .values()
                             .any(|tenant| tenant.metadata.uid == *uid && !tenant.metadata.is_deleting);
-                        assert!(!lives, "N6: a release of a living tenant");
+                        assert!(!lives, "a release of a living tenant");
                         let drops = status.release.as_ref().unwrap().policy.as_deref() == Some("Delete");
                         let is_asked_for = stored.metadata.is_deleting || self.deleted.contains(uid);
                         assert!(!drops || is_asked_for, "a drop, and no deletion was seen");
                     }
                     if status.phase.as_deref() == Some("Available") {
                         self.check_nobody_is_owed(&object.uid, None);
-                        assert_eq!(stored.tenant_ref, None, "N9: available, and bound");
-                        assert_eq!(stored.status.tenant_ref, None, "N9: available, and bound recorded");
-                        self.check_nobody_has(before, &object.uid, "N9: available, and a tenant has it");
+                        assert_eq!(stored.tenant_ref, None, "available, and bound");
+                        assert_eq!(stored.status.tenant_ref, None, "available, and bound recorded");
+                        self.check_nobody_has(before, &object.uid, "available, and a tenant has it");
                     }
                 }
                 Status::Instance(_) => {}
@@ -58,7 +69,7 @@ impl Simulation {
                     Some("Available"),
                     "BindDatabase without verification"
                 );
-                self.check_nobody_has(before, &object.uid, "N2: bound, and another tenant has it");
+                self.check_nobody_has(before, &object.uid, "bound, and another tenant has it");
                 self.check_nobody_is_owed(&object.uid, None);
                 let key = format!("{}/{}", tenant_ref.namespace, tenant_ref.name);
                 let other = before.tenants.get(&key).filter(|found| found.metadata.uid == tenant_ref.uid);
@@ -78,7 +89,7 @@ impl Simulation {
             Operation::Delete { object } => {
                 let holder = &before.leases[&object.name].holder;
                 let lives = before.databases.values().any(|database| database.metadata.uid == *holder);
-                assert!(!lives, "N6: a claim was taken away from a living holder");
+                assert!(!lives, "a claim was taken away from a living holder");
             }
             _ => {}
         }
@@ -92,6 +103,11 @@ impl Simulation {
                 let record = status.database_ref.as_ref().unwrap();
                 self.owed.insert(record.uid.clone(), object.uid.clone());
             }
+            (StepName::BackToPending, _) => {
+                if let Some(uid) = duplicate(&self.server, &object.uid) {
+                    self.owed.remove(uid);
+                }
+            }
             (StepName::RecordRelease, Status::Database(status)) => {
                 let released = status.release.as_ref().unwrap().tenant_ref.as_ref().unwrap();
                 if self.owed.get(&object.uid) == Some(&released.uid) {
@@ -102,10 +118,10 @@ impl Simulation {
         }
     }
 
-    /// N9: a Database that was never released is nobody else's, even where the records of the binding were lost.
+    /// A Database that was never released goes to no other Tenant, even if the records of the binding were lost.
     fn check_nobody_is_owed(&self, uid: &str, but: Option<&str>) {
         let owed = self.owed.get(uid).map(String::as_str);
-        assert!(owed.is_none() || owed == but, "N9: {uid} is still owed to {owed:?}");
+        assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");
     }
 
     /// A Database that carries a living Tenant's identity and was bound to it stays, also where that Tenant's record of it
@@ -130,7 +146,7 @@ impl Simulation {
         if !self.weather.tampering {
             let Some(database) = database else {
                 // Nothing protects from somebody who takes the finalizer away; it shows as Lost.
-                assert!(self.forced.contains(&record.uid), "N7: bound to a database that is gone");
+                assert!(self.forced.contains(&record.uid), "bound to a database that is gone");
                 return;
             };
             let bound = database.tenant_ref.as_ref().map(|bound| bound.uid.as_str());
@@ -140,7 +156,7 @@ impl Simulation {
         }
         for (other, found) in &before.tenants {
             let same = found.status.database_ref.as_ref().is_some_and(|held| held.uid == record.uid);
-            assert!(other == key || !same || self.is_forged(other), "N2: two tenants with one database");
+            assert!(other == key || !same || self.is_forged(other), "two tenants with one database");
         }
     }
 

@@ -174,10 +174,7 @@ impl Server {
             }
             Operation::Update { object, tenant_ref: Some(tenant_ref), finalizers } => {
                 self.edit_database(&object.name, |database| {
-                    assert_eq!(
-                        database.tenant_ref, None,
-                        "N1: spec.tenantRef changes from absent to full only"
-                    );
+                    assert_eq!(database.tenant_ref, None, "spec.tenantRef changes from absent to full only");
                     database.tenant_ref = Some(tenant_ref.clone());
                     database.metadata.finalizers.clone_from(finalizers);
                     database.metadata.generation += 1;

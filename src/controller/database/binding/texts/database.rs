@@ -210,6 +210,14 @@ pub(crate) fn released(
         // The status may have been lost in a restore, so the lack of a record says nothing about the server.
         "nothing was dropped".to_owned()
     };
+    if is_awaited && database.was_never_provisioned() {
+        return format!(
+            "{} was deleted before provisioning began, so there is nothing to hand back. A new tenant of this name is waiting. \
+             To free the names for it: kubectl delete pgdb {}",
+            tenant(bound),
+            database.metadata.name
+        );
+    }
     if is_awaited {
         return format!(
             "{} is gone, and {kept}. A new tenant of this name is waiting. To hand the database back to it (needs the verb \
@@ -235,8 +243,15 @@ pub(crate) fn handed_back(new: &TenantRef) -> String {
     format!("The database is handed back to {}.", tenant(new))
 }
 
-pub(crate) const HAND_BACK_IGNORED: &str = "The hand-back annotation was removed without effect. Set it again once the database \
-    is Released, and a tenant with the namespace and name in spec.tenantRef asks for the same database and role.";
+pub(crate) fn hand_back_ignored(database: &Database) -> String {
+    let why = if database.was_never_provisioned() {
+        "This PostgreSQLDatabase was never provisioned, so it has nothing to hand back"
+    } else {
+        "Set it again once the database is Released, and a tenant with the namespace and name in spec.tenantRef asks for the same \
+         database and role"
+    };
+    format!("The hand-back annotation was removed without effect. {why}.")
+}
 
 pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
     let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();

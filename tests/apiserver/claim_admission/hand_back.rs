@@ -1,0 +1,104 @@
+//! A restore and a hand-back, with every write going through the webhook and the admission policies.
+
+use std::sync::Arc;
+
+use covenant::api::conditions::DatabaseReason;
+use covenant::api::names::HAND_BACK_ANNOTATION;
+use covenant::controller::database::backend::Unusable;
+use covenant::controller::database::binding::{Database, Instance, Observation};
+use covenant::controller::database::provision::ServerInfo;
+use serde_json::Value;
+
+use super::protocol::{Verified, Verifying, ready};
+use super::{Cluster, cluster, database, dynamic, instance, tenant_ref};
+use crate::binding::lab::fake::FakeServers;
+use crate::support::{Finished as _, eventually};
+
+const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
+const KEPT: &str = "tenant-00000000-0000-4000-8000-000000000000";
+
+/// A server that has the database of [`KEPT`], so that any other Database finds the names taken.
+struct FakeRestoredServer(Verified);
+
+impl FakeServers for FakeRestoredServer {
+    fn database(&self, database: &Database) -> Observation {
+        if database.metadata.name == KEPT {
+            return self.0.database(database);
+        }
+        Observation::Failed { reason: DatabaseReason::Conflict, message: "the role exists".to_owned() }
+    }
+
+    fn instance(&self, instance: &Instance) -> Option<Result<ServerInfo, Unusable>> {
+        self.0.instance(instance)
+    }
+
+    fn state(&self) -> String {
+        self.0.state()
+    }
+}
+
+/// Starts the controller, and returns the Tenant and the Database of a backup.
+fn backup(cluster: &Cluster, namespace: &str) -> (Verifying, Value, Value) {
+    let server = FakeRestoredServer(Verified(cluster.created(&instance("main"))));
+    let tenant = dynamic(namespace, "shop", "main");
+    let mut kept = database(KEPT, "main", "shop", "shop");
+    kept["spec"]["tenantRef"] = tenant_ref(&tenant, FORMER_UID);
+    (Verifying::on(cluster, Arc::new(server)), tenant, kept)
+}
+
+/// Sets the annotation as a user who has one of the shipped ClusterRoles.
+fn annotate_as(cluster: &Cluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
+    let user = format!("{namespace}-{role}");
+    let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
+    cluster.kubectl(&binding).success();
+    eventually("the role is in force", || {
+        cluster.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success().then_some(())
+    });
+    cluster.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
+}
+
+fn hand_back(cluster: &Cluster, namespace: &str) {
+    let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
+    for object in [&of_tenant[..], &["pgdb", KEPT]] {
+        cluster.until(object, "names the command", |found| ready(found).1.contains(HAND_BACK_ANNOTATION));
+    }
+    let refusal = annotate_as(cluster, "covenant-database-repair", namespace).failure();
+    assert!(refusal.contains("must be allowed to reopen"), "{refusal}");
+    annotate_as(cluster, "covenant-resource-admin", namespace).success();
+    let tenant =
+        cluster.until(&of_tenant, "is bound", |tenant| tenant["status"]["databaseRef"]["name"] == KEPT);
+    let kept = cluster.until(&["pgdb", KEPT], "is bound", |kept| ready(kept).0 == "Bound");
+    assert_eq!(kept["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
+    assert!(kept["metadata"]["annotations"][HAND_BACK_ANNOTATION].is_null());
+    assert_eq!(cluster.list("postgresqldatabases").len(), 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
+    let cluster = cluster();
+    let namespace = cluster.namespace("restored-last");
+    let (_controller, tenant, kept) = backup(&cluster, &namespace);
+    cluster.create(&kept).success();
+    cluster.until(&["pgdb", KEPT], "is Released", |kept| ready(kept).0 == "Released");
+    eventually("the webhook warns", || {
+        let output = cluster.rehearse(&tenant);
+        assert!(output.is_success(), "{output:?}");
+        output.stderr.contains("of a former tenant of this name").then_some(())
+    });
+    cluster.create(&tenant).success();
+    hand_back(&cluster, &namespace);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
+    let cluster = cluster();
+    let namespace = cluster.namespace("restored-first");
+    let (_controller, tenant, kept) = backup(&cluster, &namespace);
+    cluster.create(&tenant).success();
+    let of_tenant = ["postgresqltenant", "shop", "-n", &namespace];
+    cluster.until(&of_tenant, "finds the names taken", |tenant| ready(tenant).0 == "ProvisioningFailed");
+    cluster.create(&kept).success();
+    hand_back(&cluster, &namespace);
+}
