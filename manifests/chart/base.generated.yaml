@@ -2763,8 +2763,7 @@ openbao/policy.yaml: |
   # The ClusterSecretStore covenant can read every team's password. So only holders of the virtual verb `deliver` on it may
   # name it in an ExternalSecret. The controller holds that verb, and in turn may write no other ExternalSecret.
   #
-  # Before it writes one, the controller tries a forbidden one in a dry run. If this policy does not refuse that, it delivers
-  # nothing.
+  # Before it writes one, the controller tries a forbidden one in a dry run. If that is accepted, it delivers nothing.
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
   metadata:
@@ -3385,8 +3384,8 @@ policies/secrets.yaml: |
   # the namespace covenant-credentials, the key of the fingerprints, and the webhook's certificate with its authority. It is
   # about the controller's service account alone, in whichever namespace Covenant is installed.
   #
-  # At its start the controller tries to create another namespace, in a dry run. If that is not refused by this policy, it
-  # delivers nothing.
+  # Before its first delivery the controller tries to create another namespace, in a dry run. If that is accepted, it delivers
+  # nothing.
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
   metadata:
