@@ -1,8 +1,7 @@
-//! Claims: the Leases that give a physical database or role on an Instance to one Database object. A list is no atomic
-//! claim; the creation of an object of a fixed name is.
+//! Claims: Leases that reserve the name of a database or role on an Instance for one Database. Creating an object with a fixed
+//! name is atomic; checking a list of Databases is not.
 //!
-//! The database's name is claimed first and the role's only by the holder of the database's: so two parties never hold one each
-//! and wait for the other.
+//! The database's name is always claimed before the role's, so two Databases cannot deadlock with one claim each.
 
 use std::fmt::Write as _;
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -67,7 +66,7 @@ pub struct Lease {
 }
 
 impl Lease {
-    /// Reads a stored Lease; none where its metadata is not whole.
+    /// Parses a stored Lease; `None` if its metadata is incomplete.
     pub fn of_object(lease: &Value) -> Option<Self> {
         Some(Self {
             metadata: Metadata::of_object(Resource::Lease, lease)?,
@@ -77,27 +76,27 @@ impl Lease {
     }
 }
 
-/// How a claim stands to the Database that needs it, or to one that is still to be made.
+/// The state of a claim, as seen by the Database that needs it. That Database may not exist yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Standing {
-    /// Nobody has it.
+    /// It has no Lease.
     Free,
     /// It is the Database's own.
     Held,
     /// Its holder is gone.
     Stale(Metadata),
-    /// Another party has it, or may have it: an existing Database keeps a claim, even if it never took it.
+    /// Another Database holds it or is entitled to it. An existing holder keeps a claim, even one that was written by hand.
     Taken(Holder),
 }
 
-/// Who has a claim.
+/// The holder of a claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Holder {
     /// The Database of this name, which needs it.
     Rival(String),
-    /// The Database of this name, which is called otherwise on the server: it never took this claim.
+    /// The Database of this name, which has other names on the server and so did not create the Lease.
     Stranger(String),
-    /// The Lease does not name a Database, so that nobody can look it up.
+    /// The Lease does not name its Database.
     Nameless,
 }
 
@@ -146,7 +145,7 @@ impl Graph {
         })
     }
 
-    /// `own` is the Database that needs them, if it was made already.
+    /// `own` is the Database that needs the claims, if it exists.
     fn claims<'a>(
         &self,
         instance: &'a str,
@@ -183,7 +182,7 @@ impl Graph {
     }
 }
 
-/// Breaks with the next step towards holding both claims. If none is left, continues with the claim that another party has, if any.
+/// Breaks with the next step towards holding both claims. If none is left, continues with the claim that is taken, if any.
 pub(super) fn hold<'a>(
     claims: &'a Claims<'a>,
     database: &Database,

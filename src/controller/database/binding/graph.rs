@@ -1,8 +1,8 @@
-//! The objects of the protocol and how they refer to one another: what the watches have shown, what was read live, and what the
-//! API server has answered to our own writes. Of each object the newest version counts.
+//! The newest known version of each object, from watches, live reads and the responses to our own writes, and the references
+//! between them.
 //!
-//! It may be behind. A plan made from it that writes nothing is right until the next change, which enqueues the objects it concerns;
-//! before a write, [`LiveReads`](super::LiveReads) says what is to be read.
+//! The graph may be stale. That is harmless for a plan that writes nothing, because the next change enqueues the object again.
+//! Before a write, [`LiveReads`](super::LiveReads) says what to read again.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -29,7 +29,7 @@ pub enum Object {
 }
 
 impl Object {
-    /// Reads a stored object; none where its metadata is not whole.
+    /// Parses a stored object; `None` if its metadata is incomplete.
     pub fn of_stored(resource: Resource, object: &Value, installation: &Installation) -> Option<Self> {
         let findings = resource.kind().map(|kind| shape(kind, &spec_of(object), installation));
         Some(match resource {
@@ -50,7 +50,7 @@ impl Object {
         }
     }
 
-    /// Whether the plan for one of the two may look at the other.
+    /// Whether the plan for either object may depend on the other.
     fn concerns(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Tenant(tenant), Self::Database(database))
@@ -90,20 +90,20 @@ impl Database {
     }
 }
 
-/// How many of those that are gone are remembered: more than answers can be under way.
+/// How many deleted objects are remembered. It exceeds the number of requests that can be in flight.
 const GONE: usize = 256;
 
-/// Everything that is known.
+/// All known objects.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     objects: BTreeMap<ObjectKey, Object>,
     index: Index,
-    /// The UIDs of the last that are gone. The answer to a read or a write may come after that was seen.
+    /// The UIDs of recently deleted objects, so that a late response does not bring one back.
     gone: VecDeque<String>,
 }
 
 impl Graph {
-    /// Stores a version of an object, unless a newer one is known. Returns the others whose plans may change by it.
+    /// Stores a version of an object, unless a newer one is known. Returns the others whose plans may change.
     pub fn put(&mut self, object: Object) -> BTreeSet<ObjectKey> {
         let key = object.metadata().key();
         let before = self.objects.get(&key);
@@ -124,7 +124,7 @@ impl Graph {
         concerned
     }
 
-    /// The object with this UID is gone, and a UID does not come back. Returns the others whose plans may change by it.
+    /// Removes the object with this UID. Returns the others whose plans may change.
     pub fn remove(&mut self, key: &ObjectKey, uid: &str) -> BTreeSet<ObjectKey> {
         self.gone.push_front(uid.to_owned());
         self.gone.truncate(GONE);
@@ -134,7 +134,7 @@ impl Graph {
         let removed = self.objects.remove(key);
         self.index.replace(key, removed.as_ref(), None);
         match removed {
-            // Where its holder is gone too, they have heard of that already.
+            // If its holder is gone too, that deletion has enqueued the affected objects.
             Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
                 self.keys()
             }
@@ -143,7 +143,7 @@ impl Graph {
         }
     }
 
-    /// All but the Leases, which come last.
+    /// All objects except Leases, whose keys sort last.
     fn planned(&self) -> impl Iterator<Item = (&ObjectKey, &Object)> {
         self.objects.range(..Resource::Lease.key(""))
     }
@@ -264,14 +264,14 @@ impl Graph {
         self.tenants_by(Link::DatabaseUid(database.metadata.uid.clone()))
     }
 
-    /// Whether the Database's own record, or that of a Tenant, gives it to another Tenant than the one with this UID.
+    /// Whether the Database's status, or any Tenant's, assigns it to a Tenant with another UID.
     pub(super) fn is_recorded_for_another(&self, database: &Database, uid: &str) -> bool {
         database.recorded_tenant().is_some_and(|tenant| tenant.uid != uid)
             || self.referrers(database).any(|tenant| tenant.metadata.uid != uid)
     }
 
-    /// Whether other records contradict a Tenant that the Database carries. A Tenant whose own record names the Database
-    /// outweighs them, for a status is never proof.
+    /// Whether other records contradict the Tenant in `spec.tenantRef`. If that Tenant records the Database too, the two outweigh
+    /// all other records.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
@@ -313,7 +313,7 @@ impl Graph {
         self.database(lease.database.as_ref()?).filter(|found| found.metadata.uid == lease.holder)
     }
 
-    /// The names of all Leases whose holder is this Database: a net for lost status.
+    /// The names of the Leases that this Database holds. They outlast a lost status.
     pub(super) fn leases_of(&self, database: &Database) -> impl Iterator<Item = &str> {
         let leases = self.linked(Resource::Lease, &Link::DatabaseUid(database.metadata.uid.clone()));
         leases.map(|lease| lease.metadata().name.as_str())

@@ -1,4 +1,4 @@
-//! What a reconcile reads live before it writes, and how long that is good for.
+//! The live reads that a reconcile makes before a write, and when they expire.
 
 use super::claims::{Claims, Standing};
 use super::graph::{Graph, Object};
@@ -12,7 +12,7 @@ use crate::controller::ObjectName;
 pub enum Read {
     /// An object.
     Object(ObjectKey),
-    /// All objects of a kind whose field, which the definitions let be selected, has this value.
+    /// All objects of a kind whose selectable field has this value.
     List(Resource, &'static str, String),
     /// Whether a namespace is being deleted.
     Namespace(String),
@@ -39,7 +39,7 @@ impl LiveReads {
         Self { key, done: Vec::new(), version: None, is_invalidated: false }
     }
 
-    /// What is to be read next before a write; none where all is known that it rests on.
+    /// The next read before a write; `None` once all are done.
     pub fn next(&mut self, graph: &Graph) -> Option<Read> {
         if self.done.is_empty() || self.version != version(graph, &self.key) {
             self.done.clear();
@@ -89,12 +89,12 @@ impl LiveReads {
         }
     }
 
-    /// Something took long: all is read again.
+    /// Forgets all reads, after an action that may have taken long.
     pub fn expire(&mut self) {
         self.done.clear();
     }
 
-    /// A write was not done: all is read again, and what the graph takes for free too.
+    /// Forgets all reads after a failed write. Claims that the graph shows as free are read too.
     pub fn invalidate(&mut self) {
         self.expire();
         self.is_invalidated = true;

@@ -1,4 +1,4 @@
-//! What a reconcile is to do: one step, with everything that its executor needs. The executor decides nothing.
+//! The result of a plan: one step, with all that is needed to carry it out. The reconciler decides nothing.
 
 use std::convert::Infallible;
 use std::ops::ControlFlow;
@@ -13,29 +13,29 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::TenantRef;
 use crate::api::words::closed_words;
 
-/// The one step of a reconcile.
+/// The next step of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Everything is as it should be, until something changes.
+    /// Nothing to do until something changes.
     Idle,
-    /// Something could not be found out, or was refused: nothing is written, and the reconcile comes back after a back-off.
+    /// A read failed or a write was refused: requeue after a backoff.
     Wait,
-    /// This is to be written; then the reconcile comes back.
+    /// Write an object, then plan again.
     Write(Box<Write>),
-    /// The objects agree: this is to be done outside of them; then the reconcile comes back with what came of it.
+    /// Run an action, then plan again with its result.
     Act(Act),
 }
 
-/// What is to be done outside the objects of the protocol. Each is safe to be done again at any time.
+/// Work other than writing an object of the protocol. Each action is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
-    /// Connect to an Instance's server, and see what it is and grants.
+    /// Inspect an Instance's server: its identity, version and permissions.
     Inspect,
-    /// Make a database, or what is missing of it, and verify that it can be used; of an imported one only that.
+    /// Create a database or its missing parts, and verify the login. An import is only verified.
     Provision,
     /// Drop a database.
     Drop,
-    /// Bring a Tenant's Secret in line.
+    /// Create or update a Tenant's Secret.
     Deliver,
     /// Delete the ExternalSecrets of a Tenant.
     Withdraw,
@@ -59,50 +59,49 @@ pub struct Write {
 closed_words! {
     /// The steps of the protocol.
     pub enum StepName {
-        /// Our finalizer on a Tenant.
+        /// Adds the finalizer to a Tenant.
         AddTenantFinalizer,
-        /// A Tenant's phase Binding, with the names that are fixed from then on.
+        /// Sets a Tenant's phase to Binding, which freezes its names.
         BeginBinding,
-        /// An existing Database gets its tenantRef and our finalizer.
+        /// Sets `spec.tenantRef` and the finalizer on an existing Database.
         BindDatabase,
-        /// A Database is made for a Tenant, bound from its first moment.
+        /// Creates a Database for a Tenant, with `spec.tenantRef` already set.
         CreateDatabase,
-        /// Our finalizer on a Database.
+        /// Adds the finalizer to a Database.
         AddDatabaseFinalizer,
-        /// A claim Lease is created.
+        /// Creates a claim's Lease.
         TakeClaim,
-        /// A claim Lease whose holder is gone is deleted.
+        /// Deletes a Lease whose holder is gone.
         DropStaleClaim,
-        /// A Database's status says to whom it is bound. A Tenant that goes makes up for it where nothing else would say
-        /// that the Database was its own.
+        /// Sets a Database's `status.tenantRef`. A deleted Tenant's reconcile does so too if no other record is left.
         RecordBinding,
-        /// A Tenant's status says which Database it has.
+        /// Sets a Tenant's `status.databaseRef`.
         CompleteBinding,
-        /// A Tenant that began to bind and cannot go on can be edited again.
+        /// Returns a Tenant that cannot complete its binding to Pending, where it can be edited.
         BackToPending,
-        /// A delivered object is removed.
+        /// Deletes a delivered object.
         RemoveDelivery,
-        /// A Database's status records the release, before the Tenant may go.
+        /// Sets a Database's `status.release`, before its Tenant's finalizer is removed.
         RecordRelease,
-        /// Our finalizer off a Tenant.
+        /// Removes the finalizer from a Tenant.
         RemoveTenantFinalizer,
-        /// A Database is deleted, as its policy says or because nothing was ever made for it.
+        /// Deletes a Database, by its reclaim policy or because it was never provisioned.
         DeleteDatabase,
-        /// A re-opened Database's record of release is archived.
+        /// Moves a re-opened Database's `status.release` to `status.lastRelease`.
         ArchiveRelease,
-        /// A Released Database's status names the Tenant that it is handed back to.
+        /// Records in a Released Database's status the Tenant that it is handed back to.
         BeginHandBack,
-        /// A Database that is handed back loses its former `spec.tenantRef`.
+        /// Removes the former `spec.tenantRef` during a hand-back.
         ReopenDatabase,
-        /// The hand-back annotation is removed, and `spec.tenantRef` is set if the request was accepted.
+        /// Removes the hand-back annotation, and sets `spec.tenantRef` if the request was accepted.
         EndHandBack,
-        /// Our finalizer off a Database.
+        /// Removes the finalizer from a Database.
         RemoveDatabaseFinalizer,
-        /// Our finalizer on an Instance.
+        /// Adds the finalizer to an Instance.
         AddInstanceFinalizer,
-        /// Our finalizer off an Instance.
+        /// Removes the finalizer from an Instance.
         RemoveInstanceFinalizer,
-        /// A status says what is the case.
+        /// Any other update of a status.
         ReportStatus,
     }
 }
@@ -177,9 +176,9 @@ closed_words! {
         Bound,
         /// An administrator has to decide.
         Conflict,
-        /// A Database is free of its Tenant and kept.
+        /// A Database's Tenant is gone, and its data was kept.
         Released,
-        /// A Database was given back for use by an administrator.
+        /// An administrator has re-opened a Database.
         Reopened,
         /// A kept Database was given to a Tenant with the name of its former one.
         HandedBack,
@@ -189,7 +188,7 @@ closed_words! {
         DatabaseLost,
         /// An object is to be deleted but is in use.
         DeletionBlocked,
-        /// A Database object went and what it stood for was kept.
+        /// A Database was deleted, and its data was kept on the server.
         DatabaseRetained,
     }
 }
@@ -206,8 +205,7 @@ impl EventReason {
 pub(super) type Decided = ControlFlow<Step, Infallible>;
 
 impl Step {
-    /// This one, but to come back where nothing is to be written: what was said already is not said again, and nothing that would
-    /// enqueue the reconcile is going to change.
+    /// Turns `Idle` into `Wait`, for a blocker whose end would not enqueue the object.
     pub(super) fn or_wait(self) -> Self {
         if self == Self::Idle { Self::Wait } else { self }
     }
@@ -246,14 +244,14 @@ pub(super) fn delete(step: StepName, object: &Metadata) -> Step {
     Step::write(step, Operation::Delete { object: object.clone() })
 }
 
-/// The write that puts our finalizer at the end of the list.
+/// The write that appends a finalizer.
 pub(super) fn add_finalizer(step: StepName, object: &Metadata, finalizer: &str) -> Step {
     let mut finalizers = object.finalizers.clone();
     finalizers.push(finalizer.to_owned());
     Step::write(step, Operation::Update { object: object.clone(), finalizers, tenant_ref: None })
 }
 
-/// The write that takes our finalizer out of the list, and no other.
+/// The write that removes one finalizer and keeps the others.
 pub(super) fn remove_finalizer(step: StepName, object: &Metadata, finalizer: &str) -> Step {
     let finalizers = object.finalizers.iter().filter(|present| *present != finalizer).cloned().collect();
     Step::write(step, Operation::Update { object: object.clone(), finalizers, tenant_ref: None })

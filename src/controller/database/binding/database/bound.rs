@@ -1,4 +1,4 @@
-//! A Database with a `spec.tenantRef`, not being deleted: bound while its Tenant lives, released once it is gone.
+//! A Database with a `spec.tenantRef`: Bound while that Tenant exists, then Released or deleted.
 
 use std::ops::ControlFlow::Break;
 
@@ -22,7 +22,7 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     }
     planner.protected()?;
     match (party, planner.database.release_of(&tenant.uid)) {
-        // A record of release that names a live Tenant is false, and is left out of what is written.
+        // A release that names a live Tenant is wrong, and is removed from the status.
         (Party::Live(live), _) => bound(planner, tenant, live),
         (Party::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, planner.database);
@@ -47,7 +47,7 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     }
 }
 
-/// Records the release for a Tenant that cannot do so itself. A restored Database claims what it stands for before that.
+/// Records the release for a Tenant that cannot do so itself. A restored Database first claims its names.
 fn released(
     planner: &Planner<'_>,
     tenant: &TenantRef,
@@ -58,7 +58,7 @@ fn released(
     Break(record_release(planner.database, tenant, policy, completed, planner.now))
 }
 
-/// Whether other records say that the binding is not so.
+/// Whether other records contradict `spec.tenantRef`.
 fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, party: &Party<'_>) -> bool {
     if tenant.uid.is_empty() || tenant.name.is_empty() || tenant.namespace.is_empty() {
         return true;
@@ -66,12 +66,12 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, party: &Party<'_>) ->
     let (graph, database) = (planner.graph, planner.database);
     match party {
         Party::Live(found) | Party::Deleting(found) => graph.contradicts(database, found),
-        // A referrer may have the UID, though it is not where spec.tenantRef says.
+        // A Tenant with this UID may exist under another name than `spec.tenantRef` gives.
         Party::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }
 
-/// Everything that a bound Database shows, with its Tenant recorded.
+/// Provisions or verifies a bound Database, and reports its status.
 fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
     let claimed = planner.claimed()?;
     let mut fields = PostgreSQLDatabaseStatus { release: None, ..on_record(planner.database, tenant) };
@@ -115,7 +115,7 @@ fn has_another(planner: &Planner<'_>, live: &Tenant) -> bool {
     live.recorded_database().is_some() && !live.records(planner.database)
 }
 
-/// Whether what is stored is about this generation and this binding, so that it can stand until something was observed.
+/// Whether the status describes this generation and this binding, so that it can stay until the next observation.
 fn is_current(planner: &Planner<'_>) -> bool {
     planner.database.is_currently(DatabasePhase::Bound)
         && planner.database.status.release.is_none()
@@ -123,7 +123,7 @@ fn is_current(planner: &Planner<'_>) -> bool {
         && planner.database.reason().is_some_and(is_about_the_server)
 }
 
-/// Whether a reason tells what was seen on the server, and not what the objects say.
+/// Whether a reason comes from inspecting the server rather than from comparing objects.
 const fn is_about_the_server(reason: DatabaseReason) -> bool {
     matches!(
         reason,
@@ -139,11 +139,11 @@ const fn is_about_the_server(reason: DatabaseReason) -> bool {
     )
 }
 
-/// The Tenant is gone and the release recorded: deleted, or Released. The policy that was captured counts, and only with that of
-/// the spec, which is fixed from then on: a status alone deletes nothing.
+/// The Tenant is gone and the release is recorded. The Database is deleted only if both the release and the spec say Delete, so a
+/// forged status deletes nothing.
 fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided {
     let database = planner.database;
-    // Every word but Delete keeps the database.
+    // Any other value keeps the database.
     let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
     let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
     if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
@@ -168,7 +168,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
     let step =
         planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
-    // Its password is the one thing that changes before it is re-opened, and only where that is asked for.
+    // A requested rotation is the only change made to a Released database.
     let asks = is_served && planner.wants_rotation() && planner.context.observation == Observation::Due;
     Break(if asks && database.reason() == Some(DatabaseReason::Released) {
         Step::Act(Act::Provision)

@@ -1,5 +1,5 @@
-//! A Database that is being deleted: it stays while a Tenant uses it, and what was made for it is dropped only with
-//! evidence. Where nothing outside Kubernetes was begun, our finalizer simply comes off.
+//! A Database that is being deleted. It stays while a Tenant uses it. Then its data is dropped if the policy says so, and the
+//! finalizer is removed.
 
 use super::{Party, Planner, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
@@ -46,7 +46,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     }
 }
 
-/// A Tenant has the Database, or may have it.
+/// Reports that a Tenant uses the Database, or may use it.
 fn blocked(planner: &Planner<'_>) -> Step {
     let mut tenants: Vec<TenantRef> =
         planner.graph.referrers(planner.database).map(Tenant::identity).collect();
@@ -59,8 +59,8 @@ fn blocked(planner: &Planner<'_>) -> Step {
     )
 }
 
-/// Whether the Tenant that the Database carries is bound to it, or may be: by its own record, or where that was emptied. A Tenant
-/// that says Pending may have lost the race for the Database's names; who holds them has not.
+/// Whether the Tenant is bound to this Database, or may have been before its record was emptied. A Pending Tenant counts as bound
+/// if the Database holds both claims and is not superseded: its phase may be forged.
 fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
         return tenant.records(planner.database);
@@ -73,22 +73,20 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant has written down that the Database is being deleted, or is not binding this one at all. A completion of the
-/// binding that is under way is guarded by the Tenant's resourceVersion and fails from then on: so a Tenant never completes
-/// a binding to a Database that was let go of.
+/// Whether the Tenant has acknowledged the deletion, or is not binding at all. That write changes its resourceVersion, so a
+/// CompleteBinding in flight fails, and no Tenant ends up bound to a Database that is gone.
 ///
-/// The Tenant's word is all there is. A Database that is deleted when its Tenant's reconcile was killed right before the completion has
-/// to go; there the finalizers, the claims and the Database's own record are as they are after it. So a Tenant that was
-/// bound and whose status was forged to Binding loses the object of a Database that is being deleted, and is bound again.
-/// Nothing on a server goes that way: once work outside Kubernetes was begun, only the Tenant's end lets the Database go.
+/// Only the Tenant's status can tell a crash just before CompleteBinding from a complete binding. So forging it to Binding lets
+/// the Database object be deleted, and the Tenant binds again. No data is lost that way: once provisioning has begun, the
+/// Database stays until its Tenant is gone.
 fn has_noticed(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }
 
-/// `captured` is the policy of the record of release; without one the spec's counts, which is frozen by the deletion.
+/// Drops the data if the policy is Delete, then removes the finalizer. `captured` is the policy in the release. Without one, the
+/// spec's policy applies, which the deletion has frozen.
 ///
-/// What was made is dropped where the policy says so, and what was imported and seen whole too. An administrator can give up
-/// that drop for a server that will not come back.
+/// Nothing is dropped if provisioning never began, an import was never verified, or an administrator has abandoned the database.
 fn finalize(planner: &Planner<'_>, captured: Option<&str>) -> Step {
     let database = planner.database;
     let (was_begun, was_seen) = (database.status.attempt.is_some(), database.status.identity.is_some());
@@ -107,7 +105,7 @@ fn finalize(planner: &Planner<'_>, captured: Option<&str>) -> Step {
     step
 }
 
-/// Waits until nothing is left on the server; then `end`.
+/// Drops the database, and returns `end` once that is done.
 fn dropped(planner: &Planner<'_>, end: Step) -> Step {
     let database = planner.database;
     let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));

@@ -1,8 +1,7 @@
-//! What a Tenant leaves on the Database that it has recorded, before it goes, where the Database does not carry it any more and
-//! nothing there says whose it was.
+//! Records a deleted Tenant on a Database that has lost both `spec.tenantRef` and `status.tenantRef`.
 //!
-//! While the Tenant is there, its own record keeps the Database from being given to anybody else. With the Tenant that
-//! record goes; without this, removing `spec.tenantRef` would have freed the Database.
+//! The Tenant's `status.databaseRef` is then the last record of the binding. Without this write, deleting the Tenant would make
+//! the Database Available, although it was never released.
 
 use jiff::Timestamp;
 
@@ -16,21 +15,21 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 
-/// `database` is the Database that the going Tenant has recorded, by its UID. What is written is what the Database's own reconcile
-/// shows once it has that record, so that nobody writes it twice.
+/// `database` is the one that the deleted Tenant records. Phase and condition are those that the Database's own reconcile would
+/// write, which saves a write.
 pub(crate) fn binding_left(
     database: &Database,
     tenant: &TenantRef,
     graph: &Graph,
     now: Timestamp,
 ) -> Option<Step> {
-    // One that is being deleted is bound to nobody any more.
+    // A Database that is being deleted cannot be bound again anyway.
     if database.metadata.is_deleting || records_a_tenant(database, tenant) {
         return None;
     }
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
-        // It carries this Tenant, or both records of another one agree, so that this one's was false.
+        // Either it carries this Tenant, or it and another Tenant name each other, so this Tenant's record is wrong.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };
@@ -40,7 +39,7 @@ pub(crate) fn binding_left(
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))
 }
 
-/// Whether any Tenant is recorded as having the Database, or this one as having been released from it.
+/// Whether the status records any Tenant as bound, or this one as released.
 fn records_a_tenant(database: &Database, tenant: &TenantRef) -> bool {
     let status = &database.status;
     let mut releases = [&status.release, &status.last_release].into_iter().flatten();

@@ -1,7 +1,11 @@
-//! The plan for a Database.
+//! Plans the next step for a Database. Its state picks the module:
 //!
-//! The modules: `deleting` a Database that is being deleted; `bound` one with a `spec.tenantRef`; `unbound` one
-//! without. `hand_back` goes before the last two. `left` is what a Tenant's reconcile writes here before that Tenant goes.
+//! - `deleting`: it is being deleted.
+//! - `hand_back`: it has the hand-back annotation.
+//! - `bound`: it has a `spec.tenantRef`.
+//! - `unbound`: it has none.
+//!
+//! `left` plans a write that a deleted Tenant's reconcile makes to its Database.
 
 mod bound;
 mod deleting;
@@ -31,7 +35,7 @@ use crate::rules::conditions::time;
 
 pub(super) use left::binding_left;
 
-/// The one step for a Database.
+/// The next step for a Database.
 pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let planner = Planner { database, graph, context, now };
     let Break(step) = match (&database.tenant_ref, database.metadata.is_deleting) {
@@ -43,7 +47,7 @@ pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestam
     step
 }
 
-/// The Tenant of a UID.
+/// The state of the Tenant with a given UID.
 enum Party<'a> {
     /// It exists and is not being deleted.
     Live(&'a Tenant),
@@ -53,7 +57,7 @@ enum Party<'a> {
     Gone,
 }
 
-/// What the parts share.
+/// The inputs of a plan.
 struct Planner<'a> {
     database: &'a Database,
     graph: &'a Graph,
@@ -62,7 +66,7 @@ struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// The Tenant with this UID at the place where it was looked for.
+    /// The state of the Tenant with this UID, looked up by the namespace and name that the Database records.
     fn party(&self, uid: &str) -> Party<'a> {
         match self.graph.tenant_of(self.database) {
             Some(tenant) if tenant.metadata.uid != uid => Party::Gone,
@@ -77,8 +81,8 @@ impl<'a> Planner<'a> {
         self.graph.referrers(self.database).next().is_some()
     }
 
-    /// The policy that the release captures after a deletion that was seen. Where another Database names the same Tenant, nobody can
-    /// say which of them was its own: then nothing is ever dropped.
+    /// The policy to record after an observed deletion. If another Database names the same Tenant, it is unclear which was its
+    /// own, so both are retained.
     fn policy_of_release(&self) -> ReclaimPolicy<'static> {
         if self.graph.siblings(self.database).is_empty() {
             self.database.reclaim_policy
@@ -87,7 +91,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Our finalizer, which comes with the first management.
+    /// Adds the finalizer if it is missing.
     fn protected(&self) -> ControlFlow<Step> {
         if self.database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
             return Continue(());
@@ -99,8 +103,8 @@ impl<'a> Planner<'a> {
         ))
     }
 
-    /// The Instance, if it is the one that this Database has been on: by its record, and where that was lost by the
-    /// claims that it holds, whose names are made of the Instance's UID.
+    /// The Instance, unless it was replaced. That shows in `status.instanceUID` or, if the status was lost, in the claims, whose
+    /// names depend on the Instance's UID.
     fn instance(&self) -> Result<&'a Instance, Ready<DatabaseReason>> {
         let instance = self.graph.instance(&self.database.instance).ok_or_else(|| self.no_instance())?;
         let (database, uid) = (self.database, &instance.metadata.uid);
@@ -128,7 +132,7 @@ impl<'a> Planner<'a> {
         Ready::no(DatabaseReason::InstanceNotFound, texts::instance_missing(&self.database.instance))
     }
 
-    /// The claims that name this Database as their holder and are not on its names on the Instance as it is now.
+    /// The Leases that this Database holds but does not need on the current Instance.
     fn unexpected_claims(&self) -> Vec<&'a str> {
         let claims = self.graph.database_claims(self.database);
         let is_needed = |lease: &str| claims.iter().flatten().any(|claim| claim.lease == lease);
@@ -140,10 +144,10 @@ impl<'a> Planner<'a> {
         self.database.status.instance_uid.as_deref().is_some_and(|uid| !uid.is_empty())
     }
 
-    /// Takes the claims one by one. On an Instance that was recreated they are taken too: nobody else is to get the names
-    /// there while it is not decided whether it is the same server.
+    /// Takes the next missing claim. Claims are also taken on a recreated Instance, to reserve the names until an administrator
+    /// has confirmed the server.
     ///
-    /// Gives what is in the way, if anything: a Conflict with who has a claim, or the want of an Instance that can be trusted.
+    /// Continues with the blocker, if there is one: a claim that another Database holds, or a missing or untrusted Instance.
     fn claimed(&self) -> ControlFlow<Step, Option<Ready<DatabaseReason>>> {
         let instance = self.graph.instance(&self.database.instance);
         let Some((instance, claims)) = instance.zip(self.graph.database_claims(self.database)) else {
@@ -151,7 +155,7 @@ impl<'a> Planner<'a> {
         };
         match (hold(&claims, self.database), self.instance().err()) {
             (_, Some(blocker)) if instance.is_another_server() => Continue(Some(blocker)),
-            // The reconcile of a Tenant that binds takes the claims, and enqueues this one with its next word.
+            // The binding Tenant's reconcile takes the claims. Its next status write enqueues this Database.
             (Break(_), _) if self.is_being_bound() => Break(Step::Idle),
             (Break(step), _) => Break(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
@@ -165,21 +169,21 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Whether the Tenant that the Database carries is binding it just now, and has met nothing that holds it up.
+    /// Whether its Tenant is binding it right now and is not blocked.
     fn is_being_bound(&self) -> bool {
         let bound = self.database.tenant_ref.as_ref();
         matches!(bound.map(|bound| self.party(&bound.uid)), Some(Party::Live(tenant))
             if tenant.phase() == Some(TenantPhase::Binding) && tenant.reason() == Some(TenantReason::Binding))
     }
 
-    /// The API server refuses the Lease of a claim: a quota, or a policy.
+    /// Reports that a quota or a policy refuses a claim's Lease.
     fn unclaimed(&self, message: &str) -> Step {
         let text = texts::claim_refused(&self.database.metadata.name, message);
         let phase = taken_phase(self.database, DatabasePhase::Pending);
         self.stay(phase, Ready::no(DatabaseReason::Conflict, text)).or_wait()
     }
 
-    /// The one answer to records that do not agree on whose the Database is.
+    /// A Conflict because the records disagree on which Tenant has the Database.
     fn contradiction(&self) -> Ready<DatabaseReason> {
         Ready::no(DatabaseReason::Conflict, texts::records_of_database(self.database, self.graph))
     }
@@ -210,7 +214,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Records that work outside Kubernetes begins now. Once that is recorded, the work is done.
+    /// Records `status.attempt` before anything is created on the server. Once it is recorded, provisions.
     fn begin(&self, step: StepName, phase: DatabasePhase, fields: PostgreSQLDatabaseStatus) -> Step {
         if fields.attempt.is_some() {
             return Step::Act(Act::Provision);
@@ -239,7 +243,7 @@ impl<'a> Planner<'a> {
         format!("{message} Note: {note}.")
     }
 
-    /// What was verified stays so while the server is unreachable. Only a rotation that has to wait is news.
+    /// A verified Database stays Ready while its server is unreachable. Only a pending rotation is reported.
     fn stands(&self, phase: DatabasePhase, reason: DatabaseReason, message: &str) -> Step {
         if self.wants_rotation() {
             self.stay(phase, Ready::yes(reason, self.with_rotation(message)))
@@ -248,14 +252,13 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Says why nothing goes on, with the rest of the status as it is.
+    /// Writes phase and Ready, and keeps the other status fields.
     fn stay(&self, phase: DatabasePhase, ready: Ready<DatabaseReason>) -> Step {
         self.database.report(StepName::ReportStatus, phase, self.database.status.clone(), ready, self.now)
     }
 }
 
-/// The stored phase where it says that the Database is taken, else this one: a phase that a user wrote must not show
-/// a Database as free.
+/// The stored phase if it shows the Database as taken, else `otherwise`. A forged phase must not make a Database look free.
 fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     match database.phase() {
         Some(phase @ (DatabasePhase::Bound | DatabasePhase::Releasing | DatabasePhase::Released)) => phase,
@@ -263,8 +266,7 @@ fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     }
 }
 
-/// The phase of a Database whose `spec.tenantRef` another record contradicts. Not Releasing, which would never end, and keeps
-/// `spec.tenantRef` from being removed.
+/// The phase of a Database whose records disagree. Never Releasing: that would not end, and it forbids removing `spec.tenantRef`.
 fn contested_phase(database: &Database) -> DatabasePhase {
     match taken_phase(database, DatabasePhase::Bound) {
         DatabasePhase::Released => DatabasePhase::Released,
@@ -272,8 +274,8 @@ fn contested_phase(database: &Database) -> DatabasePhase {
     }
 }
 
-/// Records a release, with the phase and the condition that the Database's own reconcile would give it, so that nobody writes them
-/// twice. `completed`: whether the Tenant's status named this very Database, where that is known.
+/// Records a release. Phase and condition are those that the Database's own reconcile would write, which saves a write.
+/// `completed` says whether the Tenant had recorded this Database, if that is known.
 pub(super) fn record_release(
     database: &Database,
     tenant: &TenantRef,

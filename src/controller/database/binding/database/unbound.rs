@@ -1,6 +1,6 @@
-//! A Database without a `spec.tenantRef`, not being deleted: never bound, re-opened, or tampered with.
+//! A Database without a `spec.tenantRef`: it was never bound, was re-opened, or was tampered with.
 //!
-//! Free is only what was verified by this process, has no record of a binding, and is named by no Tenant.
+//! It becomes Available only if this process has verified it, it records no binding, and no Tenant records it.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -40,7 +40,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     let instance = match planner.instance() {
         Ok(instance) => instance,
         Err(blocker) => {
-            // What was verified once keeps its names, on an Instance that was recreated too.
+            // A Database that was verified once keeps its claims, even on a recreated Instance.
             if planner.was_verified() {
                 let _ = planner.claimed()?;
             }
@@ -57,7 +57,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
 fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
     match &planner.context.observation {
         Observation::Due => Break(Step::Act(Act::Provision)),
-        // Nothing stands for it on the server yet. Its names are fixed once the beginning is recorded.
+        // Nothing exists on the server yet. Recording the attempt freezes the names.
         Observation::Clear => Break(planner.begin(
             StepName::ReportStatus,
             DatabasePhase::Validating,
@@ -67,7 +67,7 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
         Observation::Unreachable { .. } if is_current(planner, instance) => {
             Break(planner.stands(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
-        // After a restart: the stored status is only informational; to bind, it is not enough.
+        // After a restart the status stays as it is. Binding still waits for a new verification.
         Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
             Break(Step::Idle)
         }
@@ -75,7 +75,7 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
     }
 }
 
-/// Our finalizer and both claims; then the status with the Instance recorded.
+/// Adds the finalizer and takes both claims. Continues with a status that records the Instance.
 fn reserve(planner: &Planner<'_>, instance: &Instance) -> ControlFlow<Step, PostgreSQLDatabaseStatus> {
     planner.protected()?;
     if let Some(ready) = planner.claimed()? {
@@ -91,7 +91,7 @@ fn is_current(planner: &Planner<'_>, instance: &Instance) -> bool {
         && planner.database.status.instance_uid.as_ref() == Some(&instance.metadata.uid)
 }
 
-/// It was verified, and becomes free to be bound.
+/// Makes a verified Database Available.
 fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     let fields = reserve(planner, instance)?;
     if planner.database.becomes_free() && may_still_be_taken(planner) {
@@ -107,8 +107,8 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     ))
 }
 
-/// Whether a Tenant that asks for the Database may still record that it has it. Where `spec.tenantRef` was removed without admission,
-/// that may be under way, and nobody sees it before it is there. It fails once the Tenant has gone back to Pending.
+/// Whether a Tenant's CompleteBinding may still be in flight, which can happen if `spec.tenantRef` was removed without admission.
+/// No read shows such a write, but it fails once the Tenant is back in Pending.
 fn may_still_be_taken(planner: &Planner<'_>) -> bool {
     let name = &planner.database.metadata.name;
     let mut asking =
@@ -116,8 +116,8 @@ fn may_still_be_taken(planner: &Planner<'_>) -> bool {
     asking.any(|tenant| !tenant.metadata.is_deleting && tenant.phase() == Some(TenantPhase::Binding))
 }
 
-/// A record of release and no `spec.tenantRef`: an administrator has re-opened the Database. What admission has asked is
-/// asked again, for its answer may have been old.
+/// A release without a `spec.tenantRef` means that an administrator has re-opened the Database. The webhook's checks are
+/// repeated, because its cache may have been stale.
 fn reopened(planner: &Planner<'_>, release: &Release) -> Step {
     let released = release.tenant_ref.as_ref();
     let is_free = released.is_some_and(|tenant| {

@@ -1,7 +1,6 @@
-//! A Tenant whose identity one Database carries, and that has not recorded the Database yet: everything up to
-//! `status.databaseRef`.
+//! A Tenant that exactly one Database carries: plans the writes up to `status.databaseRef`.
 //!
-//! If `spec.tenantRef` has this Tenant's UID, the Available check is skipped.
+//! The Database need not be Available, because its `spec.tenantRef` already has this Tenant's UID.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -41,11 +40,11 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     refusals(planner)?;
     planner.protected()?;
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
-    // A record that was emptied is put back at once: through Binding it would look like a binding that never was complete.
+    // An emptied record is restored directly. Going through Binding would make the binding look as if it had never been complete.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_fixed(planner, name, login_role) {
-        // A Tenant that would lose a claim does not begin. An unused Database is deleted after Binding was written, which shows that
-        // the Tenant is still as it was read.
+        // Do not begin if a claim is taken. The exception is an unprovisioned Database, which is deleted next: writing Binding
+        // first verifies that the Tenant has not changed since it was read.
         return Break(match planner.taken_claim() {
             Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
             _ => begin(planner, &metadata.name, name, login_role),
@@ -59,9 +58,8 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(complete(planner, database))
 }
 
-/// Whether the Tenant was bound to the Database before its own record was emptied: by its phase; where the whole status is gone,
-/// by the Database's record; and where that is gone too, by what no status holds, our finalizer and both claims. None of it is
-/// proof, and it only keeps things as they are.
+/// Whether the Tenant was bound to this Database before its record was emptied. The signs are its phase, else the Database's
+/// record, else the Database's finalizer and both claims. They can be forged, so they only ever preserve a binding.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
@@ -71,7 +69,7 @@ fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
             || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && planner.holds_claims()))
 }
 
-/// A write of this reconcile that was refused: the binding stays where it is.
+/// Stops if a write of this reconcile was refused or admission was unavailable.
 fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
@@ -94,7 +92,7 @@ pub(super) fn trusted_instance(
         let message = texts::instance_gone(&database.instance);
         return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
-    // The Database's reconcile also sees claims on another Instance; what it says can only hold things up here.
+    // The Database's reason also covers claims on a former Instance. It is safe to trust, because it can only block.
     let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
@@ -105,8 +103,8 @@ pub(super) fn trusted_instance(
     Continue(())
 }
 
-/// Both claims, before the binding is complete. A Tenant that loses one goes back, with a Database that nothing was ever made for; who was
-/// bound before stays as it is.
+/// Takes both claims. If one is taken, a Tenant that was bound stays bound. Any other returns to Pending, and its unprovisioned
+/// Database is deleted.
 fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
     let Some(claims) = &planner.claims else { return Break(Step::Wait) };
     match hold(claims, database)? {
@@ -122,14 +120,14 @@ fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> Contro
     }
 }
 
-/// Whether the Database was made for this Tenant, and for nothing else so far.
+/// Whether the Database was created for this Tenant and provisioning has not begun.
 fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
     database.is_made_for(&planner.tenant.metadata.uid) && database.status.attempt.is_none()
 }
 
-/// The Database is being deleted before the binding was complete. That the Tenant has seen this is what the Database's own reconcile
-/// waits for: from then on no completion of the binding can be under way. Where the binding may have been complete, the
-/// record is put back instead, and the Database stays until the Tenant goes.
+/// The Database is being deleted before the binding is complete. It waits until the Tenant has reported that, which rules out a
+/// CompleteBinding in flight. If the binding may have been complete, the record is restored instead, and the Database stays until
+/// the Tenant is deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
@@ -147,7 +145,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> St
     if asks_for_it && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
-    // A Pending Tenant stays Pending: Binding with this reason is what a Database that is being deleted takes for a promise.
+    // A Pending Tenant stays Pending. In Binding, this reason is the acknowledgement that the Database waits for.
     let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,
@@ -155,7 +153,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> St
     planner.stay(phase, TenantReason::DatabaseDeleting, message)
 }
 
-/// Records on the Tenant's side which Database it has.
+/// Writes `status.databaseRef`.
 pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();

@@ -1,7 +1,10 @@
-//! The plan for a Tenant.
+//! Plans the next step for a Tenant. Its state picks the module:
 //!
-//! The modules: `release` a Tenant that is being deleted; `bound` one whose status names a Database; `bind` one whose
-//! identity a Database carries; `unbound` one that nothing carries.
+//! - `release`: it is being deleted.
+//! - `unbound`: no Database carries it, that is, has its UID in `spec.tenantRef`.
+//! - `bind`: a Database carries it, and its `status.databaseRef` is still empty.
+//! - `bound`: its `status.databaseRef` is set.
+//! - `superseded`: it was restored before its Database, and got another one meanwhile.
 
 mod bind;
 mod bound;
@@ -28,7 +31,7 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 
-/// The one step for a Tenant. What this very reconcile has tried in vain is not asked for again.
+/// The next step for a Tenant. A write that has failed in this reconcile is not planned again.
 pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let carrying = graph.carrying(&tenant.metadata.uid).collect();
     let planner = Planner { tenant, graph, context, carrying, claims: graph.tenant_claims(tenant), now };
@@ -57,25 +60,25 @@ fn decide(planner: &Planner<'_>) -> Decided {
     }
 }
 
-/// What the parts share.
+/// The inputs of a plan.
 struct Planner<'a> {
     tenant: &'a Tenant,
     graph: &'a Graph,
     context: &'a Context,
     /// The Databases whose `spec.tenantRef` has the Tenant's UID, by name.
     carrying: Vec<&'a Database>,
-    /// The claims that its Database needs; none where the Instance is not known.
+    /// The claims that its Database needs; `None` if the Instance is unknown.
     claims: Option<Claims<'a>>,
     now: Timestamp,
 }
 
 impl<'a> Planner<'a> {
-    /// The Database that the Tenant has recorded. Another UID at the name is another Database.
+    /// The Database in `status.databaseRef`. Both name and UID must match.
     fn recorded(&self) -> Option<&'a Database> {
         self.graph.database(self.tenant.recorded_database()?).filter(|database| self.tenant.records(database))
     }
 
-    /// The claim that another party has, if there is one.
+    /// The first claim that another Database holds.
     fn taken_claim(&self) -> Option<&Claim<'a>> {
         self.claims.iter().flatten().find(|claim| matches!(claim.standing, Standing::Taken(_)))
     }
@@ -85,7 +88,7 @@ impl<'a> Planner<'a> {
         self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.standing == Standing::Held))
     }
 
-    /// Writes the status if it differs; else there is nothing to do.
+    /// Writes the status, unless it is unchanged.
     fn report(
         &self,
         step: StepName,
@@ -93,20 +96,20 @@ impl<'a> Planner<'a> {
         fields: PostgreSQLTenantStatus,
         ready: Ready<TenantReason>,
     ) -> Step {
-        // Of a Tenant that is bound to nothing no server is known.
+        // An unbound Tenant has no server to report on.
         let is_bound = fields.database_ref.is_some();
         let server = if is_bound { &self.context.observation } else { &Observation::NotObserved };
         self.tenant.report(step, phase, fields, ready, server, self.now)
     }
 
-    /// Says why nothing goes on, with the phase and the rest as they are.
+    /// Reports why the Tenant is not Ready, and keeps the other status fields.
     fn stay(&self, phase: TenantPhase, reason: TenantReason, message: impl Into<String>) -> Step {
         let ready = Ready::no(reason, message);
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
 
-    /// Says why a Tenant without a binding recorded waits; its spec can be edited, and the names are not fixed. A Database that
-    /// is being deleted can then be sure that no completion is under way.
+    /// Reports why an unbound Tenant waits. The phase Pending makes its spec editable again. It also tells a Database that is
+    /// being deleted that no CompleteBinding is in flight.
     fn pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
         let step = if self.tenant.is_frozen() { StepName::BackToPending } else { StepName::ReportStatus };
         let fields =
@@ -114,14 +117,14 @@ impl<'a> Planner<'a> {
         self.report(step, TenantPhase::Pending, fields, Ready::no(reason, message))
     }
 
-    /// The phase of a Tenant that was bound, by its own word; none of one that never was.
+    /// Bound or Lost if the status shows a former binding, otherwise `None`.
     fn phase_when_bound(&self) -> Option<TenantPhase> {
         let was_bound = self.tenant.recorded_database().is_some() || self.tenant.has_lost_its_record();
         let is_lost = self.tenant.phase() == Some(TenantPhase::Lost);
         was_bound.then_some(if is_lost { TenantPhase::Lost } else { TenantPhase::Bound })
     }
 
-    /// Says what is wrong: in this phase, or where there is none, as Pending.
+    /// Reports an error in the given phase, or in Pending.
     fn wrong(&self, phase: Option<TenantPhase>, reason: TenantReason, message: String) -> Step {
         match phase {
             Some(phase) => self.stay(phase, reason, message),
@@ -129,14 +132,14 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The one answer to records that do not agree on the Tenant's Database.
+    /// Reports a Conflict because the records disagree on which Database the Tenant has.
     fn contradiction(&self, phase: Option<TenantPhase>) -> Step {
         let carrying = self.carrying.iter().map(|database| database.metadata.name.as_str());
         let message = texts::records_of_tenant(self.tenant.recorded_database(), carrying.collect());
         self.wrong(phase, TenantReason::Conflict, message)
     }
 
-    /// The conflict over a name that another party has claimed.
+    /// Reports a Conflict because another Database has claimed a name.
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
         let kept = match &claim.standing {
             Standing::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),
@@ -148,7 +151,7 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// How to get the Database of this name back, if it was kept from a former Tenant with this one's namespace and name.
+    /// What to do about the Database of this name, if a former Tenant with the same namespace and name has left it.
     fn hand_back_advice(&self, name: &str) -> Option<String> {
         let database = self.graph.database(name)?;
         let is_kept = database.phase() == Some(DatabasePhase::Released) && database.is_kept_for(self.tenant);
@@ -160,7 +163,7 @@ impl<'a> Planner<'a> {
         is_kept.then(|| text(name))
     }
 
-    /// Our finalizer, unless nothing may be begun in the namespace.
+    /// Adds the finalizer if it is missing.
     fn protected(&self) -> ControlFlow<Step> {
         if self.tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
             return Continue(());
@@ -169,13 +172,13 @@ impl<'a> Planner<'a> {
         Break(add_finalizer(StepName::AddTenantFinalizer, &self.tenant.metadata, names::TENANT_FINALIZER))
     }
 
-    /// Whether something may be begun in the namespace. In one that goes, the Tenant is about to be deleted as well: no word of it.
+    /// Stops silently in a terminating namespace, where the Tenant is about to be deleted.
     const fn open_namespace(&self) -> ControlFlow<Step> {
         if self.context.is_terminating { Break(Step::Idle) } else { Continue(()) }
     }
 }
 
-/// In which fields a Database that exists differs from what the Tenant asks for.
+/// The fields in which a Database differs from what the Tenant asks for.
 fn differences(tenant: &Tenant, database: &Database) -> Vec<&'static str> {
     let identity = tenant.identity();
     let mut fields = Vec::new();

@@ -1,13 +1,11 @@
-//! A Tenant that is being deleted: what was delivered is removed, the release is recorded on every Database that carries its UID,
-//! and our finalizer comes off. It never waits for a server.
+//! A Tenant that is being deleted: withdraws its delivery, records the release on every Database that carries it, and removes the
+//! finalizer. It never waits for a PostgreSQL server.
 //!
-//! Where the binding was never complete and the Database was made for this Tenant, nothing stands for it: it is deleted
-//! with the release, while the Tenant is still there to say so. A Database's own status is no proof of that; but where it says
-//! that the binding was recorded, it is kept, for the Tenant's status may have been emptied or forged.
+//! If the binding was never complete, the Database that was created for it has no data and is deleted too. That needs both
+//! statuses to agree, because either may have been emptied or forged.
 //!
-//! What is released is found by the Databases' `spec.tenantRef`, never by the Tenant's own status. That status only keeps
-//! the Database that it names from being given away: where `spec.tenantRef` was taken off without admission and the Database
-//! records no Tenant, the Tenant's identity is put there before it goes.
+//! The Databases to release are found by their `spec.tenantRef`, never by the Tenant's status. That status only protects the
+//! Database that it names: if that one has lost all records of the Tenant, the Tenant is recorded there before it is deleted.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
@@ -20,7 +18,7 @@ use crate::controller::database::binding::observation::{Crds, Withdrawal};
 use crate::controller::database::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::controller::database::binding::texts;
 
-/// The writes without which the Tenant cannot go.
+/// The writes that must succeed before the Tenant can be deleted.
 const NEEDED: [StepName; 3] =
     [StepName::RecordRelease, StepName::RecordBinding, StepName::RemoveTenantFinalizer];
 
@@ -41,12 +39,12 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Withdrawal::Unknown => return going(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
-    // What contradicts this Tenant is not its to release: the Database shows a Conflict, and keeps what it has.
+    // A Database whose records name another Tenant is not released. It reports a Conflict.
     for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
         if database.release_of(&tenant.metadata.uid).is_none() {
             return record(planner, database);
         }
-        // Where a policy or a missing right refuses its deletion, it is kept, as Released.
+        // If a policy or a missing permission prevents its deletion, it stays Released.
         if is_half_made(planner, database) && context.refusal(StepName::DeleteDatabase).is_none() {
             return delete(StepName::DeleteDatabase, &database.metadata);
         }
@@ -59,7 +57,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     })
 }
 
-/// Says how it goes. Where the binding was not complete the phase stays, for the release asks how far it had come.
+/// Reports the deletion. Pending and Binding are kept, because the release depends on whether the binding was complete.
 fn going(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
@@ -68,8 +66,8 @@ fn going(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     planner.stay(phase, TenantReason::Releasing, message)
 }
 
-/// Whether a Database was made for this Tenant in a binding that was never complete: by the record of its release, which
-/// this Tenant's own reconcile has made, and by the Tenant itself.
+/// Whether a Database was created for this Tenant in a binding that was never complete, according to both the release and the
+/// Tenant.
 fn is_half_made(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     database.status.release.as_ref().is_some_and(|release| release.completed == Some(false))
@@ -81,9 +79,8 @@ fn is_half_made(planner: &Planner<'_>, database: &Database) -> bool {
         && !database.metadata.is_deleting
 }
 
-/// Records the release. The policy is captured here, under the Database's resourceVersion, so that there is exactly one answer.
-/// Where the records do not say clearly what was this Tenant's, nothing is ever dropped: the policy is Retain, and whether the
-/// binding was complete stays open.
+/// Records the release with the reclaim policy, guarded by the Database's resourceVersion so that the policy cannot change
+/// meanwhile. If the records are ambiguous, the policy is Retain and `completed` is unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let is_on_record = planner.tenant.records(database);
     let is_clear =
@@ -92,7 +89,7 @@ fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
     let is_half = is_clear && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
     let completed = (is_on_record || is_half).then_some(is_on_record);
-    // What existed before, and that the Tenant never had, is not its to take along.
+    // An existing Database that the Tenant never got is not deleted with it.
     let is_its_own = is_clear && (!is_half || database.is_made_for(uid));
     let policy = match planner.context.crds {
         _ if !is_its_own || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,

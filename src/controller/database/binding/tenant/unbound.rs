@@ -1,7 +1,7 @@
-//! A Tenant that no Database carries: may it bind now, and if so, the steps up to `spec.tenantRef`.
+//! A Tenant that no Database carries: checks whether it can bind, and plans the writes up to `spec.tenantRef`.
 //!
-//! Checks come before writes: its finalizer and the phase Binding come only in a reconcile that would bind now, so that a Tenant
-//! that waits stays as free to be edited as it was. A binding that admission has refused before is tried as a dry run first.
+//! The finalizer and the phase Binding are written only after all checks have passed, so a waiting Tenant stays editable. A
+//! binding that admission has refused before is first tried as a dry run.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -45,8 +45,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     next_step(planner, bindable?)
 }
 
-/// The Tenant was bound, and neither side says to what any more: it gets no other Database. If one comes to carry the Tenant
-/// again, the record is put back from there.
+/// The Tenant was bound, but both records of the binding are lost. It gets no other Database. If a Database carries it again, its
+/// record is restored from that.
 fn record_lost(planner: &Planner<'_>) -> Step {
     if planner.tenant.phase() == Some(TenantPhase::Lost) {
         let message = texts::records_of_tenant(None, Vec::new());
@@ -55,13 +55,11 @@ fn record_lost(planner: &Planner<'_>) -> Step {
     planner.contradiction(Some(TenantPhase::Bound))
 }
 
-/// May a Database be made?
+/// Checks whether a Database can be created for the Tenant.
 ///
-/// One case cannot be told apart here: a Tenant that was bound, whose Database is gone, and whose whole status was emptied,
-/// phase and all. What is left of it is our finalizer, and that is just what a reconcile leaves that was killed right after adding it,
-/// and what an object has that was restored from a backup. Such a Tenant is bound again. That takes nothing from anybody: the
-/// Database must be free like any other, and what a lost one stood for on the server is not taken over, because it exists
-/// without evidence.
+/// A Tenant with only the finalizer and no status may have crashed right after AddTenantFinalizer, come from a backup, or lost
+/// both its Database and its status. These cases cannot be told apart, so all get a new Database. That is safe: the names must be
+/// unclaimed, and provisioning never adopts a role that has another Database's marker.
 fn new<'a>(
     planner: &Planner<'_>,
     instance_name: &str,
@@ -125,7 +123,8 @@ fn new<'a>(
     Continue(Bindable { write, database, name, login_role })
 }
 
-/// May the Database that is named be bound? Every no reads the same.
+/// Checks whether the named Database can be bound. All refusals have the same message, so that a Tenant cannot probe for
+/// Databases.
 fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
     let no = |reason| Break(planner.pending(reason, texts::not_bindable(name)));
     let Some(database) = planner.graph.database(name) else { return no(TenantReason::NotAvailable) };
@@ -142,7 +141,7 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     };
     // Its status is not enough: this process must have verified it.
     if !planner.context.observation.verifies(database, instance) || !planner.holds_claims() {
-        // Once that is put right the Database says nothing new, so that nobody would enqueue the Tenant.
+        // The Database's status will not change when this is over, so nothing would enqueue the Tenant.
         return no(TenantReason::NotAvailable).map_break(Step::or_wait);
     }
     let mut finalizers = database.metadata.finalizers.clone();
@@ -156,7 +155,7 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     Continue(Bindable { write, database: database.metadata.name.clone(), name, login_role })
 }
 
-/// Whether an unbound Database is free by its own word. It proves nothing, but must agree.
+/// Whether an unbound Database's status says that it is free. That is necessary to bind it, but not sufficient.
 fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Instance) -> bool {
     let (metadata, status) = (&database.metadata, &database.status);
     planner.graph.referrers(database).next().is_none()
@@ -170,7 +169,7 @@ fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Inst
         && !instance.is_another_server()
 }
 
-/// The steps of the binding, and what becomes of refusals.
+/// The next write of the binding, or the report of a refused one.
 fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     let tenant = planner.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
@@ -201,9 +200,8 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     Break(bindable.write)
 }
 
-/// Whether the phase Binding stands for these names. One that has noticed that a Database is being deleted begins again: only so can the
-/// Database's reconcile take the notice for a promise that no completion follows, neither to this Database nor to one that is made
-/// after it.
+/// Whether the phase Binding was written for these names. A Tenant that has reported DatabaseDeleting must write it again,
+/// because the Database's reconcile relies on that reason to mean that no CompleteBinding follows.
 pub(super) fn has_fixed(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)
@@ -212,7 +210,7 @@ pub(super) fn has_fixed(planner: &Planner<'_>, name: &str, login_role: &str) -> 
         && status.login_role.as_deref() == Some(login_role)
 }
 
-/// The phase Binding, with the names that are fixed from then on.
+/// Writes the phase Binding, which freezes the names.
 pub(super) fn begin(planner: &Planner<'_>, database: &str, name: &str, login_role: &str) -> Step {
     let fields = PostgreSQLTenantStatus {
         database: Some(name.to_owned()),
