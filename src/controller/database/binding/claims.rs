@@ -9,7 +9,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::graph::{Graph, Object};
+use super::graph::Graph;
 use super::index::Link;
 use super::objects::{Database, Metadata, Resource, Target, Tenant};
 use super::read::annotation;
@@ -134,15 +134,6 @@ impl Graph {
             }
             Target::Existing { .. } | Target::Invalid => self.database_claims(own?),
         }
-    }
-
-    /// A claim of an earlier Database with this one's name. A restored claim has no owner, so it is never garbage collected.
-    pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {
-        let Metadata { name, uid, .. } = &database.metadata;
-        self.linked(Resource::Lease, &Link::Database(name.clone())).find_map(|object| match object {
-            Object::Lease(lease) if lease.holder != *uid => Some(&**lease),
-            _ => None,
-        })
     }
 
     /// `own` is the Database that needs the claims, if it exists.

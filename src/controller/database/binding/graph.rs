@@ -8,10 +8,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::Value;
 
-use super::claims::{CLAIMS, Lease};
+use super::claims::Lease;
 use super::index::{Index, Link};
 use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
-use crate::api::conditions::DatabaseReason;
 use crate::controller::ObjectName;
 use crate::rules::{Installation, shape, spec_of};
 
@@ -274,17 +273,6 @@ impl Graph {
     /// all other records.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
-    }
-
-    /// Whether a Database was created for this Tenant, met a conflict before it provisioned anything, and duplicates the Database
-    /// of a former Tenant of the same name. A complete binding that has lost a claim is left to an administrator.
-    pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
-        let holds_claims = || self.leases_of(database).count() >= CLAIMS;
-        database.is_made_for(&tenant.metadata.uid)
-            && database.reason() == Some(DatabaseReason::Conflict)
-            && !database.has_provisioning_record()
-            && (!tenant.records(database) || holds_claims())
-            && self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|kept| kept.is_kept_for(tenant))
     }
 
     /// The Database that a Tenant asks for, or that was made for it or handed back to it.

@@ -31,6 +31,7 @@
 //! - A Tenant that loses a claim deletes the Database that was created for it, and then reports the conflict in one write.
 //! - A deleted Tenant records itself on its Database if that has lost both `spec.tenantRef` and its own record. Losing two records
 //!   must not make a Database available.
+//! - A complete binding is undone in one case only: its Database has provisioned nothing, and duplicates a restored one.
 //! - A re-opened Database keeps `status.instanceUID`, so that a new Instance of the same name is still detected.
 
 mod claims;
@@ -45,6 +46,7 @@ mod observation;
 mod outcome;
 mod read;
 mod report;
+mod restore;
 mod step;
 mod tenant;
 #[cfg(test)]

@@ -337,20 +337,6 @@ impl Database {
         self.metadata.name.starts_with(names::TENANT_DATABASE_PREFIX)
     }
 
-    /// Whether the status shows that provisioning has begun, or that the database was verified.
-    pub(super) const fn has_provisioning_record(&self) -> bool {
-        self.status.attempt.is_some() || self.status.identity.is_some()
-    }
-
-    /// Whether its first Tenant was seen being deleted before provisioning began. A restored Database without a status has no
-    /// provisioning record either, but its Tenant was merely absent.
-    pub(super) fn was_never_provisioned(&self) -> bool {
-        self.is_dynamic()
-            && !self.has_provisioning_record()
-            && self.status.last_release.is_none()
-            && self.status.release.as_ref().is_some_and(|release| release.completed.is_some())
-    }
-
     /// Whether a hand-back was accepted, and the database was not verified since.
     pub fn is_being_handed_back(&self) -> bool {
         self.status.hand_back_pending == Some(true)
