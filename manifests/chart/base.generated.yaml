@@ -693,6 +693,12 @@ crds/postgresqldatabases.yaml: |
                           type: string
                       type: object
                   type: object
+                revocation:
+                  description: >-
+                    The last value of the annotation `database.ayatori.ddupan.top/revoke` that was
+                    carried out.
+                  maxLength: 256
+                  type: string
                 rotation:
                   description: >-
                     The value of the annotation `database.ayatori.ddupan.top/rotate` for which the
@@ -1401,6 +1407,36 @@ crds/postgresqltenants.yaml: |
                   required:
                   - instanceRef
                   type: object
+                rotation:
+                  description: >-
+                    Rotates the password without failed logins: two logins take turns, so the user
+                    name in the Secret changes too. `{}` is valid. Can be added, changed and removed
+                    at any time. Omitted: there is one login.
+                  properties:
+                    every:
+                      description: >-
+                        How long a password is used before the next rotation begins: a Go duration such
+                        as `720h`, from 1h to 87600h. Omitted: it is rotated only on request, by the
+                        annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    maxOverlap:
+                      description: >-
+                        How long the old login works at most after the new one was delivered. Then it
+                        is closed and its sessions are ended, even if it is in use. A Go duration, at
+                        least minOverlap. Omitted: no limit.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    minOverlap:
+                      description: >-
+                        How long the old login works at least after the new one was delivered, for
+                        clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                  type: object
                 secretName:
                   description: >-
                     Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at
@@ -1530,6 +1566,44 @@ crds/postgresqltenants.yaml: |
                   maxItems: 256
                   type: array
                   x-kubernetes-list-type: set
+                login:
+                  description: >-
+                    The delivered login and its rotation. Present with `spec.rotation`, and after
+                    the Tenant has asked for a new password.
+                  properties:
+                    deliveredTime:
+                      description: >-
+                        When the Secret got the login, as long as the previous one works. Pods from
+                        before then count as its users.
+                      format: date-time
+                      type: string
+                    nextRotationTime:
+                      description: When `spec.rotation.every` makes the next rotation due.
+                      format: date-time
+                      type: string
+                    previousUsername:
+                      description: The login before it, as long as that one still works.
+                      maxLength: 63
+                      type: string
+                    request:
+                      description: >-
+                        The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`
+                        that the Secret answers.
+                      maxLength: 256
+                      type: string
+                    revoked:
+                      description: >-
+                        The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke`
+                        that the Secret answers.
+                      maxLength: 256
+                      type: string
+                    username:
+                      description: >-
+                        The user name in the Secret: the owner of the database, or its twin, whose name
+                        begins with `_`.
+                      maxLength: 63
+                      type: string
+                  type: object
                 loginRole:
                   description: Name of the login role on the server, recorded when binding began.
                   maxLength: 63
@@ -1544,8 +1618,15 @@ crds/postgresqltenants.yaml: |
                 phase:
                   description: >-
                     Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
-                    From Binding on, only spec.extensions can be changed.
+                    From Binding on, only spec.extensions, spec.delivery and spec.rotation can be
+                    changed.
                   maxLength: 63
+                  type: string
+                revocation:
+                  description: >-
+                    The `status.revocation` of the PostgreSQLDatabase that the password in the
+                    delivered Secret belongs to.
+                  maxLength: 256
                   type: string
                 rotation:
                   description: >-

@@ -551,6 +551,12 @@ spec:
                         type: string
                     type: object
                 type: object
+              revocation:
+                description: >-
+                  The last value of the annotation `database.ayatori.ddupan.top/revoke` that was
+                  carried out.
+                maxLength: 256
+                type: string
               rotation:
                 description: >-
                   The value of the annotation `database.ayatori.ddupan.top/rotate` for which the

@@ -211,6 +211,19 @@ groups:
           description: Covenant never resets a password by itself; the Ready condition of the object says what to do.
           runbook: docs/alerts.md#covenantcredentialunusable
 
+      - alert: CovenantRotationStuck
+        expr: >-
+          time() - min by (reason) (covenant_oldest_rotation_start_timestamp_seconds{reason=~"RotationBlocked|DeliveryPending"}) > 3600
+          or
+          time() - min by (reason) (covenant_oldest_rotation_start_timestamp_seconds{reason=~"PodsOutdated|SessionsOpen"}) > 7 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The rotation of a Tenant's password does not complete.
+          description: The old password still works; the condition RotationComplete of the Tenant says what to do.
+          runbook: docs/alerts.md#covenantrotationstuck
+
       - alert: CovenantContractNotReady
         expr: sum(covenant_contracts{ready!="True"}) > 0
         for: 30m

@@ -46,8 +46,13 @@ pub const CONFIRMED_SERVER_ANNOTATION: &str = "database.ayatori.ddupan.top/confi
 /// made anew stands for the server that the database is on: that Instance's UID.
 pub const CONFIRMED_INSTANCE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-instance-uid";
 
-/// Annotation on a `PostgreSQLDatabase` by which an administrator asks for a new password: any value that it did not have before.
+/// Annotation that asks for a new password, by any value that it did not have before. On a `PostgreSQLDatabase` the old one stops
+/// working at once. On a `PostgreSQLTenant` with `spec.rotation` it works as long as it is needed.
 pub const ROTATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotate";
+
+/// Annotation on a `PostgreSQLTenant` or a `PostgreSQLDatabase` for a leaked password: any new value ends all sessions, and
+/// replaces the password at once.
+pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 
 /// Annotation on a `PostgreSQLDatabase` by which an administrator says which database on the server it stands for, after the
 /// cluster was restored from a backup or the database was: the UID that the comment on the role has.
@@ -112,6 +117,8 @@ pub const DATABASE_OID_ANNOTATION: &str = "database.ayatori.ddupan.top/database-
 pub const ROLE_OID_ANNOTATION: &str = "database.ayatori.ddupan.top/role-oid";
 /// Annotation on a database's credential: the request for a new password that was answered last, or is being answered.
 pub const ROTATION_REQUEST_ANNOTATION: &str = "database.ayatori.ddupan.top/rotation-request";
+/// Annotation on a database's credential: the rest of what is known about its rotations, as JSON.
+pub const ROTATION_STATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotation-state";
 
 /// Secret that holds the authority of the webhook's certificate, where the controller is that authority.
 pub const AUTHORITY_SECRET: &str = "covenant-webhook-ca";

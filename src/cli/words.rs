@@ -4,7 +4,7 @@
 use crate::api::Kind;
 use crate::api::conditions::{
     ContractCondition, ContractReason, DatabaseCondition, DatabaseReason, InstanceReason, PodsCondition,
-    PodsReason, TenantReason, ViolationReason, ViolationRule, WorkloadFindingReason,
+    PodsReason, RotationReason, TenantReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::cli::check::report::CheckReason;
@@ -61,6 +61,7 @@ pub fn all() -> Vec<Word> {
             InstanceReason => "reason of Ready of a PostgreSQLInstance",
             DatabaseReason => "reason of Ready of a PostgreSQLDatabase",
             TenantReason => "reason of Ready of a PostgreSQLTenant",
+            RotationReason => "reason of RotationComplete of a PostgreSQLTenant",
             InstancePhase => "phase of a PostgreSQLInstance",
             DatabasePhase => "phase of a PostgreSQLDatabase",
             TenantPhase => "phase of a PostgreSQLTenant",

@@ -99,6 +99,7 @@ rules! {
     TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension's name is a PostgreSQL identifier that can be validated without a server.";
     TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale has the form of a locale's name.";
     TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
+    TenantRotation = "tenant/rotation", [Webhook, Controller], "rotation has Go durations: every is at least 1h, and maxOverlap at least minOverlap.";
 
     TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "Once binding has begun, the target of a Tenant stays as it was written.";
     TenantInstalledExtensions = "tenant/installed-extensions", [Cel, Webhook], "An extension that is installed stays in the list.";

@@ -5,6 +5,7 @@
 //! command line run the same ones; a rule is not told where it runs.
 
 pub mod conditions;
+mod duration;
 pub mod facts;
 pub mod field;
 pub mod finding;

@@ -58,10 +58,12 @@ pub(crate) fn all() -> Vec<Faulty> {
         },
     );
     // The table has only what the CRDs refuse by themselves.
-    let (kind, spec) =
-        (Kind::PostgreSQLTenant, claims::tenant(json!({"delivery": {"keys": {"uri": "${pasword}"}}})));
+    let (kind, spec) = (
+        Kind::PostgreSQLTenant,
+        claims::tenant(json!({"delivery": {"keys": {"uri": "${pasword}"}}, "rotation": {"every": "30d"}})),
+    );
     let delivery = Faulty {
-        what: format!("{kind} a wrong delivery"),
+        what: format!("{kind} a wrong delivery and rotation"),
         kind,
         object: object(kind, "default", "delivery", &spec),
     };

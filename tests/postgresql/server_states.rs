@@ -67,14 +67,17 @@ async fn a_statement_that_nobody_waits_for_is_cancelled() {
 
         let waiting = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND application_name = 'covenant' \
                        AND query LIKE '%locked%'";
-        let attempt = administrator.set_password("locked", "next");
+        assert_eq!(kind(administrator.set_password("locked", "next").await), PgErrorKind::Locked);
+        let attempt = async {
+            while kind(administrator.set_password("locked", "next").await) == PgErrorKind::Locked {}
+        };
         let seen = async {
             while server.sql("postgres", waiting) != "1" {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
         tokio::select! {
-            result = attempt => panic!("it did not wait: {result:?}"),
+            () = attempt => panic!("it did not wait"),
             () = seen => {}
         }
         assert!(administrator.is_closed());

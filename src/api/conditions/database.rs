@@ -11,6 +11,28 @@ closed_words! {
         Ready,
         /// Tenant: False while the server of the database is unreachable. Ready then keeps its last verified value.
         ServerReachable,
+        /// Tenant with `spec.rotation`: True when only the delivered login is open, and no rotation is due. False: the reason
+        /// says what the rotation waits for. It never counts in Ready.
+        RotationComplete,
+    }
+}
+
+closed_words! {
+    /// The reasons of a Tenant's RotationComplete: a closed list.
+    pub enum RotationReason {
+        /// True: only the delivered login is open, and no rotation is due.
+        Complete,
+        /// False: the rotation cannot begin or go on. The delivered login is not affected.
+        RotationBlocked => "do what the message says; the controller tries again by itself",
+        /// False: the new login is not in the Secret yet. The old one stays open, whatever `maxOverlap` says.
+        DeliveryPending => "wait a moment; if this stays, the Tenant's Ready says why",
+        /// False: Pods that take the Secret were created before the new login was delivered. The old one stays open.
+        PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
+        /// False: no Pod needs the old login, which stays open until `minOverlap` is over.
+        OverlapRunning => "wait until the time in the message",
+        /// False: the old login has sessions on the server, and stays open.
+        SessionsOpen
+            => "give the new login to the clients at the addresses in the message, or set spec.rotation.maxOverlap",
     }
 }
 
@@ -144,9 +166,13 @@ closed_words! {
         /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed
             => "do what the message says, or ask the platform team to check the Database",
-        /// False: the database does not accept the delivered password any more: it was changed on the server.
+        /// False: the database does not accept the delivered login any more: it was changed or closed on the server.
         CredentialRefused
-            => "ask the platform team for a new password, or set the role's password back to the one in the Secret",
+            => "do what the message says; a new value of the annotation database.ayatori.ddupan.top/revoke on the Tenant sets a \
+                new password",
+        /// False: the server's certificate cannot be verified with the delivered host and CA, for example because one of them
+        /// has expired.
+        ConnectionNotSecure => "ask the platform team to correct the certificate or the CA of the Instance",
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use contract::{
     ContractCondition, ContractReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };
-pub use database::{DatabaseCondition, DatabaseReason, InstanceReason, TenantReason};
+pub use database::{DatabaseCondition, DatabaseReason, InstanceReason, RotationReason, TenantReason};
 pub use pods::{PodsCondition, PodsReason};
 
 /// The type of the aggregate condition that every kind has.

@@ -211,6 +211,10 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
+    /// The last value of the annotation `database.ayatori.ddupan.top/revoke` that was carried out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
+    pub revocation: Option<String>,
     /// The connection limit that Covenant has set on the login role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connection_limit: Option<i32>,

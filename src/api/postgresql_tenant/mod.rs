@@ -2,6 +2,7 @@
 
 pub mod delivery;
 pub mod effective;
+pub mod rotation;
 
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 pub use effective::EffectiveTenant;
 
 use self::delivery::DeliverySpec;
+use self::rotation::{LoginStatus, RotationSpec};
 use super::cel;
 use super::cel::tenant as rules;
 use super::conditions::Condition;
@@ -85,6 +87,10 @@ pub struct PostgreSQLTenantSpec {
     /// Adapts the delivered Secret to the application. Can be changed at any time; the standard keys stay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delivery: Option<DeliverySpec>,
+    /// Rotates the password without failed logins: two logins take turns, so the user name in the Secret changes too. `{}`
+    /// is valid. Can be added, changed and removed at any time. Omitted: there is one login.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rotation: Option<RotationSpec>,
 }
 
 /// A database to create for the Tenant.
@@ -127,7 +133,7 @@ pub struct PostgreSQLTenantStatus {
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
     /// Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost. From Binding on, only
-    /// spec.extensions can be changed.
+    /// spec.extensions, spec.delivery and spec.rotation can be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,
@@ -157,6 +163,13 @@ pub struct PostgreSQLTenantStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
+    /// The `status.revocation` of the PostgreSQLDatabase that the password in the delivered Secret belongs to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
+    pub revocation: Option<String>,
+    /// The delivered login and its rotation. Present with `spec.rotation`, and after the Tenant has asked for a new password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginStatus>,
     /// The extensions that were installed for the Tenant; at most 256, each once.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]

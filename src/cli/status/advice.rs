@@ -153,6 +153,14 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
                 quote(text_at(contract, "/metadata/name"))
             ),
         ),
+        R::MaxAgeExceeded if tenant.pointer("/spec/rotation").is_some() => (
+            "Covenant delivers this Secret to a PostgreSQLTenant; ask for a rotation, and set its spec.rotation.every",
+            format!(
+                "kubectl --namespace {namespace} annotate --overwrite pgt {} {}=$(date +%s)",
+                quote(text_at(tenant, "/metadata/name")),
+                names::ROTATE_ANNOTATION
+            ),
+        ),
         R::MaxAgeExceeded => (
             "Covenant delivers this Secret to a PostgreSQLTenant; an administrator can ask for a new password",
             format!(

@@ -6,10 +6,12 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::Subject;
+use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
-use crate::api::postgresql_database::effective::is_rotation_pending;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
-use crate::api::{Kind, names, raw};
 use crate::cli::exit::{Failure, tell};
 use crate::cli::server::Server;
 use crate::cli::text_at;
@@ -91,7 +93,7 @@ fn awaited_in_status(Subject { kind, object, report, .. }: &Subject) -> Option<S
     } else if !report.is_ready() {
         Some(format!("{title} is not Ready"))
     } else if *kind == Kind::PostgreSQLDatabase && awaits_rotation(object) {
-        Some(format!("the new password of {title} is not set"))
+        Some(format!("the new password of {title} is not verified yet"))
     } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
     } else if workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
@@ -121,19 +123,37 @@ fn pending_rotation(
         tenants.extend(listed.into_iter().filter(delivers));
     }
     for tenant in &tenants {
+        if let Some(awaited) = awaited_login(tenant) {
+            return Ok(Some(awaited));
+        }
         let name = text_at(tenant, "/status/databaseRef/name");
         if !name.is_empty()
             && let Some(database) = if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
         {
+            let delivered = stored::<PostgreSQLTenantStatus>(tenant).answered_of_database();
             if awaits_rotation(&database) {
-                return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not set")));
+                return Ok(Some(format!(
+                    "the new password of PostgreSQLDatabase {name} is not verified yet"
+                )));
             }
-            if text_at(&database, "/status/rotation") != text_at(tenant, "/status/rotation") {
+            if stored::<PostgreSQLDatabaseStatus>(&database).answered().is_pending(&delivered) {
                 return Ok(Some(format!("the new password of PostgreSQLDatabase {name} is not delivered")));
             }
         }
     }
     Ok(None)
+}
+
+/// A new login that the Tenant itself has asked for. The overlap is not waited for: it can take days.
+fn awaited_login(tenant: &Value) -> Option<String> {
+    let (requests, status) = (Requests::of_object(tenant), stored::<PostgreSQLTenantStatus>(tenant));
+    let has_policy = tenant.pointer("/spec/rotation").is_some();
+    let answered = status.answered();
+    let is_pending =
+        requests.wants_revocation(&answered) || (has_policy && requests.wants_rotation(&answered));
+    is_pending.then(|| {
+        format!("the new login of PostgreSQLTenant {} is not delivered", text_at(tenant, "/metadata/name"))
+    })
 }
 
 /// To wait for a contract takes no right on the PostgreSQL kinds, and they need not be installed.
@@ -143,8 +163,7 @@ fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure
 
 /// An annotation raises no generation, so Ready says nothing about it. An imported database is never rotated.
 fn awaits_rotation(database: &Value) -> bool {
-    let asked = raw::text(database.pointer("/metadata/annotations"), names::ROTATE_ANNOTATION);
-    is_rotation_pending(asked, raw::text(database.get("status"), "rotation"))
+    Requests::of_object(database).is_pending(&stored::<PostgreSQLDatabaseStatus>(database).answered())
         && database.pointer("/spec/credentialRef").is_none()
 }
 

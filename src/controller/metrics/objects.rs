@@ -3,16 +3,20 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use parking_lot::Mutex;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use serde_json::Value;
 
-use crate::api::conditions::{DatabaseReason, InstanceReason, READY, TenantReason};
+use crate::api::conditions::{
+    DatabaseCondition, DatabaseReason, InstanceReason, READY, RotationReason, TenantReason,
+};
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::{Kind, raw};
 use crate::controller::ObjectName;
+use crate::format::rfc3339;
 use crate::process::metrics::{Labels, add};
 
 /// The labels that an object is counted under. Users can write a status, and a label value stays for ever, so only known words
@@ -21,6 +25,8 @@ use crate::process::metrics::{Labels, add};
 struct Counted {
     phase: &'static str,
     not_ready: Option<&'static str>,
+    /// Why the rotation of a Tenant is not complete, and since when, in seconds since 1970.
+    rotation: Option<(RotationReason, i64)>,
 }
 
 impl Counted {
@@ -30,16 +36,20 @@ impl Counted {
             Kind::PostgreSQLTenant => TenantPhase::from_word(phase).map(TenantPhase::as_str),
             _ => DatabasePhase::from_word(phase).map(DatabasePhase::as_str),
         };
-        let mut conditions =
-            object.pointer("/status/conditions").and_then(Value::as_array).into_iter().flatten();
-        let not_ready =
-            conditions.find(|condition| condition["type"] == READY && condition["status"] != "True");
-        let not_ready = raw::text(not_ready, "reason").and_then(|reason| match kind {
+        let failing = |type_: &str| {
+            let mut conditions = object.pointer("/status/conditions").and_then(Value::as_array)?.iter();
+            conditions.find(|condition| condition["type"] == type_ && condition["status"] != "True")
+        };
+        let rotation = failing(DatabaseCondition::RotationComplete.as_str());
+        let since =
+            raw::text(rotation, "lastTransitionTime").and_then(rfc3339::parse).map(Timestamp::as_second);
+        let rotation = raw::text(rotation, "reason").and_then(RotationReason::from_word).zip(since);
+        let not_ready = raw::text(failing(READY), "reason").and_then(|reason| match kind {
             Kind::PostgreSQLTenant => TenantReason::from_word(reason).map(TenantReason::as_str),
             Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::as_str),
             _ => InstanceReason::from_word(reason).map(InstanceReason::as_str),
         });
-        Self { phase: phase.unwrap_or("Pending"), not_ready }
+        Self { phase: phase.unwrap_or("Pending"), not_ready, rotation }
     }
 }
 
@@ -49,6 +59,7 @@ pub(crate) struct ObjectGauges {
     tenants: Family<Labels<1>, Gauge>,
     databases: Family<Labels<1>, Gauge>,
     not_ready: Family<Labels<2>, Gauge>,
+    rotations: Family<Labels<1>, Gauge>,
     counted: Arc<Mutex<HashMap<(Kind, ObjectName), Counted>>>,
 }
 
@@ -62,6 +73,11 @@ impl ObjectGauges {
                 "covenant_not_ready",
                 "Instances, Databases and Tenants that are not Ready, by reason",
             ),
+            rotations: add(
+                registry,
+                "covenant_oldest_rotation_start_timestamp_seconds",
+                "When the oldest rotation began that is not complete, by what it waits for",
+            ),
             counted: Arc::default(),
         }
     }
@@ -69,7 +85,8 @@ impl ObjectGauges {
     /// Counts this version of an object instead of the one before.
     pub(crate) fn count(&self, kind: Kind, name: &ObjectName, object: &Value) {
         let counted = Counted::of(kind, object);
-        if let Some(before) = self.counted.lock().insert((kind, name.clone()), counted) {
+        let before = self.counted.lock().insert((kind, name.clone()), counted);
+        if let Some(before) = before {
             self.add(kind, before, -1);
         }
         self.add(kind, counted, 1);
@@ -77,7 +94,8 @@ impl ObjectGauges {
 
     /// The object is gone.
     pub(crate) fn forget(&self, kind: Kind, name: &ObjectName) {
-        if let Some(before) = self.counted.lock().remove(&(kind, name.clone())) {
+        let before = self.counted.lock().remove(&(kind, name.clone()));
+        if let Some(before) = before {
             self.add(kind, before, -1);
         }
     }
@@ -93,6 +111,15 @@ impl ObjectGauges {
         }
         if let Some(reason) = counted.not_ready {
             self.not_ready.get_or_create(&[("kind", kind.as_str()), ("reason", reason)]).inc_by(amount);
+        }
+        if let Some((reason, _)) = counted.rotation {
+            let (all, labels) = (self.counted.lock(), [("reason", reason.as_str())]);
+            let waiting =
+                all.values().filter_map(|counted| counted.rotation).filter(|(why, _)| *why == reason);
+            match waiting.map(|(_, since)| since).min() {
+                Some(oldest) => _ = self.rotations.get_or_create(&labels).set(oldest),
+                None => _ = self.rotations.remove(&labels),
+            }
         }
     }
 }

@@ -7,6 +7,7 @@ mod delivery;
 mod identifier;
 pub mod instance;
 pub mod protection;
+mod rotation;
 mod stored;
 pub mod tenant;
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{delivery, locale, reference};
+use super::{delivery, locale, reference, rotation};
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::texts;
 use crate::rules::field::FieldPath;
@@ -31,6 +31,10 @@ pub const ORDER: &[&str] = &[
     "spec.delivery.keys",
     "spec.delivery.labels",
     "spec.delivery.annotations",
+    "spec.rotation",
+    "spec.rotation.every",
+    "spec.rotation.minOverlap",
+    "spec.rotation.maxOverlap",
     "status",
 ];
 
@@ -49,6 +53,7 @@ pub fn shape(object: &Value) -> Findings {
     }
     extensions(&tenant, &mut findings);
     delivery::validate(tenant.delivery, &mut findings);
+    rotation::validate(object, &mut findings);
     findings
 }
 

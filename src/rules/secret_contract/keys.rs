@@ -1,10 +1,10 @@
 //! SHAPE of one entry of `requiredKeys`: its name, bounds, patterns and validity.
 
-use super::duration::{self, Zero};
 use crate::api::Message;
 use crate::api::secret_contract::effective::{EffectiveKey, Format};
 use crate::format::secret_key;
 use crate::go::regexp;
+use crate::rules::duration::{self, Zero};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;

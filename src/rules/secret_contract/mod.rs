@@ -2,7 +2,6 @@
 
 use serde_json::Value;
 
-mod duration;
 mod environment;
 mod injection;
 mod keys;

@@ -2,11 +2,12 @@
 
 use serde_json::Value;
 
-use super::{duration, written};
+use super::written;
 use crate::api::Message;
 use crate::api::raw::Indexed;
 use crate::api::secret_contract::effective::{EffectiveContract, EffectiveWorkload, WORKLOAD_API_VERSIONS};
 use crate::format::{dns_label, dns_subdomain, qualified_name};
+use crate::rules::duration;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;

@@ -54,7 +54,7 @@ impl FakeServers for Servers {
     }
 
     fn instance(&self, instance: &Instance) -> Option<Result<ServerInfo, Unusable>> {
-        let unusable = |reason, message| Some(Err(Unusable { reason, message }));
+        let unusable = |reason, message| Some(Err(Unusable::new(reason, message)));
         match self.at(&instance.metadata.name) {
             Found::Silence => None,
             Found::Fault(message) => unusable(InstanceReason::ServerUnreachable, message),

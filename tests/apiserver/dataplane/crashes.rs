@@ -79,7 +79,7 @@ fn live(world: &World, case: &str, restart: &dyn Fn()) {
 }
 
 /// A world behind the proxy.
-fn world(id: &str, major: u32) -> (Arc<World>, Wire) {
+pub fn world(id: &str, major: u32) -> (Arc<World>, Wire) {
     let server = plain_server(major);
     let wire = Wire::start(server.port);
     let world = Arc::new(World::without_instance(id, server));

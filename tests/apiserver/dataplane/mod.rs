@@ -5,11 +5,18 @@
 
 mod accidents;
 pub mod crashes;
+mod neighbours;
 mod observability;
+mod overlap;
+mod overlap_blocked;
+mod overlap_crashes;
+mod readiness;
+mod revocation;
 mod rotation;
 mod rules;
 mod scale;
 mod settings;
+pub mod team;
 mod upgrade;
 mod user_errors;
 pub mod wire;

@@ -92,6 +92,20 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
+    let measured = Measured::new("gauge");
+    let (world, series) =
+        (&measured.world, r#"covenant_oldest_rotation_start_timestamp_seconds{reason="PodsOutdated"}"#);
+    world.tenant("shop", &super::team::rotating_database());
+    world.pod("api", &["uri"]);
+    world.ask(TENANT, "shop", "rotate", "1");
+    measured.until_counted(series);
+    world.delete_pod("api");
+    eventually("the series is gone", || (measured.value(series) == 0).then_some(()));
+}
+
+#[test]
 fn a_failed_reconcile_is_counted_and_retried() {
     let measured = Measured::new("failures");
     let lab = &measured.world.lab;

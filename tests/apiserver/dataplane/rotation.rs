@@ -159,10 +159,10 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
     let is_delivery = |write: &Write| write.target.contains("/secrets/main-shop-postgresql");
-    // A failure that may pass leaves the Tenant Ready.
     lab.rig.on(usize::MAX, Fault::Answer(503), is_delivery);
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    lab.until_reason(TENANT, "shop", "DeliveryPending");
     let told = wait(lab.plane().kubeconfig());
     assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
     let wait_for_tenant = |limit: &str| {
@@ -170,7 +170,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
         run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", lab.plane().kubeconfig()), "")
     };
     let told = wait_for_tenant("0s");
-    assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
+    assert!(told.code == 1 && told.err.contains("is not Ready"), "{}", told.err);
     lab.rig.clear();
     assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));

@@ -3,6 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -17,8 +18,22 @@ pub enum Fault {
     LoseReply,
 }
 
-/// The one fault to come: a part of the statement's text, and what happens there.
-type Plan = Arc<Mutex<Option<(String, Fault)>>>;
+/// The one disturbance to come.
+struct Planned {
+    /// A part of the statement's text.
+    text: String,
+    /// How many such statements pass before.
+    skipped: usize,
+    disturbance: Disturbance,
+}
+
+enum Disturbance {
+    Fault(Fault),
+    /// The statement reaches the server once this has a message.
+    Hold(Receiver<()>),
+}
+
+type Plan = Arc<Mutex<Option<Planned>>>;
 
 /// The proxy. Its threads end with the test program.
 pub struct Wire {
@@ -46,7 +61,19 @@ impl Wire {
 
     /// The next statement with this text in it meets `fault`.
     pub fn fail(&self, text: &str, fault: Fault) {
-        *lock(&self.plan) = Some((text.to_owned(), fault));
+        self.fail_after(0, text, fault);
+    }
+
+    /// The same after so many have passed.
+    pub fn fail_after(&self, skipped: usize, text: &str, fault: Fault) {
+        *lock(&self.plan) =
+            Some(Planned { text: text.to_owned(), skipped, disturbance: Disturbance::Fault(fault) });
+    }
+
+    /// The next statement with this text in it waits for a message.
+    pub fn hold(&self, text: &str, until: Receiver<()>) {
+        *lock(&self.plan) =
+            Some(Planned { text: text.to_owned(), skipped: 0, disturbance: Disturbance::Hold(until) });
     }
 
     /// From now on each message comes this much later.
@@ -60,7 +87,7 @@ impl Wire {
     }
 }
 
-fn lock(plan: &Plan) -> MutexGuard<'_, Option<(String, Fault)>> {
+fn lock(plan: &Plan) -> MutexGuard<'_, Option<Planned>> {
     plan.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -98,8 +125,17 @@ fn ask(
         head = 1;
         std::thread::sleep(Duration::from_millis(delay.load(Ordering::Relaxed)));
         let text = String::from_utf8_lossy(&message);
-        let met = lock(plan).take_if(|(part, _)| text.contains(part.as_str()));
-        let Some((_, fault)) = met else {
+        let met = lock(plan).take_if(|planned| {
+            let is_last = planned.skipped == 0;
+            let is_met = text.contains(&planned.text);
+            planned.skipped = planned.skipped.saturating_sub(is_met.into());
+            is_met && is_last
+        });
+        let met = met.map(|planned| planned.disturbance);
+        if let Some(Disturbance::Hold(until)) = &met {
+            let _ = until.recv();
+        }
+        let Some(Disturbance::Fault(fault)) = met else {
             server.write_all(&message)?;
             continue;
         };

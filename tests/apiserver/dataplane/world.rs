@@ -1,10 +1,12 @@
 //! A lab whose controllers work on real PostgreSQL servers.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use clap::Parser as _;
 use covenant::cluster::fence::Fence;
 use covenant::controller::Flags;
+use covenant::controller::database::DatabaseController;
 use covenant::controller::database::backend::PostgresBackend;
 use covenant::controller::database::credentials::CredentialStore;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
@@ -48,6 +50,7 @@ pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
 pub struct World {
     running: Mutex<Option<Running>>,
     flags: Mutex<Vec<String>>,
+    inspect_interval: Duration,
     pub server: PostgreSql,
     pub lab: Arc<Lab>,
 }
@@ -55,8 +58,9 @@ pub struct World {
 impl World {
     /// The controllers run, and there is no Instance yet.
     pub fn without_instance(id: &str, server: PostgreSql) -> Self {
+        let (running, flags, lab) = (Mutex::default(), Mutex::default(), Arc::new(Lab::new(id)));
         let world =
-            Self { running: Mutex::default(), flags: Mutex::default(), server, lab: Arc::new(Lab::new(id)) };
+            Self { running, flags, inspect_interval: DatabaseController::INSPECT_INTERVAL, server, lab };
         world.start();
         world
     }
@@ -66,6 +70,14 @@ impl World {
         let world = Self::without_instance(id, server(major));
         world.instance("main", &world.server);
         world.lab.until_reason(INSTANCE, "main", "Ready");
+        world
+    }
+
+    /// The same, and the server is inspected every other second.
+    pub fn inspected_often(id: &str, major: u32) -> Self {
+        let mut world = Self::new(id, major);
+        world.inspect_interval = Duration::from_secs(2);
+        world.restart_with(Vec::new());
         world
     }
 
@@ -85,10 +97,13 @@ impl World {
 
     /// Starts them where a fault has killed them.
     pub fn start_if_killed(&self) {
-        let is_killed = self.running().is_none();
-        if is_killed {
+        if !self.is_running() {
             self.start();
         }
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.running().is_some()
     }
 
     fn running(&self) -> MutexGuard<'_, Option<Running>> {
@@ -97,13 +112,11 @@ impl World {
 
     /// Starts further controllers, which do not know of the first.
     pub fn second(&self) -> Running {
-        controllers::start(&self.lab.rig.kubeconfig, |client| {
-            Arc::new(PostgresBackend::new(
-                client.clone(),
-                "covenant-system",
-                Fence::open(),
-                store(client, &self.flags.lock().unwrap()),
-            ))
+        controllers::start_with(&self.lab.rig.kubeconfig, |client| {
+            let store = store(&client, &self.flags.lock().unwrap());
+            let backend = PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store);
+            DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+                .inspecting_every(self.inspect_interval)
         })
     }
 

@@ -15,6 +15,7 @@ use covenant::cluster::client;
 use covenant::controller::database::credentials::{Credential, CredentialStore, Password};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
 use covenant::controller::database::provision::Endpoint;
+use covenant::controller::database::provision::Rotation;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -126,7 +127,7 @@ pub fn credential(password: &str) -> Credential {
         username: "orders".into(),
         password: Password::new(password.into()),
         next: None,
-        rotation: None,
+        rotation: Rotation::default(),
         evidence: None,
         changed_at: "2026-12-24T18:00:00Z".parse().unwrap(),
     }

@@ -1,7 +1,9 @@
 //! Where the logins of databases are kept.
 
 use covenant::api::postgresql_database::ServerIdentity;
+use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, Owner, Password, StoreError};
+use covenant::controller::database::provision::Rotation;
 
 use super::{Team, credential};
 use crate::support::{Finished as _, kubectl};
@@ -27,7 +29,11 @@ fn a_login_is_kept_with_its_evidence_and_changed_only_as_it_was_read() {
         };
         let rotating = Credential {
             next: Some(Password::new("second".into())),
-            rotation: Some("2026-12".into()),
+            rotation: Rotation {
+                database: Requests { rotate: Some("2026-12".into()), revoke: None },
+                is_reset: true,
+                ..Rotation::default()
+            },
             evidence: Some(evidence),
             ..first.clone()
         };

@@ -4,6 +4,7 @@ mod crashes;
 mod operator;
 mod proxy;
 mod replies;
+mod rotation;
 mod tenants;
 mod vault;
 

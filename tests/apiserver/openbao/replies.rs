@@ -4,7 +4,9 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use covenant::api::postgresql_database::ServerIdentity;
+use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, CredentialStore, Owner, Password, StoreError};
+use covenant::controller::database::provision::Rotation;
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -64,7 +66,11 @@ fn an_entry_is_changed_only_as_it_was_read_and_only_if_it_is_ours() {
     assert_eq!(bench.create(&store), Err(StoreError::Conflict));
     let whole = Credential {
         next: Some(Password::new("second".into())),
-        rotation: Some("1".into()),
+        rotation: Rotation {
+            database: Requests { rotate: Some("1".into()), revoke: None },
+            is_reset: true,
+            ..Rotation::default()
+        },
         evidence: Some(ServerIdentity {
             system_identifier: String::new(),
             database_oid: 16_400,
@@ -197,7 +203,7 @@ fn the_entries_that_3bbf7ba_stored_are_read_whole() {
         let credential = stored.unwrap().unwrap().credential;
         assert_eq!(Some(credential.password), text("password").map(Password::new));
         assert_eq!(credential.next, text("next-password").map(Password::new));
-        assert_eq!(credential.rotation, text("rotation-request"));
+        assert_eq!(credential.rotation.database.rotate, text("rotation-request"));
         let system_identifier = text("system-identifier").unwrap();
         let identity = ServerIdentity { system_identifier, database_oid: 16_540, role_oid: 16_539 };
         assert_eq!(credential.evidence, Some(identity));

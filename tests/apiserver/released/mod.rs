@@ -225,4 +225,16 @@ fn what_3bbf7ba_stored_opens_with_its_server_and_keeps_passwords_and_data() {
             assert_eq!(main.psql(database, "TABLE marker").success().trim(), database);
         }
     }
+
+    let _controller = Controller::start_as(cluster.plane(), "covenant-controller", "opted-in", &arguments);
+    let tenant = ["pgt", "invoices", "-n", "shop"];
+    let opt_in =
+        json!({"metadata": {"annotations": {names::ROTATE_ANNOTATION: "1"}}, "spec": {"rotation": {}}});
+    cluster.edit(&tenant, &opt_in);
+    let rotated = eventually("a database of that release has a second login", || {
+        let found: Value =
+            serde_json::from_str(&cluster.kubectl(&[&["get", "-o", "json"], &tenant[..]].concat())).ok()?;
+        (found["status"]["login"]["username"] == "_invoices").then_some(found)
+    });
+    assert!(cluster.logs_in(&rotated, &main));
 }

@@ -46,6 +46,7 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_tenants{pod='c1',phase='Bound'}", "12x200"),
     ("covenant_tenants{pod='c1',phase='Lost'}", "0x200"),
     ("covenant_not_ready{pod='c1',kind='PostgreSQLDatabase',reason='Released'}", "2x200"),
+    ("covenant_oldest_rotation_start_timestamp_seconds{pod='c1',reason='PodsOutdated'}", "0x200"),
     // A restart of a server.
     ("covenant_not_ready{pod='c1',kind='PostgreSQLInstance',reason='ServerUnreachable'}", "0x27 1x3 0x170"),
     ("covenant_contracts{pod='c1',ready='True'}", "40x200"),
@@ -258,6 +259,26 @@ pub const CASES: &[Case] = &[
         at: "20m",
         not_yet: "14m",
         labels: &[("kind", "PostgreSQLInstance"), ("reason", "CredentialNotFound")],
+    },
+    Case {
+        alert: "CovenantRotationStuck",
+        series: &[(
+            "covenant_oldest_rotation_start_timestamp_seconds{pod='c',reason='RotationBlocked'}",
+            "0x90",
+        )],
+        at: "75m",
+        not_yet: "65m",
+        labels: &[("reason", "RotationBlocked")],
+    },
+    Case {
+        alert: "CovenantRotationStuck",
+        series: &[(
+            "covenant_oldest_rotation_start_timestamp_seconds{pod='c',reason='PodsOutdated'}",
+            "-604200x60",
+        )],
+        at: "25m",
+        not_yet: "15m",
+        labels: &[("reason", "PodsOutdated")],
     },
     Case {
         alert: "CovenantContractNotReady",

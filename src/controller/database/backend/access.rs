@@ -92,5 +92,5 @@ impl Access {
 }
 
 const fn not_found(message: String) -> Unusable {
-    Unusable { reason: InstanceReason::CredentialNotFound, message }
+    Unusable::new(InstanceReason::CredentialNotFound, message)
 }

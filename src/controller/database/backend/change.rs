@@ -21,8 +21,12 @@ closed_words! {
         AdminOptionGranted,
         /// An extension was installed.
         ExtensionCreated,
-        /// A role got a new password.
+        /// A new password came into use.
         PasswordRotated,
+        /// The login that is not in use was opened with a new password.
+        LoginOpened,
+        /// A login was closed, and its sessions were ended.
+        LoginClosed,
         /// A role and its database were taken out of use and renamed, to be dropped.
         RenamedForDrop,
         /// A database was dropped.
@@ -39,7 +43,11 @@ impl ChangeKind {
     pub const fn has_event(self) -> bool {
         matches!(
             self,
-            Self::DatabaseCreated | Self::PasswordRotated | Self::DatabaseDropped | Self::SecretDelivered
+            Self::DatabaseCreated
+                | Self::PasswordRotated
+                | Self::LoginClosed
+                | Self::DatabaseDropped
+                | Self::SecretDelivered
         )
     }
 }

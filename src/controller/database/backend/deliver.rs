@@ -4,11 +4,14 @@ use super::access::Access;
 use super::{Change, ChangeKind, Job, PostgresBackend};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::effective::delivery_name;
+use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret;
 use crate::controller::database::binding::{Database, Delivery, Tenant};
-use crate::controller::database::credentials::{StoreError, Stored};
+use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
+use crate::controller::database::provision::Method;
+use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
 
 impl PostgresBackend {
@@ -33,6 +36,11 @@ impl PostgresBackend {
             }
             // The Database has not met this error, so it will not enqueue the Tenant when the error is over.
             Err(error) if is_verified => return unavailable(error.to_string()),
+            Ok(None) if tenant.status.binding.is_some() && self.lacks_secret(tenant).await => {
+                let message = "The Secret is gone, and so is the stored password. A new value of the annotation \
+                               database.ayatori.ddupan.top/revoke on this Tenant sets a new one.";
+                return failed(TenantReason::DeliveryFailed, message.to_owned());
+            }
             Ok(None) | Err(_) => return Ok(None),
         };
         let access = match self.pool(instance).access() {
@@ -64,11 +72,8 @@ impl PostgresBackend {
                         format!("Secret {secret:?} has the login for database {:?}.", database.database);
                     changes.push(Change { kind: ChangeKind::SecretDelivered, message });
                 }
-                // While there is a next password, the delivered one answers the request before.
-                let answered =
-                    stored.credential.rotation.clone().filter(|_| stored.credential.next.is_none());
-                let rotation = answered.or_else(|| database.status.rotation.clone());
-                Ok(Some(Delivery::Delivered { secret, credential_url: stored.url(), rotation }))
+                let (answered, login) = rotation_status(tenant, database, &stored.credential);
+                Ok(Some(Delivery::Delivered { secret, credential_url: stored.url(), answered, login }))
             }
             Err(DeliveryError::NameTaken(message)) => failed(TenantReason::SecretNameTaken, message),
             Err(DeliveryError::Pending(message)) => failed(TenantReason::DeliveryPending, message),
@@ -119,4 +124,30 @@ impl PostgresBackend {
         let stored = self.credentials.read(&database.metadata.uid).await?;
         Ok(stored.filter(|stored| stored.credential.evidence.is_some()))
     }
+}
+
+/// What the Tenant's status says of a delivered credential: the Database's requests that it answers, and `status.login`.
+fn rotation_status(
+    tenant: &Tenant,
+    database: &Database,
+    credential: &Credential,
+) -> (Requests, Option<Box<LoginStatus>>) {
+    let rotation = &credential.rotation;
+    // A reset records its requests when it begins. Until it ends, the password answers those before.
+    let (of_database, of_tenant) = match (&credential.next, rotation.method) {
+        (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),
+        _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),
+    };
+    let overlap = rotation.overlap.as_ref();
+    let due = tenant.rotation.and_then(|policy| credential.changed_at.checked_add(policy.every?).ok());
+    let login = LoginStatus {
+        username: credential.username.clone(),
+        previous_username: overlap.map(|overlap| overlap.previous.clone()),
+        delivered_time: overlap.and_then(|overlap| overlap.delivered_at).map(time),
+        next_rotation_time: due.filter(|_| !database.is_import()).map(time),
+        request: of_tenant.rotate,
+        revoked: of_tenant.revoke,
+    };
+    let plain = LoginStatus { username: database.login_role.clone(), ..LoginStatus::default() };
+    (of_database, (tenant.rotation.is_some() || login != plain).then(|| login.into()))
 }

@@ -6,7 +6,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
-use crate::controller::database::provision::{import_faults, is_still_imported};
+use crate::controller::database::provision::{import_faults, import_note, is_still_imported};
 
 impl Worker<'_> {
     pub(super) async fn import(&self) -> Result<Observation, Stop> {
@@ -56,7 +56,7 @@ impl Worker<'_> {
         let verification = self.log_in(&mut connection, credential, false).await?;
         Ok(self.verified(Verification {
             identity: Some(found.identity()),
-            rotation: None,
+            note: verification.note.or_else(|| import_note(&database.database, &found)),
             credential_url: stored.url(),
             ..verification
         }))

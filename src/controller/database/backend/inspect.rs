@@ -59,14 +59,14 @@ impl PostgresBackend {
 }
 
 async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unusable> {
+    // A session that is kept would outlive an expired certificate, a changed password and changed settings.
+    connection.close().await;
     let session = connection.administrator().await.map_err(refused)?;
     let info = session.server_info().await.map_err(refused)?;
     let faults = server_faults(&info);
     let Some(&(reason, _)) = faults.first() else { return Ok(info) };
-    // A session keeps the settings that it began with.
-    connection.close().await;
     let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
-    Err(Unusable { reason, message: format!("The server cannot be used: {}.", texts.join("; ")) })
+    Err(Unusable::new(reason, format!("The server cannot be used: {}.", texts.join("; "))))
 }
 
 /// Why the administrator's session could not be opened, with what to do.
@@ -76,6 +76,7 @@ fn refused(error: PgError) -> Unusable {
             return Unusable {
                 reason: InstanceReason::ConnectionNotSecure,
                 message: format!("{}.", error.message),
+                is_certificate_refused: true,
             };
         }
         PgErrorKind::Unresolved => (
@@ -118,5 +119,5 @@ fn refused(error: PgError) -> Unusable {
             "correct spec.endpoint, and see that the server runs and the network lets the controller reach it",
         ),
     };
-    Unusable { reason, message: format!("{}: {remedy}.", error.message) }
+    Unusable::new(reason, format!("{}: {remedy}.", error.message))
 }

@@ -7,27 +7,36 @@ use parking_lot::Mutex;
 use super::pool::{Connection, Pool};
 use super::stop::Stop;
 use super::{Change, ChangeKind, Job, PostgresBackend, Report};
-use crate::controller::database::binding::{Database, Instance, Observation};
-use crate::controller::database::provision::Found;
+use crate::controller::database::binding::{Database, Instance, Observation, Tenant};
+use crate::controller::database::credentials::{Credential, Owner, Stored};
+use crate::controller::database::provision::{Found, Rotation, RotationPlanner};
 
 /// Carries out one [`Job`].
 pub(super) struct Worker<'a> {
     pub(super) backend: &'a PostgresBackend,
     pub(super) database: &'a Database,
     pub(super) instance: &'a Instance,
-    pub(super) extensions: &'a [String],
+    pub(super) tenant: Option<&'a Tenant>,
+    /// The requests that the statuses show as answered. They count if the credential is lost.
+    reported: Rotation,
     pool: Arc<Pool>,
     changes: Mutex<Vec<Change>>,
 }
 
 impl<'a> Worker<'a> {
     pub(super) fn new(backend: &'a PostgresBackend, job: &'a Job) -> Self {
-        let Job { database, instance, extensions } = job;
+        let Job { database, instance, tenant } = job;
+        let reported = Rotation {
+            database: database.status.answered(),
+            tenant: tenant.as_ref().map(|tenant| tenant.status.answered()).unwrap_or_default(),
+            ..Rotation::default()
+        };
         Self {
             backend,
             database,
             instance,
-            extensions,
+            tenant: tenant.as_ref(),
+            reported,
             pool: backend.pool(instance),
             changes: Mutex::default(),
         }
@@ -37,17 +46,49 @@ impl<'a> Worker<'a> {
         &self.database.metadata.uid
     }
 
-    /// Waits for a connection, and finds out what the server has under the database's names. The server must be the one that the
-    /// Instance has recorded, or that an administrator has confirmed.
+    pub(super) fn owner(&self) -> Owner<'_> {
+        Owner { name: &self.database.metadata.name, uid: self.uid() }
+    }
+
+    /// Stores `credential` in place of exactly the one that was read.
+    pub(super) async fn store(&self, read: &Stored, credential: Credential) -> Result<Stored, Stop> {
+        Ok(self.backend.credentials.replace(&self.owner(), read, &credential).await?)
+    }
+
+    pub(super) fn uses_twin(&self, credential: &Credential) -> bool {
+        credential.username != self.database.login_role
+    }
+
+    /// What decides about the rotation of the stored credential. Without one, the statuses say what was answered.
+    pub(super) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
+        RotationPlanner {
+            database: &self.database.requests,
+            tenant: self.tenant.map(|tenant| &tenant.requests),
+            policy: self.tenant.and_then(|tenant| tenant.rotation),
+            is_taken: self.database.tenant_ref.is_some(),
+            stored: credential.map_or(&self.reported, |credential| &credential.rotation),
+            has_next: credential.is_some_and(|credential| credential.next.is_some()),
+            uses_twin: credential.is_some_and(|credential| self.uses_twin(credential)),
+        }
+    }
+
+    /// Waits for a connection, and calls [`Self::find`].
     pub(super) async fn inspect(&self) -> Result<(Connection<'_>, Found), Stop> {
         let connection = self.pool.connection(self.instance, self.database.tenant_namespace()).await;
         let mut connection = connection.map_err(Stop::Unreachable)?;
+        let found = self.find(&mut connection).await?;
+        Ok((connection, found))
+    }
+
+    /// Finds out what the server has under the database's names. The server must be the one that the Instance has recorded, or
+    /// that an administrator has confirmed.
+    pub(super) async fn find(&self, connection: &mut Connection<'_>) -> Result<Found, Stop> {
         let Database { database, login_role, .. } = self.database;
         let found = connection.administrator().await?.inspect(database, login_role, self.uid()).await?;
         let recorded = self.instance.status.system_identifier.as_deref().unwrap_or_default();
         let is_same = recorded.is_empty() || found.server.is_empty() || recorded == found.server;
         if is_same || self.instance.confirmed_server.as_ref() == Some(&found.server) {
-            return Ok((connection, found));
+            return Ok(found);
         }
         Err(Stop::Unreachable("another server answers at the endpoint".to_owned()))
     }

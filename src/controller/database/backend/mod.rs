@@ -10,8 +10,11 @@ mod drop;
 mod import;
 mod inspect;
 mod job;
+mod namespace;
+mod overlap;
 mod pool;
 mod provision;
+mod reset;
 mod settings;
 mod stop;
 mod verify;
@@ -70,8 +73,8 @@ pub struct Job {
     pub database: Database,
     /// Its Instance.
     pub instance: Instance,
-    /// The extensions that its Tenant asks for.
-    pub extensions: Vec<String>,
+    /// The Tenant that it is bound to, if that exists.
+    pub tenant: Option<Tenant>,
 }
 
 /// The result of [`Backend::inspect`].
@@ -90,6 +93,15 @@ pub struct Unusable {
     pub reason: InstanceReason,
     /// The cause and the remedy.
     pub message: String,
+    /// Whether the server's certificate was refused. Applications get the same host and CA, so they cannot connect either.
+    pub is_certificate_refused: bool,
+}
+
+impl Unusable {
+    /// A cause that need not affect applications.
+    pub const fn new(reason: InstanceReason, message: String) -> Self {
+        Self { reason, message, is_certificate_refused: false }
+    }
 }
 
 /// Works on real PostgreSQL servers. Each has a pool of its own, so a slow or dead one delays only the databases on it.
@@ -140,6 +152,10 @@ impl Backend for PostgresBackend {
     async fn provision(&self, job: &Job) -> Report<Observation> {
         let worker = Worker::new(self, job);
         let result = if job.database.is_import() { worker.import().await } else { worker.ensure().await };
+        let result = match result {
+            Err(stop) => Err(worker.with_delivered_login_checked(stop).await),
+            observed => observed,
+        };
         worker.report(result)
     }
 

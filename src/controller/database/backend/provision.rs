@@ -3,20 +3,18 @@
 
 use super::ChangeKind;
 use super::job::Worker;
-use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
-use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
-use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
-use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker};
+use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker, twin_name};
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
-/// The most steps: a new database takes six, a rotation two more.
+/// The most steps: a new database takes six, a reset two more.
 const MAX_STEPS: usize = 12;
 
 impl Worker<'_> {
@@ -24,13 +22,7 @@ impl Worker<'_> {
     pub(super) async fn ensure(&self) -> Result<Observation, Stop> {
         let (store, database) = (&self.backend.credentials, self.database);
         let Database { database: name, login_role: role, .. } = database;
-        let wanted = Wanted {
-            uid: self.uid(),
-            former_uid: None,
-            database: name,
-            role,
-            rotation: database.rotation.as_deref(),
-        };
+        let wanted = Wanted { uid: self.uid(), former_uid: None, database: name, role };
         let mut stored = store.read(self.uid()).await?;
         let mut former_uid = database.former_uid.clone();
         for _ in 0..MAX_STEPS {
@@ -41,7 +33,7 @@ impl Worker<'_> {
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
             }
             let former_uid = former_uid.as_deref();
-            let state = stored_state(database, stored.as_ref());
+            let state = self.stored_state(stored.as_ref());
             let action = Wanted { former_uid, ..wanted }.next(&state, &found);
             let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
             self.check_locale(&mut connection, &found).await?;
@@ -49,28 +41,22 @@ impl Worker<'_> {
                 return Ok(Observation::Clear);
             }
             self.check_leadership()?;
-            match (action, &stored) {
+            match (action, &mut stored) {
                 (Action::StoreCredential, _) => {
                     drop(connection);
-                    stored = Some(self.store_first(&new_credential(database, None)?).await?);
+                    stored = Some(self.store_first(&self.new_credential(None)?).await?);
                 }
-                (Action::StoreNext, None) => {
+                (Action::StoreNext, before) => {
                     drop(connection);
-                    let credential = new_credential(database, database.status.identity.clone())?;
-                    let next = Some(credential.password.clone());
-                    stored = Some(self.store_first(&Credential { next, ..credential }).await?);
-                }
-                (Action::StoreNext, Some(before)) => {
-                    drop(connection);
-                    store.check_delivery().await?;
-                    let next = Some(Password::random()?);
-                    let credential =
-                        Credential { next, rotation: database.rotation.clone(), ..before.credential.clone() };
-                    stored = Some(store.replace(&self.owner(), before, &credential).await?);
+                    stored = Some(self.begin_reset(before.as_ref(), &found).await?);
                 }
                 (Action::TakeOver, _) => {
                     stored = self.take_over(former_uid.unwrap_or_default(), stored).await?;
-                    connection.administrator().await?.set_marker(role, &marker(self.uid())).await?;
+                    // The owner comes last, because its marker says whether this step is done.
+                    let twin = found.own_twin().map(|_| twin_name(role));
+                    for role in twin.iter().chain([role]) {
+                        connection.administrator().await?.set_marker(role, &marker(self.uid())).await?;
+                    }
                     self.changed(ChangeKind::RoleAdopted, format!("Adopted role {role:?}"));
                 }
                 (Action::CreateRole, Some(stored)) => {
@@ -96,7 +82,9 @@ impl Worker<'_> {
                         format!("Opened database {name:?} to its owner"),
                     );
                 }
-                (Action::Rotate, Some(before)) => stored = Some(self.rotate(&mut connection, before).await?),
+                (Action::Rotate, Some(before)) => {
+                    stored = Some(self.reset(&mut connection, before, &found).await?);
+                }
                 (Action::LogIn, Some(stored)) => {
                     let is_new = stored.credential.evidence.is_none();
                     let verified = self.verify(&mut connection, stored, &found, former_uid).await;
@@ -118,7 +106,7 @@ impl Worker<'_> {
 
     /// Stores the first credential, unless the Database is being deleted: the deletion has already looked for a credential, so
     /// this one would never be removed.
-    async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
+    pub(super) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
         let (store, client) = (&self.backend.credentials, &self.backend.client);
         let stored = store.create(&self.owner(), credential).await?;
         let databases = objects::collection(Kind::PostgreSQLDatabase, None);
@@ -136,10 +124,6 @@ impl Worker<'_> {
         }
         store.remove(self.uid()).await?;
         Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
-    }
-
-    pub(super) fn owner(&self) -> Owner<'_> {
-        Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
     /// Takes over the credential that was stored under the former UID, unless a Database with that UID exists.
@@ -173,50 +157,29 @@ impl Worker<'_> {
         }
     }
 
-    /// Gives the role the next password, and stores it as the current one once a login has verified it.
-    async fn rotate(&self, connection: &mut Connection<'_>, stored: &Stored) -> Result<Stored, Stop> {
-        // A move that is interrupted here is taken up again, because the next password is still waiting.
-        let moved = self.backend.credentials.relocate(&self.owner(), stored).await?;
-        let stored = moved.as_ref().unwrap_or(stored);
-        let (role, before) = (&self.database.login_role, stored.credential.clone());
-        let password = before.next.clone().unwrap_or_else(|| before.password.clone());
-        connection.administrator().await?.set_password(role, password.expose()).await?;
-        self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {role:?}"));
-        let login = Login { user: role, password: password.expose(), database: &self.database.database };
-        match connection.log_in(&login).await {
-            // A role at its connection limit is the normal state of a busy pool. The old password is gone by now, so the new one
-            // must be delivered.
-            Ok(_) | Err(PgError { kind: PgErrorKind::Full, .. }) => {}
-            Err(error) => return Err(Stop::login(error, self.database)),
+    fn stored_state<'a>(&'a self, stored: Option<&'a Stored>) -> StoredState<'a> {
+        let credential = stored.map(|stored| &stored.credential);
+        StoredState {
+            has_credential: credential.is_some(),
+            reset: self.planner(credential).reset(),
+            // The identity in the status outlives the loss of the credential.
+            evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(self
+                .database
+                .status
+                .identity
+                .as_ref()),
         }
-        let credential = Credential { password, next: None, changed_at: clock::now(), ..before };
-        Ok(self.backend.credentials.replace(&self.owner(), stored, &credential).await?)
     }
-}
 
-fn stored_state<'a>(database: &'a Database, stored: Option<&'a Stored>) -> StoredState<'a> {
-    let credential = stored.map(|stored| &stored.credential);
-    StoredState {
-        has_credential: credential.is_some(),
-        has_next: credential.is_some_and(|credential| credential.next.is_some()),
-        rotation: match credential {
-            Some(credential) => credential.rotation.as_deref(),
-            None => database.status.rotation.as_deref(),
-        },
-        // The identity in the status outlives the loss of the credential.
-        evidence: credential
-            .and_then(|credential| credential.evidence.as_ref())
-            .or(database.status.identity.as_ref()),
+    /// A credential with a new password, which answers every request.
+    pub(super) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
+        Ok(Credential {
+            username: self.database.login_role.clone(),
+            password: Password::random()?,
+            next: None,
+            rotation: self.planner(None).answered(),
+            evidence,
+            changed_at: clock::now(),
+        })
     }
-}
-
-fn new_credential(database: &Database, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
-    Ok(Credential {
-        username: database.login_role.clone(),
-        password: Password::random()?,
-        next: None,
-        rotation: database.rotation.clone(),
-        evidence,
-        changed_at: clock::now(),
-    })
 }

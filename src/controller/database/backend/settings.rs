@@ -6,7 +6,7 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::postgres::PgErrorKind;
-use crate::controller::database::provision::{Found, needs_connection_limit};
+use crate::controller::database::provision::{Found, needs_connection_limit, twin_name};
 
 impl Worker<'_> {
     /// Fails before the role is created if the database could not be created after it.
@@ -33,21 +33,23 @@ impl Worker<'_> {
         })
     }
 
-    /// Sets the role's connection limit if it differs.
+    /// Sets the connection limit of each login if it differs.
     pub(super) async fn apply_connection_limit(
         &self,
         connection: &mut Connection<'_>,
         found: &Found,
     ) -> Result<(), Stop> {
         let (wanted, applied) = (self.database.connection_limit, self.database.status.connection_limit);
-        if found.role.as_ref().is_some_and(|role| needs_connection_limit(wanted, applied, role)) {
-            connection.administrator().await?.set_connection_limit(&self.database.login_role, wanted).await?;
-            let (role, limit) =
-                (&self.database.login_role, wanted.map_or("none".to_owned(), |limit| limit.to_string()));
-            self.changed(
-                ChangeKind::ConnectionLimitSet,
-                format!("Set the connection limit of role {role:?} to {limit}"),
-            );
+        let owner = &self.database.login_role;
+        for (role, found) in [(owner.clone(), found.role.as_ref()), (twin_name(owner), found.own_twin())] {
+            if found.is_some_and(|found| needs_connection_limit(wanted, applied, found)) {
+                connection.administrator().await?.set_connection_limit(&role, wanted).await?;
+                let limit = wanted.map_or("none".to_owned(), |limit| limit.to_string());
+                self.changed(
+                    ChangeKind::ConnectionLimitSet,
+                    format!("Set the connection limit of role {role:?} to {limit}"),
+                );
+            }
         }
         Ok(())
     }

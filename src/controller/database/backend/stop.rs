@@ -24,6 +24,7 @@ impl From<PgError> for Stop {
             | PgErrorKind::Exists
             | PgErrorKind::Missing
             | PgErrorKind::InUse
+            | PgErrorKind::Locked
             | PgErrorKind::DependedOn
             | PgErrorKind::NotAvailable
             | PgErrorKind::Other => Self::Failed(DatabaseReason::Provisioning, error.message),

@@ -10,34 +10,38 @@ use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::controller::database::provision::Found;
 
 impl Worker<'_> {
-    /// Logs in, adds what extensions are missing, and records what identifies the database.
+    /// Logs in, adds what extensions are missing, records what identifies the database, and goes on with a rotation.
     pub(super) async fn verify(
         &self,
         connection: &mut Connection<'_>,
-        stored: &Stored,
+        stored: &mut Stored,
         found: &Found,
         former_uid: Option<&str>,
     ) -> Result<Observation, Stop> {
-        let credential = &stored.credential;
         self.apply_connection_limit(connection, found).await?;
-        let mut verification = self.log_in(connection, credential, true).await?;
-        let is_new = credential.evidence.is_none() && self.database.status.identity.is_none();
+        let mut verification = self.log_in(connection, &stored.credential, true).await?;
+        let is_new = stored.credential.evidence.is_none() && self.database.status.identity.is_none();
         if is_new && verification.note.is_some() {
             self.grant_public_schema(connection).await?;
-            verification = self.log_in(connection, credential, true).await?;
+            verification = self.log_in(connection, &stored.credential, true).await?;
         }
-        let identity = found.identity();
-        if credential.evidence.as_ref() != Some(&identity) {
-            let credential = Credential { evidence: Some(identity.clone()), ..credential.clone() };
-            self.backend.credentials.replace(&self.owner(), stored, &credential).await?;
+        let identity = Some(found.identity());
+        if stored.credential.evidence != identity {
+            let credential = Credential { evidence: identity.clone(), ..stored.credential.clone() };
+            *stored = self.store(stored, credential).await?;
         }
         if let Some(former) = former_uid.filter(|former| *former != self.uid()) {
             // What cannot be removed now is removed at the next verification.
-            let _ = self.backend.credentials.forget_former(former, credential).await;
+            let _ = self.backend.credentials.forget_former(former, &stored.credential).await;
         }
+        let rotation_waits = self.advance_rotation(connection, stored, found).await?;
+        let credential = &stored.credential;
+        let due = || self.planner(Some(credential)).due_time(credential.changed_at);
         Ok(self.verified(Verification {
-            identity: Some(identity),
-            rotation: credential.rotation.clone(),
+            identity,
+            answered: credential.rotation.database.clone(),
+            recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
+            rotation_waits,
             credential_url: stored.url(),
             connection_limit: self.database.connection_limit,
             ..verification
@@ -62,11 +66,15 @@ impl Worker<'_> {
     ) -> Result<Verification, Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        let opened = connection.log_in(&login).await;
-        let session = opened.map_err(|error| Stop::login(error, self.database))?;
-        let note =
-            (!session.can_create_tables(&credential.username).await?).then(|| self.cannot_create_tables());
-        if self.extensions.is_empty() {
+        let session = match connection.log_in(&login).await {
+            // This is the normal state of a busy pool, and the password was accepted.
+            Err(error) if error.is_connection_limit() => return Ok(self.at_connection_limit()),
+            opened => opened.map_err(|error| Stop::login(error, self.database))?,
+        };
+        let wanted = self.tenant.map_or(&[][..], |tenant| &tenant.extensions);
+        let note = (!session.can_create_tables(&self.database.login_role).await?)
+            .then(|| self.cannot_create_tables());
+        if wanted.is_empty() {
             return Ok(Verification { note, ..Verification::default() });
         }
         let installed = session.installed_extensions().await?;
@@ -78,7 +86,7 @@ impl Worker<'_> {
                 format!("Created extension {name:?} in database {database:?}"),
             );
         };
-        for name in self.extensions.iter().filter(is_missing) {
+        for name in wanted.iter().filter(is_missing) {
             if adds {
                 self.check_leadership()?;
                 match session.create_extension(name).await {
@@ -108,7 +116,7 @@ impl Worker<'_> {
             errors.retain(|(_, error)| error.kind != PgErrorKind::Exists);
         }
         let is_there = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
-        let there = self.extensions.iter().filter(is_there).cloned().collect();
+        let there = wanted.iter().filter(is_there).cloned().collect();
         let text = errors.iter().map(|(name, error)| missing_extension(name, error, database));
         let text = text.collect::<Vec<_>>().join("; ");
         Ok(Verification {
@@ -118,6 +126,17 @@ impl Worker<'_> {
             ..Verification::default()
         })
     }
+
+    /// All that can be said without a session. The extensions stay as they were last seen.
+    fn at_connection_limit(&self) -> Verification {
+        let extensions = self.tenant.map(|tenant| tenant.status.installed_extensions.clone());
+        let note = "The password was accepted, but the role or its database is at its connection limit.";
+        Verification {
+            extensions: extensions.unwrap_or_default(),
+            note: Some(note.to_owned()),
+            ..Verification::default()
+        }
+    }
 }
 
 fn missing_extension(name: &str, error: &PgError, database: &str) -> String {
@@ -125,7 +144,7 @@ fn missing_extension(name: &str, error: &PgError, database: &str) -> String {
         PgErrorKind::NotAvailable | PgErrorKind::Missing => {
             "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
         }
-        _ => format!("an administrator of the server runs CREATE EXTENSION {name:?} in the database {database:?}"),
+        _ => format!("an administrator of the server runs CREATE EXTENSION {name:?} CASCADE in the database {database:?}"),
     };
     format!("Extension {name:?} is not installed ({}): {remedy}", error.message)
 }

@@ -290,10 +290,9 @@ impl Graph {
         self.tenant(namespace, name)
     }
 
-    /// The extensions that the Tenant of a bound Database asks for.
-    pub fn extensions(&self, database: &Database) -> &[String] {
-        let bound = self.tenant_of(database).filter(|tenant| database.carries(&tenant.metadata.uid));
-        bound.map_or(&[], |tenant| &tenant.extensions)
+    /// The Tenant that a Database is bound to, if it exists.
+    pub fn bound_tenant(&self, database: &Database) -> Option<&Tenant> {
+        self.tenant_of(database).filter(|tenant| database.carries(&tenant.metadata.uid))
     }
 
     /// The Database that holds a Lease, unless it is gone or the Lease names none.

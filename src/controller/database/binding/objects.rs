@@ -6,6 +6,7 @@ use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus, R
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::delivery::DeliverySpec;
+use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
 use crate::controller::ObjectName;
@@ -127,8 +128,10 @@ pub struct Tenant {
     pub locale: Locale,
     /// `spec.delivery`.
     pub delivery: DeliverySpec,
-    /// Whether it has the annotation that asks for a new password, which works only on a Database.
-    pub asks_for_rotation: bool,
+    /// `spec.rotation`.
+    pub rotation: Option<RotationPolicy>,
+    /// The annotations that ask for a new password.
+    pub requests: Requests,
     /// What SHAPE refuses of it, as one text.
     pub fault: Option<String>,
     /// The stored status; one that cannot be read counts as empty.
@@ -162,8 +165,8 @@ pub struct Database {
     pub fault: Option<String>,
     /// The UID of the Instance that an administrator has confirmed for it, by an annotation.
     pub confirmed_instance: Option<String>,
-    /// The request for a new password, by an annotation.
-    pub rotation: Option<String>,
+    /// The annotations that ask for a new password.
+    pub requests: Requests,
     /// The UID that it had before the cluster was restored, by an annotation.
     pub former_uid: Option<String>,
     /// Whether an administrator leaves the database on its server, by an annotation.

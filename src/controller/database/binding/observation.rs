@@ -1,13 +1,18 @@
 //! What is known of servers and of delivery: the results of the backend. The status of an object is no proof, so this is what a
 //! process has seen itself.
 
+use jiff::Timestamp;
+
 use super::objects::{Database, Instance};
 use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
+use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
+use crate::controller::database::provision::Waiting;
 
 /// What is known of a database on its server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "nearly every database is verified")]
 pub enum Observation {
     /// No server has been asked.
     #[default]
@@ -69,8 +74,12 @@ impl Observation {
 pub struct Verification {
     /// What identifies it from now on.
     pub identity: Option<ServerIdentity>,
-    /// The request for a new password that the present one answers.
-    pub rotation: Option<String>,
+    /// The Database's requests for a new password that the present one answers.
+    pub answered: Requests,
+    /// What a rotation with overlap waits for.
+    pub rotation_waits: Option<Waiting>,
+    /// When a rotation needs the next check.
+    pub recheck_at: Option<Timestamp>,
     /// Where the credential is, if it is in OpenBao.
     pub credential_url: Option<String>,
     /// The extensions that its Tenant asks for and that are installed.
@@ -129,8 +138,10 @@ pub enum Delivery {
         secret: String,
         /// Where the credential is, if it is in OpenBao.
         credential_url: Option<String>,
-        /// The request for a rotation that its password answers.
-        rotation: Option<String>,
+        /// The Database's requests for a new password that its password answers.
+        answered: Requests,
+        /// The Tenant's `status.login`.
+        login: Option<Box<LoginStatus>>,
     },
     /// It cannot be delivered.
     Failed {

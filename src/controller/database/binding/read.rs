@@ -9,6 +9,7 @@ use crate::api::postgresql_database::CredentialRef;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
 use crate::api::postgresql_instance::effective::EffectiveInstance;
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
+use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
 use crate::api::{names, raw};
 use crate::controller::database::provision::Locale;
@@ -71,7 +72,8 @@ impl Tenant {
                 .delivery
                 .and_then(|spec| Deserialize::deserialize(spec).ok())
                 .unwrap_or_default(),
-            asks_for_rotation: annotation(object, names::ROTATE_ANNOTATION).is_some(),
+            rotation: RotationPolicy::of_object(object),
+            requests: Requests::of_object(object),
             fault: fault(findings).or_else(unread),
             target,
             status: status(object),
@@ -108,7 +110,7 @@ impl Database {
             tenant_ref,
             fault: fault(findings),
             confirmed_instance: annotation(object, names::CONFIRMED_INSTANCE_ANNOTATION),
-            rotation: annotation(object, names::ROTATE_ANNOTATION),
+            requests: Requests::of_object(object),
             former_uid: annotation(object, names::FORMER_UID_ANNOTATION),
             is_abandoned: annotation(object, names::ABANDON_ANNOTATION).is_some(),
             wants_hand_back: annotation(object, names::HAND_BACK_ANNOTATION).is_some(),

@@ -101,7 +101,16 @@ impl Tenant {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
-    /// The write that makes the status say this; `fields` holds all but the generation and the conditions.
+    /// The write that changes the conditions alone, if they differ.
+    pub(super) fn report_conditions(&self, conditions: Vec<Condition>) -> Step {
+        if same_ignoring_time(&self.status.conditions, &conditions) {
+            return Step::Idle;
+        }
+        let status = PostgreSQLTenantStatus { conditions, ..self.status.clone() };
+        write(StepName::ReportStatus, &self.metadata, Status::Tenant(status.into()))
+    }
+
+    /// The write that makes the status say this; `fields` holds all but the generation, Ready and ServerReachable.
     pub(super) fn report(
         &self,
         step: StepName,
@@ -116,7 +125,7 @@ impl Tenant {
         let status = PostgreSQLTenantStatus {
             observed_generation: Some(generation),
             phase: Some(phase.as_str().to_owned()),
-            conditions: merged(&stored.conditions, wanted, generation, now),
+            conditions: merged(&fields.conditions, wanted, generation, now),
             ..fields
         };
         if is_same(stored, &status, |status| &mut status.conditions) {

@@ -8,7 +8,7 @@ pub(super) mod instance;
 pub(super) use self::database::*;
 use super::claims::{Claim, ClaimKind};
 use super::objects::{Database, Target};
-use crate::api::names::{HAND_BACK_ANNOTATION, ROTATE_ANNOTATION};
+use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::rules::text;
 
@@ -254,13 +254,8 @@ pub(super) fn delivered(secret: &str) -> String {
     format!("The credential was tried and is delivered in Secret \"{secret}\".")
 }
 
-/// `message` with a note on where a new password is asked for. `name` is that of the Tenant's Database.
-pub(super) fn rotation_misplaced(message: &str, name: &str) -> String {
-    format!(
-        "{message} Note: the annotation {ROTATE_ANNOTATION} has no effect on a tenant; remove it. An administrator sets it on \
-         the database: kubectl annotate --overwrite pgdb {name} {ROTATE_ANNOTATION}=$(date +%s)"
-    )
-}
+pub(super) const PASSWORD_NOT_DELIVERED: &str =
+    "The password was replaced on the server, and the new one is not in the Secret yet. It is tried again.";
 
 pub(super) const SERVER_REACHED: &str = "The server of the database answers.";
 

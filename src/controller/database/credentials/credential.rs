@@ -4,10 +4,12 @@ use std::fmt;
 
 use aws_lc_rs::rand;
 use jiff::Timestamp;
+use serde_json::json;
 use zeroize::Zeroizing;
 
 use super::StoreError;
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::provision::Rotation;
 
 /// What a random password is made of: nothing that a shell, a URI or a configuration file would have to escape.
 const LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
@@ -62,12 +64,29 @@ pub struct Credential {
     pub password: Password,
     /// The password that takes its place, while a rotation is under way.
     pub next: Option<Password>,
-    /// The request for a rotation that `next` answers, or `password` where there is no `next`.
-    pub rotation: Option<String>,
+    /// Which requests were answered, and how far a rotation is.
+    pub rotation: Rotation,
     /// What identifies the database on its server, from the moment it was first seen whole.
     pub evidence: Option<ServerIdentity>,
     /// When `password` came into use.
     pub changed_at: Timestamp,
+}
+
+impl Rotation {
+    /// The two texts that it is stored as. The Database's `rotate` request stands apart, where every release reads it. The rest is
+    /// JSON, and absent as long as there is nothing to say.
+    pub(super) fn to_record(&self) -> (Option<String>, Option<String>) {
+        let mut rest = self.clone();
+        let request = rest.database.rotate.take();
+        (request, (rest != Self::default()).then(|| json!(rest).to_string()))
+    }
+
+    /// Reads back what [`Self::to_record`] gave. None if the JSON is damaged.
+    pub(super) fn of_record(request: Option<String>, rest: Option<&str>) -> Option<Self> {
+        let mut rotation: Self = serde_json::from_str(rest.unwrap_or("{}")).ok()?;
+        rotation.database.rotate = request;
+        Some(rotation)
+    }
 }
 
 #[cfg(test)]
@@ -88,7 +107,7 @@ mod tests {
             username: "shop".into(),
             password: Password::new("canary".into()),
             next: Some(Password::new("canary".into())),
-            rotation: None,
+            rotation: Rotation::default(),
             evidence: None,
             changed_at: Timestamp::UNIX_EPOCH,
         };

@@ -8,6 +8,7 @@ use super::{Credential, Password};
 use crate::api::names;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::cluster::stored_secret::StoredSecret;
+use crate::controller::database::provision::Rotation;
 use crate::format::rfc3339;
 
 /// The type of a Secret with a user name and a password.
@@ -28,9 +29,11 @@ pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 3
 /// The annotations that go with a credential; null where there is nothing to say.
 pub(super) fn annotations(credential: &Credential) -> Value {
     let evidence = credential.evidence.as_ref();
+    let (request, state) = credential.rotation.to_record();
     json!({
         names::ROTATED_AT_ANNOTATION: credential.changed_at.to_string(),
-        names::ROTATION_REQUEST_ANNOTATION: credential.rotation,
+        names::ROTATION_REQUEST_ANNOTATION: request,
+        names::ROTATION_STATE_ANNOTATION: state,
         names::SYSTEM_IDENTIFIER_ANNOTATION: evidence.map(|evidence| &evidence.system_identifier),
         names::DATABASE_OID_ANNOTATION: evidence.map(|evidence| evidence.database_oid.to_string()),
         names::ROLE_OID_ANNOTATION: evidence.map(|evidence| evidence.role_oid.to_string()),
@@ -79,11 +82,14 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
         Some(_) => Err(format!("has a key {key} that is empty or no text")),
     };
     let needed = |key: &str| text(key)?.ok_or_else(|| format!("has no key {key}"));
+    let [request, state] = [names::ROTATION_REQUEST_ANNOTATION, names::ROTATION_STATE_ANNOTATION]
+        .map(|name| metadata.annotation(name));
     Ok(Credential {
         username: needed(USERNAME)?,
         password: Password::new(needed(PASSWORD)?),
         next: text(NEXT_PASSWORD)?.map(Password::new),
-        rotation: metadata.annotation(names::ROTATION_REQUEST_ANNOTATION),
+        rotation: Rotation::of_record(request, state.as_deref())
+            .ok_or_else(|| format!("has a malformed annotation {}", names::ROTATION_STATE_ANNOTATION))?,
         evidence,
         changed_at: changed_at
             .ok_or_else(|| format!("has an annotation {} that is no time", names::ROTATED_AT_ANNOTATION))?,
@@ -97,12 +103,16 @@ mod tests {
 
     use super::*;
 
+    /// The stored form must stay readable.
+    const STATE: &str = r#"{"database": {"revoke": "1"}, "tenant": {"rotate": "2"}, "method": "overlap", "isReset": true,
+        "overlap": {"previous": "_shop", "deliveredAt": "2026-12-24T18:00:01Z"}, "limits": {"min": "PT1H", "max": "PT2H"}}"#;
+
     fn credential() -> Credential {
         Credential {
             username: "shop".into(),
             password: Password::new("one".into()),
             next: Some(Password::new("two".into())),
-            rotation: Some("2026-12".into()),
+            rotation: Rotation::of_record(Some("2026-12".into()), Some(STATE)).unwrap(),
             evidence: Some(ServerIdentity {
                 system_identifier: "7".into(),
                 database_oid: 16_385,
@@ -130,7 +140,7 @@ mod tests {
     fn a_credential_reads_back_as_it_was_written() {
         let whole = credential();
         assert_eq!(read(&stored(&whole, |_| ())), Ok(whole.clone()));
-        let plain = Credential { next: None, rotation: None, evidence: None, ..whole };
+        let plain = Credential { next: None, rotation: Rotation::default(), evidence: None, ..whole };
         assert_eq!(read(&stored(&plain, |_| ())), Ok(plain));
     }
 

@@ -88,6 +88,9 @@ impl Delivery<'_> {
             before = serde_json::from_str(&record).unwrap_or_default();
             before.annotations.push(names::DELIVERED_METADATA_ANNOTATION.to_owned());
         }
+        if found.annotation(names::REVOKED_AT_ANNOTATION).is_some() {
+            before.annotations.push(names::REVOKED_AT_ANNOTATION.to_owned());
+        }
         let mut annotations = self.annotations();
         annotations
             .extend(self.record().map(|record| (names::DELIVERED_METADATA_ANNOTATION.to_owned(), record)));
@@ -131,8 +134,10 @@ impl Delivery<'_> {
     }
 
     pub(super) fn annotations(&self) -> BTreeMap<String, String> {
-        let own = (names::ROTATED_AT_ANNOTATION.to_owned(), self.credential.changed_at.to_string());
-        self.spec.annotations.clone().into_iter().chain([own]).collect()
+        let revoked = self.credential.rotation.is_reset.then_some(names::REVOKED_AT_ANNOTATION);
+        let own = [names::ROTATED_AT_ANNOTATION].into_iter().chain(revoked);
+        let own = own.map(|name| (name.to_owned(), self.credential.changed_at.to_string()));
+        self.spec.annotations.clone().into_iter().chain(own).collect()
     }
 
     /// The Tenant is not the Secret's controller: others refuse to fill a Secret that has one.

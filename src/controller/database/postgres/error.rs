@@ -43,7 +43,9 @@ pub enum PgErrorKind {
     Missing,
     /// Others are connected to the database, and may not be disconnected by us.
     InUse,
-    /// Other objects depend on the role; the message lists them.
+    /// A transaction of another session holds a lock on the role or database.
+    Locked,
+    /// Other objects depend on the role or the database; the message lists them.
     DependedOn,
     /// The server does not have the extension.
     NotAvailable,
@@ -77,6 +79,12 @@ impl PgError {
         Self { kind, message: clean }
     }
 
+    /// Whether a login was refused by the connection limit of its role or database. The password was accepted before that,
+    /// unlike on a server that is full.
+    pub fn is_connection_limit(&self) -> bool {
+        self.kind == PgErrorKind::Full && self.message.contains("too many connections for")
+    }
+
     /// The same failure with what was tried in front.
     pub(super) fn while_trying(self, action: &str) -> Self {
         Self::new(self.kind, &format!("{action}: {}", self.message))
@@ -95,11 +103,16 @@ impl PgError {
     fn answered(error: &DbError) -> Self {
         let kind = kind_of(error.code());
         let mut message = error.message().to_owned();
-        // Elsewhere these parts hold numbers that change from try to try.
-        if matches!(kind, PgErrorKind::DependedOn | PgErrorKind::NotPermitted) {
+        // The detail of a deadlock has process IDs, which change from try to try.
+        if *error.code() != SqlState::T_R_DEADLOCK_DETECTED {
             for part in [error.detail(), error.hint()].into_iter().flatten() {
-                message = format!("{message}; {part}");
+                message = format!("{message}; {}", part.trim_end_matches('.'));
             }
+        }
+        if kind == PgErrorKind::Locked {
+            message.push_str(
+                "; an open or prepared transaction has changed the role or the database, and must end first",
+            );
         }
         Self::new(kind, &message)
     }
@@ -137,6 +150,7 @@ fn kind_of(code: &SqlState) -> PgErrorKind {
         "42710" | "42P04" | "23505" => PgErrorKind::Exists,
         "42704" | "3D000" => PgErrorKind::Missing,
         "55006" => PgErrorKind::InUse,
+        "55P03" => PgErrorKind::Locked,
         "2BP01" => PgErrorKind::DependedOn,
         "0A000" | "58P01" => PgErrorKind::NotAvailable,
         "55000" => PgErrorKind::DatabaseClosed,

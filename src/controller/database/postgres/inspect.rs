@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
-use tokio_postgres::types::Type;
+use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, GenericClient, Row};
 
 use super::session::{SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_instance::AvailableExtension;
 use crate::controller::database::provision::{
-    Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marker,
+    Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marker, twin_name,
 };
 
 impl Session {
@@ -23,10 +23,17 @@ impl Session {
             let databases = client.query_typed(statements::DATABASES, &[]).await?;
             let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
             let extensions = client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?;
+            let version_number = server.try_get(1)?;
+            // A server that cannot tell is usable all the same.
+            let has_outdated_template = version_number >= 150_000
+                && client
+                    .query_typed_one(statements::IS_TEMPLATE_OUTDATED, &[])
+                    .await
+                    .is_ok_and(|row| row.get(0));
             Ok(ServerInfo {
                 server: self.system_identifier(&client).await?,
                 version: server.try_get(0)?,
-                version_number: server.try_get(1)?,
+                version_number,
                 is_standby: server.try_get(2)?,
                 is_read_only: server.try_get(3)?,
                 user: server.try_get(4)?,
@@ -36,6 +43,9 @@ impl Session {
                 inherits: server.try_get(8)?,
                 default_encoding: server.try_get(9)?,
                 is_behind_pooler: server.try_get(10)?,
+                started_at: server.try_get(11)?,
+                template_users: server.try_get(12)?,
+                has_outdated_template,
                 ca_expiry: self.ca_expiry.and_then(|seconds| Timestamp::from_second(seconds).ok()),
                 extensions: extensions.iter().map(available_extension).collect::<Result<_, _>>()?,
                 databases: databases.iter().map(listed_database).collect::<Result<_, _>>()?,
@@ -58,9 +68,19 @@ impl Session {
 
     /// The names of the extensions in the connected database.
     pub async fn installed_extensions(&self) -> Result<BTreeSet<String>, PgError> {
+        let names = self.texts("cannot read the extensions", statements::INSTALLED_EXTENSIONS, &[]).await?;
+        Ok(names.into_iter().collect())
+    }
+
+    /// The one column of a query whose parameters are texts.
+    pub(super) async fn texts(
+        &self,
+        action: &str,
+        query: &str,
+        parameters: &[&str],
+    ) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
-        self.within(SHORT, "cannot read the extensions", names(&client, statements::INSTALLED_EXTENSIONS))
-            .await
+        self.within(SHORT, action, texts(&client, query, parameters)).await
     }
 
     /// The server's system identifier, read once per session; empty if the server does not allow reading it.
@@ -85,24 +105,27 @@ pub(super) async fn find(
     role: &str,
     uid: &str,
 ) -> Result<Found, PgError> {
-    let renamed = drop_name(uid);
-    let names: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 3] =
-        [(&database, Type::TEXT), (&role, Type::TEXT), (&renamed, Type::TEXT)];
+    let (renamed, twin) = (drop_name(uid), twin_name(role));
+    let names: [(&(dyn ToSql + Sync), Type); 4] =
+        [(&database, Type::TEXT), (&role, Type::TEXT), (&renamed, Type::TEXT), (&twin, Type::TEXT)];
     let rows = client.query_typed(statements::FIND, &names).await?;
-    let [own, renamed] = rows.as_slice() else {
-        return Err(PgError::new(PgErrorKind::Other, "the server's answer has not two rows"));
+    let [own, renamed, twin] = rows.as_slice() else {
+        return Err(PgError::new(PgErrorKind::Other, "the server's answer does not have three rows"));
     };
     Ok(Found {
         server: String::new(),
         role: found_role(own)?,
+        twin: found_role(twin)?,
         database: found_database(own)?,
         renamed_role: found_role(renamed)?,
         renamed_database: found_database(renamed)?,
     })
 }
 
-async fn names(client: &Client, query: &str) -> Result<BTreeSet<String>, PgError> {
-    let rows = client.query_typed(query, &[]).await?;
+pub(super) async fn texts(client: &Client, query: &str, parameters: &[&str]) -> Result<Vec<String>, PgError> {
+    let parameters: Vec<_> =
+        parameters.iter().map(|text| (text as &(dyn ToSql + Sync), Type::TEXT)).collect();
+    let rows = client.query_typed(query, &parameters).await?;
     Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
 }
 

@@ -5,7 +5,7 @@ use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
-use super::inspect::find;
+use super::inspect::{find, texts};
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_database::ServerIdentity;
@@ -74,6 +74,7 @@ impl Session {
             self.check_server(&client, identity).await?;
             if let Some(database) = database {
                 let found = find(&*client, database, role, uid).await?.database;
+                check_prepared(&client, database, found.as_ref()).await?;
                 // What is half dropped takes neither connections nor this statement.
                 if !found.is_some_and(|found| found.is_half_dropped) {
                     // Committed on its own: until others see it, a busy pool would connect again.
@@ -134,7 +135,14 @@ impl Session {
 
     async fn drop_database(&self, client: &Client, database: &str) -> Result<(), PgError> {
         let sql = statements::drop_database(database);
-        let work = async { Ok(client.batch_execute(&sql).await?) };
+        let work = async {
+            let found = find(client, database, "", "").await?.database;
+            check_prepared(client, database, found.as_ref()).await?;
+            if found.is_some_and(|found| found.is_template) {
+                client.batch_execute(&statements::clear_template_flag(database)).await?;
+            }
+            Ok(client.batch_execute(&sql).await?)
+        };
         let result = self.within(LONG, &format!("cannot drop database \"{database}\""), work).await;
         self.name_sessions(client, Some(database), result).await
     }
@@ -151,17 +159,42 @@ impl Session {
             return result;
         }
         let query = async {
-            let rows = client.query_typed(statements::CONNECTED_ROLES, &[(&database, Type::TEXT)]).await?;
-            Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<Vec<String>, _>>()?)
+            let roles = texts(client, statements::CONNECTED_ROLES, &[database]).await?;
+            Ok((roles, texts(client, statements::ACTIVE_SLOTS, &[database]).await?))
         };
         match self.within(SHORT, "", query).await {
-            Ok(roles) if !roles.is_empty() => {
-                let message = format!("{}; connected as: {}", error.message, roles.join(", "));
+            Ok((roles, slots)) if !roles.is_empty() => {
+                let readers =
+                    slots.iter().map(|slot| format!("stop the reader of the replication slot {slot}"));
+                let parts = [error.message.clone(), format!("connected as: {}", roles.join(", "))];
+                let message = parts.into_iter().chain(readers).collect::<Vec<_>>().join("; ");
                 Err(PgError::new(PgErrorKind::InUse, &message))
             }
             _ => result,
         }
     }
+}
+
+/// Fails if a prepared transaction would block the drop. It can be ended only from inside the database, so this comes before
+/// the database is closed.
+async fn check_prepared(
+    client: &Client,
+    database: &str,
+    found: Option<&FoundDatabase>,
+) -> Result<(), PgError> {
+    let rollbacks = texts(client, statements::PREPARED_TRANSACTIONS, &[database]).await?;
+    if rollbacks.is_empty() {
+        return Ok(());
+    }
+    let open = found.filter(|found| !found.allows_connections).map(|_| {
+        format!(" (Covenant has closed it: first run ALTER DATABASE \"{database}\" ALLOW_CONNECTIONS true)")
+    });
+    let message = format!(
+        "it has prepared transactions. A superuser connects to the database \"{database}\"{} and runs: {}",
+        open.unwrap_or_default(),
+        rollbacks.join("; ")
+    );
+    Err(PgError::new(PgErrorKind::DependedOn, &message))
 }
 
 /// What [`Session::rename_for_drop`] must find.

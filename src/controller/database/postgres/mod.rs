@@ -7,6 +7,7 @@
 mod certificate;
 mod error;
 mod inspect;
+mod logins;
 mod manage;
 mod session;
 mod settings;
@@ -15,6 +16,7 @@ mod stream;
 mod x509;
 
 pub use error::{PgError, PgErrorKind};
+pub use logins::LoginChange;
 pub use session::Session;
 
 /// Who logs in, and to which database.

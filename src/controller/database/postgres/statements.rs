@@ -4,11 +4,13 @@
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
-use crate::controller::database::provision::{Locale, drop_name};
+use crate::controller::database::provision::{Locale, drop_name, twin_name};
 
 /// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
-/// time limit is for a statement that can no longer be cancelled.
-pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s";
+/// statement timeout is for a statement that can no longer be cancelled. The lock timeout keeps one team's open transaction from
+/// holding a connection that all teams need, and the last one frees the locks of a controller that hangs.
+pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s -c lock_timeout=2s \
+                                   -c idle_in_transaction_session_timeout=30s";
 
 /// The server's system identifier. Some managed services do not allow reading it.
 pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_control_system()";
@@ -19,8 +21,15 @@ SELECT current_setting('server_version'), current_setting('server_version_num'):
        pg_is_in_recovery(), current_setting('transaction_read_only')::bool,
        rolname::text, rolsuper, rolcreatedb, rolcreaterole, rolinherit,
        (SELECT pg_encoding_to_char(encoding)::text FROM pg_database WHERE datname = 'template1'),
-       current_setting('search_path') <> 'pg_catalog'
+       current_setting('search_path') <> 'pg_catalog', extract(epoch FROM pg_postmaster_start_time())::text,
+       ARRAY(SELECT DISTINCT usename::text FROM pg_stat_activity
+              WHERE datname = 'template1' AND usename IS NOT NULL AND pid <> pg_backend_pid() ORDER BY 1)
   FROM pg_roles WHERE rolname = current_user";
+
+/// Whether CREATE DATABASE would refuse `template1` for its collation version. Only for PostgreSQL 15 and later.
+pub const IS_TEMPLATE_OUTDATED: &str = "
+SELECT EXISTS (SELECT FROM pg_database
+                WHERE datname = 'template1' AND datcollversion <> pg_database_collation_actual_version(oid))";
 
 /// The extensions that the server has on offer, as many as the status of an Instance holds.
 pub const AVAILABLE_EXTENSIONS: &str = "
@@ -45,15 +54,15 @@ SELECT rolname::text, comment,
   FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
-/// The database `$1` and the role `$2`, then both under the drop name `$3`. A database whose drop was interrupted has the
-/// connection limit -2.
+/// The database `$1` and the role `$2`, then both under the drop name `$3`, then the twin `$4`. A database whose drop was
+/// interrupted has the connection limit -2.
 pub const FIND: &str = "
 SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
        d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
        coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2,
        nullif(r.rolconnlimit, -1)
-  FROM (VALUES (1, $1, $2), (2, $3, $3)) AS wanted (place, database, role)
+  FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
  ORDER BY place";
@@ -65,6 +74,41 @@ SELECT count(pg_terminate_backend(pid))
  WHERE datid = $1::oid AND pid <> pg_backend_pid()
    AND (NOT others.rolsuper OR (SELECT rolsuper FROM pg_roles WHERE rolname = current_user))
    AND (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))";
+
+/// Ends the sessions of the roles `$1`, and counts them. Unless `$2`, only of those that may not log in.
+pub const END_SESSIONS_OF_ROLES: &str = "
+SELECT count(pg_terminate_backend(pid, 1000))
+  FROM pg_stat_activity JOIN pg_roles AS roles ON roles.oid = usesysid
+ WHERE rolname = ANY ($1) AND ($2 OR NOT rolcanlogin)";
+
+/// The addresses from which the role `$1` is connected.
+pub const CLIENTS_OF_ROLE: &str = "
+SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_activity WHERE usename = $1 ORDER BY 1";
+
+/// In what the roles `$1` and `$2` differ for a session in the database `$3`. After `SET role`, other attributes are the owner's.
+pub const ROLE_DIFFERENCES: &str = "
+WITH pair AS (SELECT * FROM pg_roles WHERE rolname IN ($1, $2))
+SELECT split_part(setting, '=', 1)
+  FROM pair JOIN pg_db_role_setting ON setrole = pair.oid, unnest(setconfig) AS setting
+ WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = $3)) AND NOT starts_with(setting, 'role=')
+ GROUP BY setdatabase, setting HAVING count(*) = 1
+UNION SELECT 'CONNECTION LIMIT' FROM pair HAVING count(DISTINCT rolconnlimit) > 1
+UNION SELECT 'VALID UNTIL' FROM pair HAVING count(DISTINCT coalesce(rolvaliduntil, 'infinity')) > 1
+UNION SELECT 'REPLICATION' FROM pair HAVING count(DISTINCT rolreplication) > 1
+ORDER BY 1";
+
+/// What a pooler runs between two clients.
+pub const RESET_SESSION: &str = "DISCARD ALL";
+
+/// The role that the session acts as.
+pub const CURRENT_ROLE: &str = "SELECT current_user::text";
+
+/// For each prepared transaction in the database `$1`, the statement that ends it.
+pub const PREPARED_TRANSACTIONS: &str = "SELECT 'ROLLBACK PREPARED ' || quote_literal(gid) FROM pg_prepared_xacts WHERE database = $1 ORDER BY 1 LIMIT 3";
+
+/// The replication slots of the database `$1` that are being read.
+pub const ACTIVE_SLOTS: &str =
+    "SELECT quote_literal(slot_name) FROM pg_replication_slots WHERE database = $1 AND active ORDER BY 1";
 
 /// The roles that are connected to the database `$1`.
 pub const CONNECTED_ROLES: &str = "
@@ -88,6 +132,32 @@ pub fn create_role(role: &str, verifier: &str, marker: &str, membership: &str) -
         text(verifier),
         text(marker)
     )
+}
+
+/// Creates the twin of `owner`, closed, with the same marker. `membership` comes from [`grant_role`].
+pub fn create_twin(owner: &str, marker: &str, membership: &str) -> String {
+    let twin = twin_name(owner);
+    format!(
+        "CREATE ROLE {} NOLOGIN IN ROLE {}; {}; {membership}",
+        name(&twin),
+        name(owner),
+        set_marker(&twin, marker)
+    )
+}
+
+/// Makes each session of the twin act as `owner`, so that what it creates belongs to the owner.
+pub fn act_as_owner(owner: &str) -> String {
+    format!("ALTER ROLE {} SET role = {}", name(&twin_name(owner)), text(owner))
+}
+
+/// Lets a role log in.
+pub fn open_login(role: &str) -> String {
+    format!("ALTER ROLE {} LOGIN", name(role))
+}
+
+/// Refuses new logins of a role, and removes its password.
+pub fn close_login(role: &str) -> String {
+    format!("ALTER ROLE {} NOLOGIN PASSWORD NULL", name(role))
 }
 
 /// Makes the administrator a member of a role, which it must be to give the role a database. The grantee is named because
@@ -152,6 +222,11 @@ pub fn open_database(database: &str, role: &str) -> String {
 /// Closes a database to new sessions.
 pub fn close_database(database: &str) -> String {
     format!("ALTER DATABASE {} ALLOW_CONNECTIONS false", name(database))
+}
+
+/// Takes back what keeps a database from being dropped. Its owner can set it.
+pub fn clear_template_flag(database: &str) -> String {
+    format!("ALTER DATABASE {} IS_TEMPLATE false", name(database))
 }
 
 /// Replaces the password of a role.

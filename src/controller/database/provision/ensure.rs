@@ -1,8 +1,7 @@
 //! The next thing to do for a database that Covenant makes.
 
-use super::{Found, FoundDatabase, FoundRole, marked_uid, marker};
+use super::{Found, FoundDatabase, FoundRole, Reset, marked_uid, marker};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::api::postgresql_database::effective::is_rotation_pending;
 
 /// What a PostgreSQLDatabase asks for.
 #[derive(Clone, Copy, Debug, Default)]
@@ -15,8 +14,6 @@ pub struct Wanted<'a> {
     pub database: &'a str,
     /// The name of the login role.
     pub role: &'a str,
-    /// The request for a new password; any text.
-    pub rotation: Option<&'a str>,
 }
 
 /// What is stored about it outside the server.
@@ -24,10 +21,8 @@ pub struct Wanted<'a> {
 pub struct StoredState<'a> {
     /// Whether there is a credential.
     pub has_credential: bool,
-    /// Whether a next password is stored beside it.
-    pub has_next: bool,
-    /// The request for a new password that was answered last, or is being answered.
-    pub rotation: Option<&'a str>,
+    /// Whether the owner is to get a new password at once.
+    pub reset: Reset,
     /// What identifies the database, once it was seen whole.
     pub evidence: Option<&'a ServerIdentity>,
 }
@@ -55,7 +50,7 @@ pub enum Action {
     Open,
     /// Store a next password beside the current one.
     StoreNext,
-    /// Give the role the next password, verify it, and store it as the current one.
+    /// Give the owner the next password, and store it as the current one.
     Rotate,
     /// Verify the credential.
     LogIn,
@@ -99,10 +94,10 @@ impl Wanted<'_> {
         if database.is_some_and(|database| database.is_half_dropped) {
             return Err(lost("database", self.database));
         }
-        let wants_rotation = is_rotation_pending(self.rotation, stored.rotation);
+        let wants_rotation = stored.reset == Reset::Requested;
         match database {
             _ if !is_marked(self.uid) => Ok(Action::TakeOver),
-            _ if stored.has_next => Ok(Action::Rotate),
+            _ if stored.reset == Reset::Begun => Ok(Action::Rotate),
             _ if !stored.has_credential && wants_rotation => Ok(Action::StoreNext),
             _ if !stored.has_credential => Err(Blocker::CredentialLost),
             None => Ok(Action::CreateDatabase),
@@ -115,13 +110,20 @@ impl Wanted<'_> {
     fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Blocker {
         let name = self.role;
         if evidence.is_some_and(|evidence| evidence.role_oid == role.oid) {
-            let marker = marker(self.uid);
             return Blocker::Foreign(format!(
                 "the role {name:?} has lost the comment that says whose it is. If it is the one that this PostgreSQLDatabase was \
-                 given, an administrator of the server puts it back: COMMENT ON ROLE {name:?} IS '{marker}'"
+                 given, an administrator of the server puts it back: {}",
+                self.adoption()
             ));
         }
         let remedy = match role.comment.as_deref().and_then(marked_uid) {
+            None if evidence.is_some() => {
+                return Blocker::Foreign(format!(
+                    "the role {name:?} was created again. If it is meant for this PostgreSQLDatabase, an administrator of the \
+                     server runs: {}",
+                    self.adoption()
+                ));
+            }
             Some(uid) => format!(
                 "its comment names the PostgreSQLDatabase with the UID {uid}. If that one is gone and its data is for this one, \
                  annotate the PostgreSQLDatabase with database.ayatori.ddupan.top/former-uid={uid}; else {OTHER_NAMES}"
@@ -131,6 +133,11 @@ impl Wanted<'_> {
         Blocker::Foreign(format!(
             "a role {name:?} exists on the server and was not made for this PostgreSQLDatabase: {remedy}"
         ))
+    }
+
+    /// The statement that gives a role to this Database.
+    fn adoption(&self) -> String {
+        format!("COMMENT ON ROLE {:?} IS '{}'", self.role, marker(self.uid))
     }
 
     fn foreign_database(&self, database: &FoundDatabase) -> Blocker {
@@ -154,8 +161,8 @@ impl FoundDatabase {
 fn lost(what: &str, name: &str) -> Blocker {
     Blocker::Lost(format!(
         "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the server was \
-         restored from an older backup. Covenant never puts an empty database in its place. Restore it under the same name and \
-         owner; if the data is not needed, set spec.reclaimPolicy of the PostgreSQLDatabase to Delete, delete the PostgreSQLTenant, \
+         restored from an older backup. Covenant never puts an empty database in its place. An administrator of the server \
+         restores it under the same name and owner; if the data is not needed, set spec.reclaimPolicy of the PostgreSQLDatabase to Delete, delete the PostgreSQLTenant, \
          and create it again"
     ))
 }

@@ -71,6 +71,8 @@ pub struct Found {
     pub server: String,
     /// The role of that name.
     pub role: Option<FoundRole>,
+    /// The role that has the name of its twin.
+    pub twin: Option<FoundRole>,
     /// The database of that name.
     pub database: Option<FoundDatabase>,
     /// The role under its [`drop_name`].
@@ -80,6 +82,24 @@ pub struct Found {
 }
 
 impl Found {
+    /// The twin, if it has the same marker as the owner.
+    pub fn own_twin(&self) -> Option<&FoundRole> {
+        let marker = self.role.as_ref()?.comment.as_ref()?;
+        self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
+    }
+
+    /// Whether the current login has not been closed by an administrator. `uses_twin` is unknown if the credential is lost.
+    pub fn is_open(&self, uses_twin: Option<bool>) -> bool {
+        let owner = self.role.as_ref().is_some_and(|role| role.can_login);
+        let twin = self.own_twin().map(|twin| twin.can_login);
+        match uses_twin {
+            Some(false) => owner,
+            // An owner that is open beside a closed twin is what a restore of the server leaves.
+            Some(true) => owner || twin != Some(false),
+            None => owner || twin == Some(true),
+        }
+    }
+
     /// What identifies the database and its role; the OID of one that is missing is 0.
     pub fn identity(&self) -> ServerIdentity {
         ServerIdentity {
@@ -99,6 +119,8 @@ pub struct ServerInfo {
     pub version: String,
     /// The version as a number, such as 180006.
     pub version_number: i32,
+    /// When the server was started, as an opaque text.
+    pub started_at: String,
     /// Whether it follows another server, and takes no writes.
     pub is_standby: bool,
     /// Whether it takes no writes, for that or any other reason.
@@ -115,6 +137,10 @@ pub struct ServerInfo {
     pub inherits: bool,
     /// The encoding of `template1`.
     pub default_encoding: Option<String>,
+    /// The roles that are connected to `template1`. It cannot be copied meanwhile.
+    pub template_users: Vec<String>,
+    /// Whether `template1` was created with another version of its collation, so that it cannot be copied.
+    pub has_outdated_template: bool,
     /// Whether the session's startup options were dropped on the way, as a pooler does.
     pub is_behind_pooler: bool,
     /// When the CA that the server was verified with expires.

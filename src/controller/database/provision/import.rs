@@ -47,6 +47,16 @@ pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Fo
     errors
 }
 
+/// A warning about an import that is open to the other teams on its server.
+pub fn import_note(database: &str, found: &Found) -> Option<String> {
+    found.database.as_ref().filter(|found| found.is_public).map(|_| {
+        format!(
+            "Every role of the server may connect to the database. To keep other teams out, its owner runs: REVOKE CONNECT, \
+             TEMPORARY ON DATABASE {database:?} FROM PUBLIC"
+        )
+    })
+}
+
 /// Whether an import is still what was seen first. On another server, which an administrator has confirmed by then, the numbers
 /// may differ.
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {

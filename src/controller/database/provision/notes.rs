@@ -4,6 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{Endpoint, ServerInfo};
 use crate::api::postgresql_instance::effective::SslMode;
+use crate::rules::text::listed;
 
 /// How long before its expiry a CA is reported.
 const CA_NOTICE: SignedDuration = SignedDuration::from_hours(30 * 24);
@@ -27,6 +28,20 @@ pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> 
     if server.is_behind_pooler {
         notes.push(
             "a connection pooler seems to answer at spec.endpoint, which breaks logins and drops: register the server itself"
+                .to_owned(),
+        );
+    }
+    if !server.template_users.is_empty() {
+        notes.push(format!(
+            "no database can be created while template1 has sessions, now of {}: end them, and keep teams out with REVOKE CONNECT \
+             ON DATABASE template1 FROM PUBLIC",
+            listed(server.template_users.iter().map(String::as_str), 5)
+        ));
+    }
+    if server.has_outdated_template {
+        notes.push(
+            "no database can be created because the collation version of template1 is outdated: its owner runs ALTER DATABASE \
+             template1 REFRESH COLLATION VERSION"
                 .to_owned(),
         );
     }
@@ -71,6 +86,12 @@ mod tests {
             (ServerInfo { ca_expiry: in_days(29), ..good.clone() }, &full, "until 1970-01-30"),
             (good.clone(), &verify_ca, "verify-ca without ca.crt"),
             (ServerInfo { is_behind_pooler: true, ..good.clone() }, &full, "pooler"),
+            (
+                ServerInfo { template_users: vec!["shop".to_owned()], ..good.clone() },
+                &full,
+                "now of \"shop\"",
+            ),
+            (ServerInfo { has_outdated_template: true, ..good.clone() }, &full, "REFRESH COLLATION VERSION"),
             (ServerInfo { is_superuser: true, ..good.clone() }, &full, "superuser"),
             (
                 ServerInfo { default_encoding: Some("SQL_ASCII".to_owned()), ..good.clone() },

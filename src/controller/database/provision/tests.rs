@@ -124,23 +124,26 @@ fn what_an_administrator_has_restored_is_taken_up_and_closed_to_others() {
 fn a_password_changes_only_where_that_is_asked_for() {
     let evidence = evidence();
     let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
-    let asking = Wanted { rotation: Some("2"), ..wanted() };
-    for (wanted, kept, next) in [
-        (asking, kept, Ok(Action::StoreNext)),
-        (asking, StoredState { has_next: true, rotation: Some("2"), ..kept }, Ok(Action::Rotate)),
-        (asking, StoredState { rotation: Some("2"), ..kept }, Ok(Action::LogIn)),
-        (wanted(), StoredState { has_next: true, ..kept }, Ok(Action::Rotate)),
-        (Wanted { rotation: Some(""), ..wanted() }, kept, Ok(Action::LogIn)),
-        (wanted(), StoredState { has_credential: false, ..kept }, Err(Blocker::CredentialLost)),
-        (
-            asking,
-            StoredState { has_credential: false, rotation: Some("2"), ..kept },
-            Err(Blocker::CredentialLost),
-        ),
-        (asking, StoredState { has_credential: false, rotation: Some("1"), ..kept }, Ok(Action::StoreNext)),
+    let lost = StoredState { has_credential: false, ..kept };
+    for (kept, next) in [
+        (kept, Ok(Action::LogIn)),
+        (StoredState { reset: Reset::Requested, ..kept }, Ok(Action::StoreNext)),
+        (StoredState { reset: Reset::Begun, ..kept }, Ok(Action::Rotate)),
+        (lost, Err(Blocker::CredentialLost)),
+        (StoredState { reset: Reset::Requested, ..lost }, Ok(Action::StoreNext)),
     ] {
-        assert_eq!(wanted.next(&kept, &whole()), next, "{wanted:?} {kept:?}");
+        assert_eq!(wanted().next(&kept, &whole()), next, "{kept:?}");
     }
+}
+
+#[test]
+fn a_login_that_an_administrator_has_closed_is_not_open() {
+    let closed = role("covenant:7").map(|role| FoundRole { can_login: false, ..role });
+    let on_twin = Found { role: closed.clone(), twin: role("covenant:7"), ..whole() };
+    assert_eq!([Some(true), Some(false), None].map(|twin| on_twin.is_open(twin)), [true, false, true]);
+    let both_closed = Found { twin: closed, ..on_twin.clone() };
+    assert_eq!([Some(true), Some(false), None].map(|twin| both_closed.is_open(twin)), [false; 3]);
+    assert!(!Found { twin: role("another's"), ..on_twin }.is_open(None));
 }
 
 #[test]
@@ -175,6 +178,23 @@ fn a_drop_touches_only_what_the_marker_names() {
         (Found { renamed_database: None, renamed_role: None, ..parked }, DropAction::Done),
         (Found { role: None, ..whole() }, DropAction::Done),
         (Found::default(), DropAction::Done),
+    ] {
+        assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
+    }
+}
+
+#[test]
+fn a_twin_is_closed_first_and_dropped_after_the_database() {
+    let closed = role("covenant:7").map(|role| FoundRole { can_login: false, ..role });
+    let renamed = Found { twin: closed.clone(), renamed_role: role("covenant:7"), ..Found::default() };
+    let rename = DropAction::Rename { with_database: true, evidence: evidence() };
+    for (found, next) in [
+        (Found { twin: role("covenant:7"), ..whole() }, DropAction::CloseTwin),
+        (Found { twin: role("covenant:9"), ..whole() }, rename.clone()),
+        (Found { twin: closed, ..whole() }, rename),
+        (Found { renamed_database: database("covenant:7"), ..renamed.clone() }, DropAction::DropDatabase),
+        (renamed.clone(), DropAction::DropTwin),
+        (Found { twin: role("covenant:9"), ..renamed }, DropAction::DropRole),
     ] {
         assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
     }

@@ -2,11 +2,17 @@
 
 use std::time::{Duration, Instant};
 
+use jiff::Timestamp;
+
 use super::{Action, Affected, RETRY, Store};
 use crate::api::conditions::TenantReason;
+use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::controller::database::backend::Job;
-use crate::controller::database::binding::{Database, Delivery, Observation, Resource, Tenant, tenant_key};
+use crate::controller::database::binding::{
+    Database, Delivery, Observation, Resource, Tenant, Verification, tenant_key,
+};
 use crate::controller::runtime::retry;
+use crate::process::clock;
 
 /// The pause after the first failure. It doubles up to [`RETRY`].
 const FIRST_RETRY: Duration = Duration::from_millis(500);
@@ -14,6 +20,8 @@ const FIRST_RETRY: Duration = Duration::from_millis(500);
 const VERIFY_INTERVAL: Duration = Duration::from_mins(45);
 /// The same for an import: others set its password, in a Secret that is not watched.
 const VERIFY_IMPORT_INTERVAL: Duration = Duration::from_mins(1);
+/// The same while a message asks an administrator to do something on the server.
+const VERIFY_FIX_INTERVAL: Duration = Duration::from_secs(30);
 
 /// What is known of one database.
 #[derive(Default)]
@@ -34,22 +42,26 @@ pub(super) struct DatabaseState {
 struct Request {
     generation: i64,
     is_deleting: bool,
-    rotation: Option<String>,
+    requests: Requests,
     former_uid: Option<String>,
     confirmed_database: Option<String>,
     extensions: Vec<String>,
+    tenant_requests: Requests,
+    rotation: Option<RotationPolicy>,
     has_begun: bool,
 }
 
 impl Request {
-    fn of(database: &Database, extensions: &[String]) -> Self {
+    fn of(database: &Database, tenant: Option<&Tenant>) -> Self {
         Self {
             generation: database.metadata.generation,
             is_deleting: database.metadata.is_deleting,
-            rotation: database.rotation.clone(),
+            requests: database.requests.clone(),
             former_uid: database.former_uid.clone(),
             confirmed_database: database.confirmed_database.clone(),
-            extensions: extensions.to_vec(),
+            extensions: tenant.map(|tenant| tenant.extensions.clone()).unwrap_or_default(),
+            tenant_requests: tenant.map(|tenant| tenant.requests.clone()).unwrap_or_default(),
+            rotation: tenant.and_then(|tenant| tenant.rotation),
             has_begun: database.status.attempt.is_some(),
         }
     }
@@ -76,7 +88,7 @@ impl Store {
     /// What the plan of a Database gets: `Due` if its server is usable and a check is due.
     pub(super) fn observation(&self, database: &Database, now: Instant) -> Observation {
         let is_usable = self.servers.get(&database.instance).is_some_and(|server| server.error().is_none());
-        let request = Request::of(database, self.graph.extensions(database));
+        let request = Request::of(database, self.graph.bound_tenant(database));
         let is_due =
             self.databases.get(&database.metadata.uid).is_none_or(|state| state.is_due(&request, now));
         if is_usable && is_due { Observation::Due } else { self.last_observation(database) }
@@ -111,10 +123,9 @@ impl Store {
         }
         let Some(state) = self.state_of(database) else { return affected };
         let is_verified = matches!(observation, Observation::Verified { .. });
-        let pause = if is_verified {
+        let pause = if let Observation::Verified { verification, .. } = &observation {
             state.failures = 0;
-            let interval = if database.is_import() { VERIFY_IMPORT_INTERVAL } else { VERIFY_INTERVAL };
-            retry::spread(interval, 0.33, &database.metadata.uid)
+            verify_interval(database, verification)
         } else {
             state.failures = state.failures.saturating_add(1);
             retry::doubled(FIRST_RETRY, RETRY, state.failures)
@@ -124,7 +135,7 @@ impl Store {
             affected.extend(database.tenant_ref.as_ref().map(tenant_key));
         }
         state.invalidate_delivery();
-        state.last = Some((Request::of(database, &job.extensions), observation));
+        state.last = Some((Request::of(database, job.tenant.as_ref()), observation));
         state.next_check = Some(now + pause);
         affected
     }
@@ -146,6 +157,20 @@ impl Store {
                 delivery.clone()
             }
             _ => Delivery::Due,
+        }
+    }
+
+    /// A Secret is of no use while the server's certificate cannot be verified with the host and CA in it.
+    pub(super) fn unless_untrusted(&self, delivery: Delivery, database: &Database) -> Delivery {
+        let server = self.servers.get(&database.instance).filter(|server| server.is_certificate_refused);
+        match (&delivery, server.and_then(|server| server.error())) {
+            (Delivery::Delivered { .. }, Some(error)) => Delivery::Failed {
+                reason: TenantReason::ConnectionNotSecure,
+                message: format!(
+                    "The Secret cannot be used until the platform team corrects the Instance: {error}"
+                ),
+            },
+            _ => delivery,
         }
     }
 
@@ -197,6 +222,22 @@ impl Store {
     }
 }
 
+/// How long a verification stands.
+fn verify_interval(database: &Database, verification: &Verification) -> Duration {
+    let interval = if verification.missing_extensions.is_some() {
+        VERIFY_FIX_INTERVAL
+    } else if database.is_import() {
+        VERIFY_IMPORT_INTERVAL
+    } else if verification.note.is_some() {
+        VERIFY_FIX_INTERVAL
+    } else {
+        VERIFY_INTERVAL
+    };
+    let interval = retry::spread(interval, 0.33, &database.metadata.uid);
+    let until = |at: Timestamp| Duration::try_from(at.duration_since(clock::now())).unwrap_or_default();
+    verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
+}
+
 /// What a Tenant reports when no credential can be read: the application's copy still works.
 fn delivery_in_status(tenant: &Tenant) -> Delivery {
     let mut reasons =
@@ -209,7 +250,8 @@ fn delivery_in_status(tenant: &Tenant) -> Delivery {
         Some(delivered) => Delivery::Delivered {
             secret: delivered.name.clone(),
             credential_url: tenant.status.credential_url.clone(),
-            rotation: tenant.status.rotation.clone(),
+            answered: tenant.status.answered_of_database(),
+            login: tenant.status.login.clone().map(Box::new),
         },
         None => Delivery::NotYet,
     }

@@ -138,7 +138,10 @@ impl Store {
                 (context.observation, context.delivery) = match graph.database_of(tenant) {
                     Some(database) => (
                         self.last_observation(database),
-                        delivery.cloned().unwrap_or_else(|| self.last_delivery(tenant, database)),
+                        self.unless_untrusted(
+                            delivery.cloned().unwrap_or_else(|| self.last_delivery(tenant, database)),
+                            database,
+                        ),
                     ),
                     None => Default::default(),
                 };
@@ -185,7 +188,7 @@ impl Store {
     fn job(&self, database: &Database) -> Option<Job> {
         Some(Job {
             instance: self.graph.instance(&database.instance)?.clone(),
-            extensions: self.graph.extensions(database).to_vec(),
+            tenant: self.graph.bound_tenant(database).cloned(),
             database: database.clone(),
         })
     }

@@ -18,6 +18,10 @@ pub(super) struct ServerState {
     inspected: (String, i64),
     observation: InstanceObservation,
     endpoint: Option<Endpoint>,
+    /// Whether the inspection failed at the server's certificate.
+    pub(super) is_certificate_refused: bool,
+    /// When the server was started, as far as it was seen.
+    started_at: Option<String>,
     /// The markers on the server's roles.
     markers: BTreeSet<String>,
     /// When it is inspected again; `None` for now.
@@ -61,13 +65,22 @@ impl Store {
         let Inspection { endpoint, result } = inspection;
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
         let has_moved = endpoint.is_some() && endpoint != server.endpoint;
-        let has_changed = has_moved || server.error().is_none() != result.is_ok();
+        let is_certificate_refused = result.as_ref().is_err_and(|unusable| unusable.is_certificate_refused);
+        // A server that was restored from a backup has the same identity, and may have older passwords.
+        let has_restarted = result.as_ref().is_ok_and(|info| {
+            server.started_at.replace(info.started_at.clone()).is_some_and(|before| before != info.started_at)
+        });
+        let has_changed = has_moved
+            || has_restarted
+            || server.error().is_none() != result.is_ok()
+            || server.is_certificate_refused != is_certificate_refused;
+        server.is_certificate_refused = is_certificate_refused;
         server.inspected = version(instance);
         server.endpoint = endpoint.or(server.endpoint.take());
         server.next_check =
             Some(now + if result.is_ok() { self.inspect_interval } else { RETRY.min(self.inspect_interval) });
         server.observation = match &result {
-            Err(Unusable { reason, message }) => {
+            Err(Unusable { reason, message, .. }) => {
                 InstanceObservation::Failed { reason: *reason, message: message.clone() }
             }
             Ok(info) => {

@@ -6,6 +6,7 @@ use super::*;
 use crate::api::conditions::{DatabaseReason, InstanceReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::effective::SslMode;
+use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
@@ -44,7 +45,12 @@ fn verified() -> Observation {
 }
 
 fn delivered() -> Delivery {
-    Delivery::Delivered { secret: "shop".into(), credential_url: None, rotation: None }
+    Delivery::Delivered {
+        secret: "shop".into(),
+        credential_url: None,
+        answered: Requests::default(),
+        login: None,
+    }
 }
 
 /// A server that has `orders` under this OID.
@@ -53,7 +59,7 @@ fn server_with(oid: i64) -> ServerInfo {
 }
 
 fn down() -> Unusable {
-    Unusable { reason: InstanceReason::ServerUnreachable, message: "down".into() }
+    Unusable::new(InstanceReason::ServerUnreachable, "down".into())
 }
 
 impl Fixture {
@@ -151,7 +157,7 @@ fn a_login_is_verified_again_after_45_to_60_minutes_or_on_request() {
     let mut fixture = Fixture::ready();
     assert_eq!(fixture.observation_after(44 * MINUTE), verified());
     assert_eq!(fixture.observation_after(60 * MINUTE), Observation::Due);
-    fixture.job.database.rotation = Some("1".into());
+    fixture.job.database.requests.rotate = Some("1".into());
     assert_eq!(fixture.observation(), Observation::Due);
 }
 

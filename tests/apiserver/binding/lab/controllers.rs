@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::{Backend, Unusable};
+use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
 use covenant::controller::database::provision::ServerInfo;
 use kube::Client;
@@ -65,14 +65,6 @@ impl FakeServers for Observer {
 /// Starts them on fake servers.
 pub fn start_fake(kubeconfig: &Path, servers: Arc<dyn FakeServers>) -> Running {
     start_with(kubeconfig, |client| FakeBackend::controller(client, servers))
-}
-
-/// Starts them with the backend that `backend` makes.
-pub fn start(kubeconfig: &Path, backend: impl FnOnce(&Client) -> Arc<dyn Backend>) -> Running {
-    start_with(kubeconfig, |client| {
-        let backend = backend(&client);
-        DatabaseController::new(client, "covenant-system", "lab", backend)
-    })
 }
 
 /// Starts them, and waits until they have listed everything.

@@ -160,7 +160,12 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {
-            let message = texts::released(database, tenant, fields.rotation.as_deref(), is_awaited);
+            let message = texts::released(
+                database,
+                tenant,
+                fields.rotation.as_deref().or(fields.revocation.as_deref()),
+                is_awaited,
+            );
             Ready::no(DatabaseReason::Released, planner.with_rotation(&message))
         }
     };

@@ -28,7 +28,7 @@ use super::texts;
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
-use crate::api::postgresql_database::effective::{ReclaimPolicy, is_rotation_pending};
+use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::rules::conditions::time;
@@ -193,7 +193,8 @@ impl<'a> Planner<'a> {
         match &self.context.observation {
             Observation::Verified { verification, .. } => PostgreSQLDatabaseStatus {
                 identity: verification.identity.clone().or(fields.identity),
-                rotation: verification.rotation.clone().or(fields.rotation),
+                rotation: verification.answered.rotate.clone().or(fields.rotation),
+                revocation: verification.answered.revoke.clone().or(fields.revocation),
                 credential_url: verification.credential_url.clone(),
                 hand_back_pending: None,
                 connection_limit: verification.connection_limit,
@@ -226,7 +227,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a new password was asked for and not set yet.
     fn wants_rotation(&self) -> bool {
-        is_rotation_pending(self.database.rotation.as_deref(), self.database.status.rotation.as_deref())
+        self.database.requests.is_pending(&self.database.status.answered())
     }
 
     /// A message, with a note on why the new password that was asked for is not set.

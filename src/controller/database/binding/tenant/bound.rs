@@ -4,11 +4,11 @@
 use std::ops::ControlFlow::Break;
 
 use super::bind::{bound_fields, complete, trusted_instance};
-use super::{Planner, differences};
+use super::{Planner, differences, rotation};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
-use crate::controller::database::binding::objects::Database;
+use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
@@ -73,6 +73,11 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     if let Observation::Failed { reason, message } = &context.observation
         && (!was_delivered || ends_service(*reason))
     {
+        // The server may refuse only the controller, and the password before this one is gone.
+        if was_delivered && *reason == DatabaseReason::CredentialRefused && context.delivery == Delivery::Due
+        {
+            return Step::Act(Act::Deliver);
+        }
         return bound(reason_for_the_team(*reason), texts::from_server(message));
     }
     if let (Observation::NotYet | Observation::Unreachable { .. }, Some(TenantPhase::Bound)) =
@@ -82,9 +87,18 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     {
         return bound(reason, planner.tenant.message().unwrap_or_default().to_owned());
     }
-    let (secret, credential_url, rotation) = match &context.delivery {
+    let undelivered =
+        || bound(TenantReason::DeliveryPending, texts::PASSWORD_NOT_DELIVERED.to_owned()).or_wait();
+    let (secret, credential_url, answered, login) = match &context.delivery {
         Delivery::Due => return Step::Act(Act::Deliver),
-        Delivery::Unknown => return Step::Wait,
+        Delivery::Unknown if is_outdated(planner.tenant, database) => return undelivered(),
+        Delivery::Unknown => {
+            let conditions = rotation::conditions(planner, database, &planner.tenant.status);
+            return planner.tenant.report_conditions(conditions).or_wait();
+        }
+        Delivery::Delivered { answered, .. } if database.status.answered().is_pending(answered) => {
+            return undelivered();
+        }
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
         Delivery::NotYet => {
             let message = match &context.observation {
@@ -93,7 +107,9 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
             };
             return bound(TenantReason::BindingComplete, message);
         }
-        Delivery::Delivered { secret, credential_url, rotation } => (secret, credential_url, rotation),
+        Delivery::Delivered { secret, credential_url, answered, login } => {
+            (secret, credential_url, answered, login)
+        }
     };
     let (extensions, missing) = match &context.observation {
         Observation::Verified { verification, .. } => {
@@ -101,14 +117,17 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
         }
         _ => (&planner.tenant.status.installed_extensions, None),
     };
-    let delivered = PostgreSQLTenantStatus {
+    let mut delivered = PostgreSQLTenantStatus {
         secret_name: Some(secret.clone()),
         binding: Some(DeliveredSecret { name: secret.clone() }),
         credential_url: credential_url.clone(),
-        rotation: rotation.clone(),
+        rotation: answered.rotate.clone(),
+        revocation: answered.revoke.clone(),
+        login: login.as_deref().cloned(),
         installed_extensions: extensions.clone(),
         ..fields.clone()
     };
+    delivered.conditions = rotation::conditions(planner, database, &delivered);
     let is_missing = |wanted: &&String| !extensions.contains(wanted);
     let mut ready = match (missing, planner.tenant.extensions.iter().find(is_missing)) {
         (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
@@ -117,13 +136,20 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
             Ready::yes(TenantReason::Ready, context.observation.with_note(&texts::delivered(secret)))
         }
     };
-    // The webhook is not asked about annotations, so it cannot warn.
-    if planner.tenant.asks_for_rotation {
-        ready.message = texts::rotation_misplaced(&ready.message, &database.metadata.name);
+    if let Some(note) = rotation::note(planner, database, &delivered) {
+        ready.message = format!("{} Note: {note}", ready.message);
     }
     let phase =
         if ready.reason == TenantReason::Ready { TenantPhase::Ready } else { TenantPhase::Provisioning };
     planner.report(StepName::ReportStatus, phase, delivered, ready)
+}
+
+/// Whether the password that the Tenant has was replaced at once, or is about to be.
+fn is_outdated(tenant: &Tenant, database: &Database) -> bool {
+    let status = &tenant.status;
+    let is_revoked = !database.is_import() && tenant.requests.wants_revocation(&status.answered());
+    status.binding.is_some()
+        && (is_revoked || database.status.answered().is_pending(&status.answered_of_database()))
 }
 
 /// Whether the delivered credential is of no use any more. Every other fault leaves a Tenant alone that has one.

@@ -9,6 +9,7 @@
 mod bind;
 mod bound;
 mod release;
+mod rotation;
 mod superseded;
 mod unbound;
 

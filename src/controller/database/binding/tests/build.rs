@@ -10,6 +10,7 @@ use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::delivery::DeliverySpec;
+use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
 use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{
@@ -66,7 +67,8 @@ pub(super) fn tenant() -> Tenant {
         secret_name: None,
         locale: Locale::default(),
         delivery: DeliverySpec::default(),
-        asks_for_rotation: false,
+        rotation: None,
+        requests: Requests::default(),
         fault: None,
         status: PostgreSQLTenantStatus::default(),
     }
@@ -156,7 +158,7 @@ pub(super) fn made() -> Database {
         credential: None,
         locale: Locale::default(),
         connection_limit: None,
-        rotation: None,
+        requests: Requests::default(),
         former_uid: None,
         is_abandoned: false,
         wants_hand_back: false,

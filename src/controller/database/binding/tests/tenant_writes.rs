@@ -3,6 +3,7 @@
 use super::build::*;
 use super::tenants::{after, alone, bound, claimed, other, refused, role_taken, wanting_legacy, with};
 use super::world::*;
+use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::DatabaseIdentity;
 use crate::api::{Kind, names};
 use crate::controller::database::binding::claims::Standing;
@@ -259,8 +260,12 @@ fn what_was_lost_stays_lost_while_nobody_can_look() {
         for observation in [Observation::NotYet, Observation::Unreachable { message: "no answer".to_owned() }]
         {
             let tenant = tenant().bound_to("tenant-t1", "d1").phase("Bound", reason);
-            let delivery =
-                Delivery::Delivered { secret: "orders".to_owned(), credential_url: None, rotation: None };
+            let delivery = Delivery::Delivered {
+                secret: "orders".to_owned(),
+                credential_url: None,
+                answered: Requests::default(),
+                login: None,
+            };
             let world = claimed(with(tenant, made().on_record("t1")));
             let world = TenantWorld { observation, delivery, ..world };
             assert_eq!(tenant_step(&world), format!("ReportStatus Bound/{reason}"));

@@ -53,7 +53,7 @@ pub(crate) const BOUND_UNVERIFIED: &str =
 pub(crate) const AVAILABLE: &str = "The database was verified and is free to be bound.";
 pub(crate) const BOUND: &str = "The database is bound and was verified.";
 
-pub(crate) const IMPORT_IS_NOT_ROTATED: &str = "the annotation database.ayatori.ddupan.top/rotate has no effect on an \
+pub(crate) const IMPORT_IS_NOT_ROTATED: &str = "the annotation database.ayatori.ddupan.top/rotate or revoke has no effect on an \
     imported database: set the password on the server and where spec.credentialRef points, and remove the annotation";
 
 pub(crate) fn rotation_waits(cause: &str) -> String {

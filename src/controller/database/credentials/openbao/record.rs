@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::credentials::{Credential, Owner, Password};
+use crate::controller::database::provision::Rotation;
 
 pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'static str, String> {
     let mut data = BTreeMap::from([
@@ -19,7 +20,9 @@ pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'sta
         ("database-uid", owner.uid.to_owned()),
     ]);
     data.extend(credential.next.as_ref().map(|next| ("next-password", next.expose().to_owned())));
-    data.extend(credential.rotation.clone().map(|request| ("rotation-request", request)));
+    let (request, state) = credential.rotation.to_record();
+    data.extend(request.map(|request| ("rotation-request", request)));
+    data.extend(state.map(|state| ("rotation-state", state)));
     if let Some(evidence) = &credential.evidence {
         data.extend([
             ("system-identifier", evidence.system_identifier.clone()),
@@ -46,7 +49,7 @@ pub(super) fn login(secret: &Value) -> Result<Credential, String> {
         username: text("username")?,
         password: Password::new(text("password")?),
         next: None,
-        rotation: None,
+        rotation: Rotation::default(),
         evidence: None,
         changed_at: optional(secret, "rotated-at")
             .ok()
@@ -70,9 +73,11 @@ pub(super) fn read(secret: &Value) -> Result<Credential, String> {
             );
         }
     };
+    let state: Option<String> = optional(secret, "rotation-state")?;
     Ok(Credential {
         next: optional(secret, "next-password")?.map(Password::new),
-        rotation: optional(secret, "rotation-request")?,
+        rotation: Rotation::of_record(optional(secret, "rotation-request")?, state.as_deref())
+            .ok_or("has a malformed key rotation-state")?,
         evidence,
         ..login(secret)?
     })

@@ -1,4 +1,4 @@
-//! Validates the fields of a contract that are Go durations.
+//! Validates the fields that are Go durations.
 
 use crate::go::duration;
 use crate::rules::field::FieldPath;

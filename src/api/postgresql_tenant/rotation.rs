@@ -1,0 +1,205 @@
+//! `spec.rotation` and `status.login` of a Tenant, and the annotations that ask for a new password.
+
+use jiff::SignedDuration;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::api::postgresql_database::effective::is_rotation_pending;
+use crate::api::{names, raw};
+use crate::go::duration;
+
+/// The shortest `every`.
+pub const SHORTEST_PERIOD: SignedDuration = SignedDuration::from_hours(1);
+/// The default of `minOverlap`.
+pub const DEFAULT_MIN_OVERLAP: SignedDuration = SignedDuration::from_hours(1);
+/// How many characters of a request count. A status has room for no more.
+const REQUEST_CHARACTERS: usize = 256;
+
+/// Rotation with two logins that take turns. The old login works until no Pod and no session needs it.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RotationSpec {
+    /// How long a password is used before the next rotation begins: a Go duration such as `720h`, from 1h to 87600h.
+    /// Omitted: it is rotated only on request, by the annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub every: Option<String>,
+    /// How long the old login works at least after the new one was delivered, for clients that Covenant cannot see: a Go
+    /// duration from 0s to 87600h. Omitted: 1h.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub min_overlap: Option<String>,
+    /// How long the old login works at most after the new one was delivered. Then it is closed and its sessions are ended,
+    /// even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub max_overlap: Option<String>,
+}
+
+/// The login in the delivered Secret, and how far its rotation is.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct LoginStatus {
+    /// The user name in the Secret: the owner of the database, or its twin, whose name begins with `_`.
+    #[schemars(length(max = 63))]
+    pub username: String,
+    /// The login before it, as long as that one still works.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub previous_username: Option<String>,
+    /// When the Secret got the login, as long as the previous one works. Pods from before then count as its users.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
+    pub delivered_time: Option<String>,
+    /// When `spec.rotation.every` makes the next rotation due.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
+    pub next_rotation_time: Option<String>,
+    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` that the Secret answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
+    pub request: Option<String>,
+    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke` that the Secret answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
+    pub revoked: Option<String>,
+}
+
+/// How long two logins work side by side.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct OverlapLimits {
+    /// `minOverlap`.
+    pub min: SignedDuration,
+    /// `maxOverlap`.
+    pub max: Option<SignedDuration>,
+}
+
+impl Default for OverlapLimits {
+    fn default() -> Self {
+        Self { min: DEFAULT_MIN_OVERLAP, max: None }
+    }
+}
+
+/// `spec.rotation` with its defaults. An invalid value reads as omitted, which never closes a login sooner.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct RotationPolicy {
+    /// `every`.
+    pub every: Option<SignedDuration>,
+    /// `minOverlap` and `maxOverlap`.
+    pub overlap: OverlapLimits,
+}
+
+impl RotationPolicy {
+    /// The policy of a Tenant; none without `spec.rotation`.
+    pub fn of_object(tenant: &Value) -> Option<Self> {
+        let spec = raw::object(tenant.get("spec"), "rotation")?;
+        let at_least = |name, least| duration_in(spec, name).filter(|duration| *duration >= least);
+        let min = at_least("minOverlap", SignedDuration::ZERO).unwrap_or(DEFAULT_MIN_OVERLAP);
+        Some(Self {
+            every: at_least("every", SHORTEST_PERIOD),
+            overlap: OverlapLimits { min, max: at_least("maxOverlap", min) },
+        })
+    }
+}
+
+/// The field `name` of `spec.rotation`, if it is a Go duration.
+pub fn duration_in(spec: &Value, name: &str) -> Option<SignedDuration> {
+    let parsed = duration::parse(raw::text(Some(spec), name)?).ok()?;
+    Some(SignedDuration::from_nanos(parsed.nanoseconds()))
+}
+
+/// The values of the annotations `rotate` and `revoke` of a Database or a Tenant: those that it has, or those that were
+/// answered last. Each new value is a request.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub struct Requests {
+    /// Asks for a new password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rotate: Option<String>,
+    /// Asks for a new password, and for the end of all sessions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revoke: Option<String>,
+}
+
+impl Requests {
+    /// The annotations of an object.
+    pub fn of_object(object: &Value) -> Self {
+        let value = |name| {
+            let value = raw::text(object.pointer("/metadata/annotations"), name)?;
+            (!value.is_empty()).then(|| value.chars().take(REQUEST_CHARACTERS).collect())
+        };
+        Self { rotate: value(names::ROTATE_ANNOTATION), revoke: value(names::REVOKE_ANNOTATION) }
+    }
+
+    /// Whether `rotate` has a value that was not answered.
+    pub fn wants_rotation(&self, answered: &Self) -> bool {
+        is_rotation_pending(self.rotate.as_deref(), answered.rotate.as_deref())
+    }
+
+    /// Whether `revoke` has a value that was not answered.
+    pub fn wants_revocation(&self, answered: &Self) -> bool {
+        is_rotation_pending(self.revoke.as_deref(), answered.revoke.as_deref())
+    }
+
+    /// Whether either has.
+    pub fn is_pending(&self, answered: &Self) -> bool {
+        self.wants_rotation(answered) || self.wants_revocation(answered)
+    }
+
+    /// These values, and the `earlier` ones in place of those that are absent. So an annotation that is removed and comes back,
+    /// as in a revert in Git, is no new request.
+    #[must_use]
+    pub fn or(&self, earlier: &Self) -> Self {
+        Self {
+            rotate: self.rotate.clone().or_else(|| earlier.rotate.clone()),
+            revoke: self.revoke.clone().or_else(|| earlier.revoke.clone()),
+        }
+    }
+}
+
+impl super::PostgreSQLTenantStatus {
+    /// The Tenant's requests that its Secret answers.
+    pub fn answered(&self) -> Requests {
+        let login = self.login.clone().unwrap_or_default();
+        Requests { rotate: login.request, revoke: login.revoked }
+    }
+
+    /// The Database's requests that the Tenant's Secret answers.
+    pub fn answered_of_database(&self) -> Requests {
+        Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
+    }
+}
+
+impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
+    /// The Database's requests that its verified password answers.
+    pub fn answered(&self) -> Requests {
+        Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_invalid_value_never_shortens_a_password_or_an_overlap() {
+        let policy = |rotation| RotationPolicy::of_object(&json!({"spec": {"rotation": rotation}}));
+        assert_eq!(policy(json!(null)), None);
+        let invalid = json!({"every": "1s", "minOverlap": "-1h", "maxOverlap": "5m"});
+        assert_eq!(policy(invalid), Some(RotationPolicy::default()));
+        let hours = |hours| Some(SignedDuration::from_hours(hours));
+        let overlap = OverlapLimits { min: SignedDuration::ZERO, max: hours(2) };
+        let valid = json!({"every": "720h", "minOverlap": "0s", "maxOverlap": "120m"});
+        assert_eq!(policy(valid), Some(RotationPolicy { every: hours(720), overlap }));
+    }
+
+    #[test]
+    fn a_request_fits_into_a_status() {
+        let annotations = json!({names::ROTATE_ANNOTATION: "ü".repeat(300), names::REVOKE_ANNOTATION: ""});
+        let requests = Requests::of_object(&json!({"metadata": {"annotations": annotations}}));
+        assert_eq!(requests, Requests { rotate: Some("ü".repeat(256)), revoke: None });
+    }
+}

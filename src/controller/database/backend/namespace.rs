@@ -1,0 +1,111 @@
+//! What the work on a database reads in its Tenant's namespace: the delivered Secret, and the Pods that take it.
+
+use jiff::Timestamp;
+use serde_json::json;
+
+use super::job::Worker;
+use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::effective::delivery_name;
+use crate::cluster::{stored_secret, workloads};
+use crate::controller::database::binding::Tenant;
+use crate::controller::database::credentials::{Credential, Password};
+use crate::controller::database::postgres::{Login, PgErrorKind};
+use crate::controller::database::provision::{Consumer, twin_name};
+use crate::rules::facts::{Lookup, ReadFailure};
+
+/// The login in the Tenant's Secret.
+pub(super) struct DeliveredLogin {
+    username: String,
+    password: Password,
+    /// When the Secret was last written, by the API server's clock.
+    pub(super) written_at: Option<Timestamp>,
+}
+
+impl DeliveredLogin {
+    pub(super) fn is(&self, credential: &Credential) -> bool {
+        self.username == credential.username && self.password == credential.password
+    }
+}
+
+impl Worker<'_> {
+    fn secret_name(&self, tenant: &Tenant) -> String {
+        let default = || delivery_name(&self.instance.metadata.name, &tenant.metadata.name);
+        tenant.secret_name.clone().unwrap_or_else(default)
+    }
+
+    /// The login that the application gets, if the Secret can be read.
+    pub(super) async fn delivered_login(&self) -> Option<DeliveredLogin> {
+        let tenant = self.tenant?;
+        let name = self.secret_name(tenant);
+        let read = stored_secret::read(&self.backend.client, &tenant.metadata.namespace, &name).await;
+        let Lookup::Found(secret) = read else { return None };
+        let text = |key| Some(std::str::from_utf8(secret.value(key)?).ok()?.to_owned());
+        Some(DeliveredLogin {
+            username: text("username")?,
+            password: Password::new(text("password")?),
+            written_at: secret.last_write(),
+        })
+    }
+
+    /// The Pods that take something from the Secret. They are listed when needed: most never matter.
+    pub(super) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
+        let Some(tenant) = self.tenant else { return Ok(Vec::new()) };
+        let (namespace, secret) = (&tenant.metadata.namespace, self.secret_name(tenant));
+        let (all, mut consumers) = (json!({}), Vec::new());
+        let each = |pod| consumers.extend(Consumer::of_pod(pod, &secret, &tenant.delivery));
+        workloads::for_each_pod(&self.backend.client, namespace, &all, each).await.map_err(|failure| {
+            let remedy = match failure {
+                ReadFailure::Status(403) => {
+                    "an administrator binds the ClusterRole covenant-controller-secrets in this namespace"
+                }
+                _ => "it is tried again",
+            };
+            Stop::Failed(
+                DatabaseReason::Provisioning,
+                format!("The Pods cannot be listed ({failure}): {remedy}"),
+            )
+        })?;
+        Ok(consumers)
+    }
+
+    /// An error that came before the login was verified says nothing about the application. So this logs in with the delivered
+    /// Secret itself, and makes the error one that the Tenant shows if the server refuses it.
+    pub(super) async fn with_delivered_login_checked(&self, stop: Stop) -> Stop {
+        let Stop::Failed(reason, cause) = &stop else { return stop };
+        let is_in_doubt = match reason {
+            DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
+            // An outage of the store hits all databases at once, and changes a password only in the middle of a reset.
+            DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
+            _ => true,
+        };
+        let was_delivered = self.tenant.is_some_and(|tenant| tenant.status.binding.is_some());
+        if !is_in_doubt || !was_delivered {
+            return stop;
+        }
+        let owner = &self.database.login_role;
+        let is_ours = |login: &DeliveredLogin| [owner.clone(), twin_name(owner)].contains(&login.username);
+        let Some(delivered) = self.delivered_login().await.filter(is_ours) else { return stop };
+        let Ok((mut connection, _)) = self.inspect().await else { return stop };
+        let (user, password) = (delivered.username.as_str(), delivered.password.expose());
+        match connection.log_in(&Login { user, password, database: &self.database.database }).await {
+            Err(error) if is_refusal(error.kind) => {
+                let text = format!("The server refuses the login in the delivered Secret. Cause: {cause}");
+                Stop::Failed(DatabaseReason::CredentialRefused, text)
+            }
+            _ => stop,
+        }
+    }
+}
+
+const fn is_refusal(kind: PgErrorKind) -> bool {
+    use PgErrorKind as Kind;
+    matches!(
+        kind,
+        Kind::PasswordRefused
+            | Kind::LoginNotAllowed
+            | Kind::NotPermitted
+            | Kind::DatabaseClosed
+            | Kind::Missing
+    )
+}

@@ -1,0 +1,209 @@
+//! Rotates with overlap: switches to the other login, and closes the old one once nothing uses it. It runs after the current
+//! login was verified, and nothing that fails here takes that back.
+
+use jiff::Timestamp;
+
+use super::ChangeKind;
+use super::job::Worker;
+use super::pool::Connection;
+use super::stop::Stop;
+use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
+use crate::controller::database::provision::{
+    Found, Method, Overlap, OverlapStep, Retirement, Rotation, Waiting, marker, name_blocker,
+    switch_blockers, twin_name,
+};
+use crate::process::clock;
+
+/// The most steps: the end of one rotation, and the beginning of the next.
+const MAX_STEPS: usize = 6;
+
+/// The stored credential after a step, or what the step waits for.
+type Outcome = Result<Stored, Waiting>;
+
+impl Worker<'_> {
+    /// Takes the steps that are possible now, and returns what the next one waits for. `stored` follows them.
+    pub(super) async fn advance_rotation(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &mut Stored,
+        found: &Found,
+    ) -> Result<Option<Waiting>, Stop> {
+        let blocked = |cause| Ok(Some(Waiting::blocked(&[cause], clock::now())));
+        if self.planner(None).policy.is_some()
+            && let Some(cause) = name_blocker(&self.database.login_role)
+        {
+            return blocked(cause);
+        }
+        let mut found = found.clone();
+        for _ in 0..MAX_STEPS {
+            let credential = &stored.credential;
+            let outcome =
+                match self.planner(Some(credential)).overlap_step(credential.changed_at, clock::now()) {
+                    OverlapStep::Done => return Ok(None),
+                    OverlapStep::Switch => self.switch(connection, stored, &found).await,
+                    OverlapStep::Abandon => self.abandon(stored).await,
+                    OverlapStep::AwaitDelivery => self.record_delivery(stored).await,
+                    OverlapStep::Retire { previous, delivered_at } => {
+                        self.retire(connection, stored, &found, &previous, delivered_at).await
+                    }
+                };
+            match outcome {
+                Ok(Ok(changed)) => *stored = changed,
+                Ok(Err(waiting)) => return Ok(Some(waiting)),
+                Err(Stop::Failed(_, cause)) => return blocked(format!("{}.", cause.trim_end_matches('.'))),
+                Err(unreachable) => return Err(unreachable),
+            }
+            found = self.find(connection).await?;
+        }
+        blocked("The stored login changes all the time; it is tried again.".to_owned())
+    }
+
+    fn other_login(&self, credential: &Credential) -> String {
+        let owner = &self.database.login_role;
+        if self.uses_twin(credential) { owner.clone() } else { twin_name(owner) }
+    }
+
+    async fn switch(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        found: &Found,
+    ) -> Result<Outcome, Stop> {
+        self.check_leadership()?;
+        let blockers = self.prepare_switch(connection, found).await?;
+        if !blockers.is_empty() {
+            return Ok(Err(Waiting::blocked(&blockers, clock::now())));
+        }
+        let before = &stored.credential;
+        let Some(password) = before.next.clone() else {
+            let rotation = Rotation { method: Method::Overlap, ..before.rotation.clone() };
+            let next = Some(Password::random()?);
+            return self.store(stored, Credential { next, rotation, ..before.clone() }).await.map(Ok);
+        };
+        let moved = self.backend.credentials.relocate(&self.owner(), stored).await?;
+        let stored = moved.as_ref().unwrap_or(stored);
+        let (owner, role) = (&self.database.login_role, self.other_login(before));
+        let mut changes = vec![
+            LoginChange::SetPassword { role: &role, password: password.expose() },
+            LoginChange::Open(&role),
+        ];
+        changes.extend((role != *owner).then_some(LoginChange::ActAsOwner(owner)));
+        self.change_logins(connection, stored, &changes).await?;
+        self.changed(ChangeKind::LoginOpened, format!("Opened role {role:?} with a new password"));
+        if let Some(cause) = self.try_login(connection, &role, &password).await? {
+            return Ok(Err(Waiting::blocked(&[cause], clock::now())));
+        }
+        let what = format!("Switched the login from role {:?} to {role:?}", before.username);
+        let rotation = self.planner(Some(before)).switched(&before.username);
+        let changed_at = clock::now();
+        let switched =
+            Credential { username: role, password, next: None, rotation, changed_at, ..before.clone() };
+        let stored = self.store(stored, switched).await?;
+        self.changed(ChangeKind::PasswordRotated, what);
+        Ok(Ok(stored))
+    }
+
+    /// Creates the twin if it is missing, and returns all that stands in the way of a switch.
+    async fn prepare_switch(
+        &self,
+        connection: &mut Connection<'_>,
+        found: &Found,
+    ) -> Result<Vec<String>, Stop> {
+        let (owner, database) = (&self.database.login_role, &self.database.database);
+        let (twin, session) = (twin_name(owner), connection.administrator().await?);
+        let (mut blockers, mut differences) = (Vec::new(), Vec::new());
+        if found.twin.is_none() {
+            session.create_twin(owner, &marker(self.uid())).await?;
+            self.changed(ChangeKind::RoleCreated, format!("Created role {twin:?}"));
+            if let Some(limit) = self.database.connection_limit {
+                session.set_connection_limit(&twin, Some(limit)).await?;
+            }
+        }
+        if found.twin.is_some() && found.own_twin().is_none() {
+            blockers.push(format!(
+                "The second login needs the name {twin:?}, which another role has: an administrator of the server renames or \
+                 drops that role."
+            ));
+        } else {
+            differences = session.twin_differences(owner, database).await?;
+        }
+        blockers.extend(switch_blockers(owner, database, &differences, &self.consumers().await?));
+        Ok(blockers)
+    }
+
+    /// Logs in with the next login, and returns why the application could not use it.
+    async fn try_login(
+        &self,
+        connection: &mut Connection<'_>,
+        role: &str,
+        password: &Password,
+    ) -> Result<Option<String>, Stop> {
+        let owner = &self.database.login_role;
+        let login = Login { user: role, password: password.expose(), database: &self.database.database };
+        let acts_as = match connection.log_in(&login).await {
+            Ok(session) => session.role_after_reset().await,
+            Err(error) => Err(error),
+        };
+        Ok(match acts_as {
+            Ok(acts_as) if acts_as == *owner => None,
+            Ok(_) => Some(format!(
+                "The server ignores the setting role of {role:?}, so new tables would not belong to {owner:?}. Some releases of \
+                 2024 do that, among them 16.4 and 16.5: an administrator updates the server to its latest minor release."
+            )),
+            Err(PgError { kind: PgErrorKind::LoginNotAllowed, message }) => Some(format!(
+                "The server refuses the next login ({message}): an administrator of the server admits both roles in \
+                 pg_hba.conf, with the user +{owner} or the database samerole."
+            )),
+            Err(PgError { message, .. }) => {
+                Some(format!("The next login cannot be verified, and is tried again ({message})."))
+            }
+        })
+    }
+
+    async fn abandon(&self, stored: &Stored) -> Result<Outcome, Stop> {
+        let credential = stored.credential.clone();
+        let rotation = credential.rotation.abandoned(&self.other_login(&credential));
+        self.store(stored, Credential { next: None, rotation, ..credential }).await.map(Ok)
+    }
+
+    /// The overlap begins when the Secret holds the new login: without a delivery, no time runs.
+    async fn record_delivery(&self, stored: &Stored) -> Result<Outcome, Stop> {
+        let mut credential = stored.credential.clone();
+        let delivered = self.delivered_login().await.filter(|delivered| delivered.is(&credential));
+        let Some(delivered) = delivered else {
+            return Ok(Err(Waiting::undelivered(credential.changed_at, clock::now())));
+        };
+        if let Some(Overlap { delivered_at, .. }) = &mut credential.rotation.overlap {
+            *delivered_at = Some(delivered.written_at.unwrap_or_else(clock::now));
+        }
+        self.store(stored, credential).await.map(Ok)
+    }
+
+    async fn retire(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        found: &Found,
+        previous: &str,
+        delivered_at: Timestamp,
+    ) -> Result<Outcome, Stop> {
+        let mut credential = stored.credential.clone();
+        let role = if previous == self.database.login_role { found.role.as_ref() } else { found.own_twin() };
+        let limits = self.planner(Some(&credential)).limits();
+        let retirement = Retirement { previous, delivered_at, limits, now: clock::now() };
+        // A login that is closed already is the rest of an interrupted step.
+        if role.is_some_and(|role| role.can_login) && !retirement.is_overdue() {
+            let clients = connection.administrator().await?.clients_of(previous).await?;
+            if let Some(waiting) = retirement.waiting(&self.consumers().await?, &clients) {
+                return Ok(Err(waiting));
+            }
+        }
+        if role.is_some() {
+            self.check_leadership()?;
+            self.close_logins(connection, stored, &[previous]).await?;
+        }
+        credential.rotation.overlap = None;
+        self.store(stored, credential).await.map(Ok)
+    }
+}

@@ -1,0 +1,117 @@
+//! Replaces the owner's password at once: for `rotate` on a Database, and for `revoke`.
+
+use super::ChangeKind;
+use super::job::Worker;
+use super::pool::Connection;
+use super::stop::Stop;
+use crate::controller::database::credentials::{Credential, Password, StoreError, Stored};
+use crate::controller::database::postgres::{LoginChange, PgErrorKind};
+use crate::controller::database::provision::{Found, Method, twin_name};
+use crate::process::clock;
+
+impl Worker<'_> {
+    /// Stores the password of a reset before the server gets it, so that it is never lost.
+    pub(super) async fn begin_reset(&self, stored: Option<&Stored>, found: &Found) -> Result<Stored, Stop> {
+        let before = stored.map(|stored| &stored.credential);
+        let is_open = found.is_open(before.map(|credential| self.uses_twin(credential)));
+        let (rotation, next) = (self.planner(before).begin_reset(is_open), Some(Password::random()?));
+        let Some(stored) = stored else {
+            let lost = self.new_credential(self.database.status.identity.clone())?;
+            return self
+                .store_first(&Credential { next: Some(lost.password.clone()), rotation, ..lost })
+                .await;
+        };
+        if !self.is_urgent(rotation.method) {
+            self.backend.credentials.check_delivery().await?;
+        }
+        self.store(stored, Credential { next, rotation, ..stored.credential.clone() }).await
+    }
+
+    /// A leaked password must stop working even if the next one cannot be delivered or moved to another store.
+    fn is_urgent(&self, method: Method) -> bool {
+        matches!(method, Method::Reset { ends_sessions: true, .. }) && self.planner(None).wants_revocation()
+    }
+
+    /// Gives the owner the stored next password, and closes the twin.
+    pub(super) async fn reset(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        found: &Found,
+    ) -> Result<Stored, Stop> {
+        let method = stored.credential.rotation.method;
+        let Method::Reset { ends_sessions, opens_owner } = method else {
+            return Err(StoreError::Conflict.into());
+        };
+        // A move that is interrupted here is taken up again, because the next password is still waiting.
+        let moved = if self.is_urgent(method) {
+            None
+        } else {
+            self.backend.credentials.relocate(&self.owner(), stored).await?
+        };
+        let stored = moved.as_ref().unwrap_or(stored);
+        let (owner, before) = (self.database.login_role.as_str(), stored.credential.clone());
+        let twin = found.own_twin().map(|_| twin_name(owner));
+        if ends_sessions {
+            let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
+            self.close_logins(connection, stored, &roles).await?;
+        }
+        let password = before.next.clone().unwrap_or_else(|| before.password.clone());
+        let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
+        changes.extend(opens_owner.then_some(LoginChange::Open(owner)));
+        changes.extend(twin.as_deref().map(LoginChange::Close));
+        self.change_logins(connection, stored, &changes).await?;
+        self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {owner:?}"));
+        // The old password is gone, so the new one is stored for delivery whatever a login would say. That comes next.
+        let rotation = before.rotation.after_reset();
+        let (username, changed_at) = (owner.to_owned(), clock::now());
+        self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before })
+            .await
+    }
+
+    /// Changes logins on the server, unless the stored credential is no longer the one that calls for it.
+    pub(super) async fn change_logins(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        changes: &[LoginChange<'_>],
+    ) -> Result<(), Stop> {
+        let is_done =
+            connection.administrator().await?.change_logins(changes, self.is_current(stored)).await?;
+        if is_done { Ok(()) } else { Err(StoreError::Conflict.into()) }
+    }
+
+    /// Closes logins, and ends their sessions.
+    pub(super) async fn close_logins(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        roles: &[&str],
+    ) -> Result<(), Stop> {
+        let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
+        let session = connection.administrator().await?;
+        let mut closed = session.change_logins(&changes, self.is_current(stored)).await;
+        // A session can hold the lock on its own role for as long as it likes.
+        if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked)
+            && self.is_current(stored).await
+        {
+            session.end_sessions(roles).await?;
+            closed = session.change_logins(&changes, self.is_current(stored)).await;
+        }
+        if !closed? {
+            return Err(StoreError::Conflict.into());
+        }
+        session.end_sessions_of_closed(roles).await?;
+        let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
+        self.changed(
+            ChangeKind::LoginClosed,
+            format!("Closed {} and ended all sessions", roles.join(" and ")),
+        );
+        Ok(())
+    }
+
+    async fn is_current(&self, stored: &Stored) -> bool {
+        let read = self.backend.credentials.read(self.uid()).await;
+        matches!(read, Ok(Some(current)) if current.credential == stored.credential)
+    }
+}

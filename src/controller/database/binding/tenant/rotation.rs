@@ -1,0 +1,81 @@
+//! The condition RotationComplete of a Tenant whose Secret is delivered.
+
+use super::Planner;
+use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, RotationReason};
+use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::controller::database::binding::objects::Database;
+use crate::controller::database::binding::observation::Observation;
+use crate::controller::database::binding::texts;
+use crate::rules::conditions::{Wanted, merged};
+
+const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
+
+const IMPORT: &str = "Covenant never changes the password of an imported database. Ask the platform team to set it on \
+    the server and where the PostgreSQLDatabase points.";
+
+/// The conditions of `status`, with RotationComplete as it is now. A Tenant has it only with `spec.rotation`, or until it is
+/// back on its one login.
+pub(super) fn conditions(
+    planner: &Planner<'_>,
+    database: &Database,
+    status: &PostgreSQLTenantStatus,
+) -> Vec<Condition> {
+    let (tenant, login) = (planner.tenant, status.login.as_ref());
+    let has_overlap = login.is_some_and(|login| login.previous_username.is_some());
+    let uses_twin = login.is_some_and(|login| login.username != database.login_role);
+    if tenant.rotation.is_none() && !has_overlap && !uses_twin {
+        return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
+    }
+    // The Secret may be ahead of the last verification, or behind it.
+    let is_unfinished =
+        has_overlap || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
+    let was_unfinished = status
+        .conditions
+        .iter()
+        .any(|stored| stored.type_ == TYPE && stored.status == ConditionStatus::False);
+    let (reason, message) = match &planner.context.observation {
+        _ if database.is_import() => {
+            (RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation."))
+        }
+        Observation::Verified { verification, .. } if let Some(waiting) = &verification.rotation_waits => {
+            (waiting.reason, texts::from_server(&waiting.message))
+        }
+        Observation::Verified { .. } if !is_unfinished => {
+            (RotationReason::Complete, "Only the delivered login is open.".to_owned())
+        }
+        Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
+            (RotationReason::RotationBlocked, format!("The rotation waits: {}", texts::foreign(message)))
+        }
+        _ if is_unfinished && !was_unfinished => {
+            (RotationReason::DeliveryPending, "The rotation has begun.".to_owned())
+        }
+        _ => return status.conditions.clone(),
+    };
+    let holds =
+        if reason == RotationReason::Complete { ConditionStatus::True } else { ConditionStatus::False };
+    let wanted = Wanted { type_: TYPE, status: holds, reason: reason.as_str(), message };
+    merged(&status.conditions, [wanted], tenant.metadata.generation, planner.now)
+}
+
+/// A note on an annotation of the Tenant that has no effect. The webhook is not asked about annotations, so it cannot warn.
+pub(super) fn note(
+    planner: &Planner<'_>,
+    database: &Database,
+    status: &PostgreSQLTenantStatus,
+) -> Option<String> {
+    let (tenant, answered) = (planner.tenant, status.answered());
+    if database.is_import() {
+        let is_asked = tenant.requests.is_pending(&answered);
+        return is_asked
+            .then(|| format!("{ROTATE_ANNOTATION} and {REVOKE_ANNOTATION} have no effect here. {IMPORT}"));
+    }
+    (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {
+        format!(
+            "the annotation {ROTATE_ANNOTATION} has no effect on a tenant without spec.rotation. Add spec.rotation: {{}} for a \
+             rotation without failed logins, or an administrator replaces the password at once: kubectl annotate --overwrite \
+             pgdb {} {ROTATE_ANNOTATION}=$(date +%s)",
+            database.metadata.name
+        )
+    })
+}

@@ -1,0 +1,174 @@
+//! The Pods that take a Tenant's Secret: which are from before a delivery, and which could not take another user name.
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use crate::api::postgresql_tenant::delivery::{
+    DeliverySpec, ENCODED_PASSWORD, ENCODED_USERNAME, Segment, segments,
+};
+use crate::api::{names, raw};
+use crate::rules::facts::{
+    Container, EnvFromSource, EnvSource, PodTemplate, ProjectedSource, VolumeSource, WorkloadFacts,
+};
+
+const USERNAME: [&str; 3] = ["username", ENCODED_USERNAME, "uri"];
+const PASSWORD: [&str; 3] = ["password", ENCODED_PASSWORD, "uri"];
+
+/// A Pod that takes something from the Secret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Consumer {
+    /// Its name.
+    pub name: String,
+    created_at: Timestamp,
+    /// The change of a Secret that Covenant restarted its workload for.
+    restarted_for: Option<Timestamp>,
+    is_finished: bool,
+    /// Whether a container takes the password and not the user name, and the Pod is not being deleted. A finished Pod counts:
+    /// it stands for the next one of its Job.
+    pub lacks_username: bool,
+}
+
+/// What a container takes from the Secret.
+#[derive(Clone, Copy)]
+enum Taken<'a> {
+    Key(&'a str),
+    All,
+}
+
+impl Consumer {
+    /// Reads a Pod; none if it takes nothing from the Secret.
+    pub fn of_pod(mut pod: Value, secret: &str, delivery: &DeliverySpec) -> Option<Self> {
+        // The items of a list have no kind.
+        pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
+        let WorkloadFacts { pod: spec, terminating, .. } = WorkloadFacts::of_object(&pod);
+        let containers = spec.containers.iter().chain(&spec.init_containers);
+        let taken: Vec<Vec<Taken<'_>>> =
+            containers.map(|container| taken(container, &spec, secret)).collect();
+        let metadata = pod.get("metadata");
+        let time = |parent, name| raw::text(parent, name)?.parse().ok();
+        taken.iter().any(|keys| !keys.is_empty()).then(|| Self {
+            name: raw::text(metadata, "name").unwrap_or_default().to_owned(),
+            created_at: time(metadata, "creationTimestamp").unwrap_or_default(),
+            restarted_for: time(raw::object(metadata, "annotations"), names::SECRET_CHANGED_ANNOTATION),
+            is_finished: matches!(raw::text(pod.get("status"), "phase"), Some("Succeeded" | "Failed")),
+            lacks_username: !terminating && taken.iter().any(|keys| lacks_username(keys, delivery)),
+        })
+    }
+
+    /// Whether it may still use what the Secret held before `delivered_at`.
+    pub fn is_outdated(&self, delivered_at: Timestamp) -> bool {
+        // Times have whole seconds. Within the second of the delivery, only a restart for it is known to be later.
+        let is_restarted = self.restarted_for.is_some_and(|change| change >= delivered_at);
+        let is_older = self.created_at < delivered_at || (self.created_at == delivered_at && !is_restarted);
+        is_older && !self.is_finished
+    }
+}
+
+fn taken<'a>(container: &'a Container, pod: &'a PodTemplate, secret: &str) -> Vec<Taken<'a>> {
+    let mut taken = Vec::new();
+    for variable in &container.env {
+        if let EnvSource::SecretKey { name, key, .. } = &variable.source
+            && name == secret
+        {
+            taken.push(Taken::Key(key));
+        }
+    }
+    if container
+        .env_from
+        .iter()
+        .any(|from| matches!(&from.source, EnvFromSource::Secret(name) if name == secret))
+    {
+        taken.push(Taken::All);
+    }
+    let volumes = container.volume_mounts.iter().filter_map(|mount| pod.volume(&mount.name));
+    let sources = volumes.flat_map(|volume| match &volume.source {
+        VolumeSource::Secret(source) => vec![source],
+        VolumeSource::Projected(sources) => sources
+            .iter()
+            .filter_map(
+                |source| if let ProjectedSource::Secret(source) = source { Some(source) } else { None },
+            )
+            .collect(),
+        VolumeSource::Other => Vec::new(),
+    });
+    for source in sources.filter(|source| source.name == secret) {
+        taken.extend(source.items.is_empty().then_some(Taken::All));
+        taken.extend(source.items.iter().map(|item| Taken::Key(&item.key)));
+    }
+    taken
+}
+
+/// A container that takes the whole Secret is taken to read the keys that its team has added for it.
+fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
+    let has = |placeholders: [&str; 3]| {
+        let uses = |value: &String| {
+            let mut segments = segments(value).into_iter();
+            segments
+                .any(|segment| matches!(segment, Segment::Placeholder(name) if placeholders.contains(&name)))
+        };
+        taken.iter().any(|taken| match taken {
+            Taken::Key(key) => delivery.keys.get(*key).map_or_else(|| placeholders.contains(key), uses),
+            Taken::All => delivery.keys.values().any(uses),
+        })
+    };
+    has(PASSWORD) && !has(USERNAME)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn env(keys: &[&str]) -> Value {
+        let variable = |key| json!({"name": "A", "valueFrom": {"secretKeyRef": {"name": "db", "key": key}}});
+        json!({"env": keys.iter().map(variable).collect::<Vec<_>>()})
+    }
+
+    fn consumer(spec: Value, keys: Value) -> Option<Consumer> {
+        let delivery = serde_json::from_value(json!({"keys": keys})).unwrap();
+        let metadata = json!({"name": "api", "creationTimestamp": "2026-01-01T00:00:10Z"});
+        Consumer::of_pod(json!({"metadata": metadata, "spec": spec}), "db", &delivery)
+    }
+
+    #[test]
+    fn the_password_alone_is_found_wherever_it_is_taken() {
+        let all = json!({"envFrom": [{"secretRef": {"name": "db"}}]});
+        let fixed_user = json!({"URL": "postgres://shop:${password-encoded}@db/shop"});
+        for (container, keys, expected) in [
+            (env(&["password"]), json!({}), true),
+            (env(&["password", "jdbc-url"]), json!({}), true),
+            (env(&["password", "username"]), json!({}), false),
+            (env(&["uri"]), json!({}), false),
+            (env(&["host"]), json!({}), false),
+            (env(&["URL"]), fixed_user.clone(), true),
+            (env(&["URL"]), json!({"URL": "${uri}&x=1"}), false),
+            (env(&["uri"]), fixed_user.clone(), false),
+            (all.clone(), json!({}), false),
+            (all.clone(), fixed_user, true),
+            (all, json!({"P": "${password}", "U": "${username}"}), false),
+        ] {
+            let found = consumer(json!({"containers": [container]}), keys.clone()).unwrap();
+            assert_eq!(found.lacks_username, expected, "{container} {keys}");
+        }
+        let migration = json!({"containers": [env(&["uri"])], "initContainers": [env(&["password"])]});
+        assert!(consumer(migration, json!({})).unwrap().lacks_username);
+        let source = json!({"secret": {"name": "db", "items": [{"key": "password", "path": "p"}]}});
+        let mounted = json!({"containers": [{"volumeMounts": [{"name": "v", "mountPath": "/v"}]}],
+            "volumes": [{"name": "v", "projected": {"sources": [source]}}]});
+        assert!(consumer(mounted, json!({})).unwrap().lacks_username);
+        assert_eq!(
+            consumer(json!({"containers": [{"envFrom": [{"secretRef": {"name": "x"}}]}]}), json!({})),
+            None
+        );
+    }
+
+    #[test]
+    fn a_pod_of_the_second_of_the_delivery_is_outdated_unless_it_was_restarted_for_it() {
+        let pod = consumer(json!({"containers": [env(&["uri"])]}), json!({})).unwrap();
+        let second = |second: i64| pod.created_at + jiff::SignedDuration::from_secs(second);
+        assert_eq!([-1, 0, 1].map(|offset| pod.is_outdated(second(offset))), [false, true, true]);
+        assert!(!Consumer { restarted_for: Some(second(0)), ..pod.clone() }.is_outdated(second(0)));
+        assert!(!Consumer { is_finished: true, ..pod.clone() }.is_outdated(second(1)));
+    }
+}

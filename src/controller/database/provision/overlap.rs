@@ -1,0 +1,205 @@
+//! What keeps a rotation with overlap from beginning, and what keeps the old login open.
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{Consumer, twin_name};
+use crate::api::conditions::RotationReason;
+use crate::api::postgresql_tenant::rotation::OverlapLimits;
+use crate::rules::conditions::time;
+use crate::rules::text::listed;
+
+/// The longest name of a role, in bytes.
+const LONGEST_NAME: usize = 63;
+/// How many Pods or addresses a message lists.
+const NAMES: usize = 5;
+/// The pauses between two checks of a rotation that waits. They grow with its age.
+const SHORTEST_PAUSE: SignedDuration = SignedDuration::from_secs(1);
+const LONGEST_PAUSE: SignedDuration = SignedDuration::from_secs(45);
+
+/// Why a rotation is not complete.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Waiting {
+    /// The reason of the condition RotationComplete.
+    pub reason: RotationReason,
+    /// What it waits for, and what to do.
+    pub message: String,
+    /// When to check again.
+    pub until: Timestamp,
+}
+
+impl Waiting {
+    /// A rotation that cannot go on. Each cause is a sentence with its remedy.
+    pub fn blocked(causes: &[String], now: Timestamp) -> Self {
+        let message =
+            format!("The rotation waits, and the delivered login goes on working. {}", causes.join(" "));
+        Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
+    }
+
+    /// The login that came into use at `changed_at` is not in the Tenant's Secret.
+    pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
+        let message = "The new login is not in the Secret yet. The old one stays open.".to_owned();
+        Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }
+    }
+}
+
+fn after(time: Timestamp, duration: SignedDuration) -> Timestamp {
+    time.saturating_add(duration).unwrap_or(time)
+}
+
+fn next_check(since: Timestamp, now: Timestamp) -> Timestamp {
+    after(now, (now.duration_since(since) / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE))
+}
+
+/// Why `owner` can never have a twin.
+pub fn name_blocker(owner: &str) -> Option<String> {
+    (twin_name(owner).len() > LONGEST_NAME).then(|| {
+        format!(
+            "The name of the role {owner:?} has {LONGEST_NAME} bytes, which leaves no room for that of a second login: remove \
+             spec.rotation, or move to a Tenant with a shorter loginRole."
+        )
+    })
+}
+
+/// What would make logins fail or behave differently after a switch. `differences` are the settings in which the roles differ.
+pub fn switch_blockers(
+    owner: &str,
+    database: &str,
+    differences: &[String],
+    pods: &[Consumer],
+) -> Vec<String> {
+    let mut blockers = Vec::new();
+    let lacking: Vec<&str> =
+        pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
+    if !lacking.is_empty() {
+        blockers.push(format!(
+            "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
+             or uri too, or ${{username}} in spec.delivery.keys. Delete those that have finished.",
+            listed(lacking.into_iter(), NAMES)
+        ));
+    }
+    if !differences.is_empty() {
+        blockers.push(format!(
+            "The roles {owner:?} and {:?} differ in {}. Move parameters from the role to the database (ALTER ROLE {owner:?} \
+             RESET …; ALTER DATABASE {database:?} SET …), or have an administrator of the server set both roles alike.",
+            twin_name(owner),
+            differences.join(", ")
+        ));
+    }
+    blockers
+}
+
+/// An overlap whose new login was delivered.
+#[derive(Clone, Copy, Debug)]
+pub struct Retirement<'a> {
+    /// The old login.
+    pub previous: &'a str,
+    /// When the new one was delivered.
+    pub delivered_at: Timestamp,
+    /// How long the overlap lasts at least and at most.
+    pub limits: OverlapLimits,
+    /// The present.
+    pub now: Timestamp,
+}
+
+impl Retirement<'_> {
+    fn deadline(&self) -> Option<Timestamp> {
+        self.limits.max.map(|max| after(self.delivered_at, max))
+    }
+
+    /// Whether `maxOverlap` is over, so that the old login is closed even if it is in use.
+    pub fn is_overdue(&self) -> bool {
+        self.deadline().is_some_and(|deadline| deadline <= self.now)
+    }
+
+    /// What keeps the old login open. `clients` are the addresses of its sessions.
+    pub fn waiting(&self, pods: &[Consumer], clients: &[String]) -> Option<Waiting> {
+        let Self { previous, delivered_at, now, .. } = *self;
+        let outdated = pods.iter().filter(|pod| pod.is_outdated(delivered_at));
+        let outdated: Vec<&str> = outdated.map(|pod| pod.name.as_str()).collect();
+        let earliest = after(delivered_at, self.limits.min);
+        let limit = self.deadline().map_or_else(
+            || "Set spec.rotation.maxOverlap to close it after a time in any case.".to_owned(),
+            |deadline| format!("It is closed at {} in any case.", time(deadline)),
+        );
+        let polled = next_check(delivered_at, now);
+        // What the team can act on comes first.
+        let (reason, message, until) = if !outdated.is_empty() {
+            let message = format!(
+                "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, or let a \
+                 SecretContract with restartOnChange do it. {limit}",
+                listed(outdated.into_iter(), NAMES)
+            );
+            (RotationReason::PodsOutdated, message, polled)
+        } else if now < earliest {
+            let message = format!(
+                "No Pod is from before the delivery. The old login {previous:?} stays open for minOverlap, until {}.",
+                time(earliest)
+            );
+            (RotationReason::OverlapRunning, message, earliest)
+        } else if !clients.is_empty() {
+            let message = format!(
+                "The old login {previous:?} has sessions from {}. Give these clients the new login. {limit}",
+                listed(clients.iter().map(String::as_str), NAMES)
+            );
+            (RotationReason::SessionsOpen, message, polled)
+        } else {
+            return None;
+        };
+        Some(Waiting {
+            reason,
+            message,
+            until: self.deadline().map_or(until, |deadline| until.min(deadline)),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::api::postgresql_tenant::delivery::DeliverySpec;
+
+    fn minute(minutes: i64) -> Timestamp {
+        Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minutes)
+    }
+
+    fn pod(created_at: Timestamp) -> Consumer {
+        let pod = json!({"metadata": {"name": "api", "creationTimestamp": created_at},
+            "spec": {"containers": [{"envFrom": [{"secretRef": {"name": "db"}}]}]}});
+        Consumer::of_pod(pod, "db", &DeliverySpec::default()).unwrap()
+    }
+
+    #[test]
+    fn the_old_login_waits_for_pods_time_and_sessions() {
+        let limits = OverlapLimits { min: SignedDuration::from_mins(60), max: None };
+        let (old, new, client) = ([pod(minute(9))], [pod(minute(11))], ["10.0.0.1".to_owned()]);
+        for (now, pods, clients, expected) in [
+            (11, &old, &[][..], Some(RotationReason::PodsOutdated)),
+            (9000, &old, &[], Some(RotationReason::PodsOutdated)),
+            (69, &new, &[], Some(RotationReason::OverlapRunning)),
+            (70, &new, &client, Some(RotationReason::SessionsOpen)),
+            (70, &new, &[], None),
+        ] {
+            let retirement =
+                Retirement { previous: "shop", delivered_at: minute(10), limits, now: minute(now) };
+            let waiting = retirement.waiting(pods, clients);
+            assert_eq!(waiting.as_ref().map(|waiting| waiting.reason), expected, "{now}");
+            assert!(!retirement.is_overdue() && waiting.is_none_or(|waiting| waiting.until > minute(now)));
+        }
+    }
+
+    #[test]
+    fn the_longest_overlap_is_kept_to_the_second() {
+        let limits = OverlapLimits { min: SignedDuration::ZERO, max: Some(SignedDuration::from_mins(60)) };
+        let now = minute(70) - SignedDuration::from_secs(2);
+        let retirement = Retirement { previous: "shop", delivered_at: minute(10), limits, now };
+        assert_eq!(retirement.waiting(&[pod(minute(9))], &[]).unwrap().until, minute(70));
+        assert!(!retirement.is_overdue() && Retirement { now: minute(70), ..retirement }.is_overdue());
+    }
+
+    #[test]
+    fn a_twin_needs_one_byte() {
+        assert_eq!([62, 63].map(|bytes| name_blocker(&"a".repeat(bytes)).is_some()), [false, true]);
+    }
+}

@@ -1,0 +1,133 @@
+//! When a password changes, and in which way.
+
+use jiff::SignedDuration;
+
+use super::*;
+
+const NONE: Requests = Requests { rotate: None, revoke: None };
+const START: Timestamp = Timestamp::UNIX_EPOCH;
+
+fn rotate(value: &str) -> Requests {
+    Requests { rotate: Some(value.to_owned()), revoke: None }
+}
+
+fn revoke(value: &str) -> Requests {
+    Requests { rotate: None, revoke: Some(value.to_owned()) }
+}
+
+fn hours(hours: i64) -> Timestamp {
+    START + SignedDuration::from_hours(hours)
+}
+
+/// A bound database whose Tenant has `rotation: {}`.
+fn planner(stored: &Rotation) -> RotationPlanner<'_> {
+    RotationPlanner {
+        database: &NONE,
+        tenant: Some(&NONE),
+        policy: Some(RotationPolicy::default()),
+        is_taken: true,
+        stored,
+        has_next: false,
+        uses_twin: false,
+    }
+}
+
+#[test]
+fn a_reset_needs_a_new_request() {
+    let (stored, one, leak) = (Rotation::default(), rotate("1"), revoke("1"));
+    let idle = planner(&stored);
+    assert_eq!(idle.reset(), Reset::NotRequested);
+    assert_eq!(RotationPlanner { tenant: Some(&one), ..idle }.reset(), Reset::NotRequested);
+    for asking in [
+        RotationPlanner { database: &one, ..idle },
+        RotationPlanner { database: &leak, ..idle },
+        RotationPlanner { tenant: Some(&leak), policy: None, ..idle },
+    ] {
+        assert_eq!(asking.reset(), Reset::Requested);
+        let begun = asking.begin_reset(true);
+        assert_eq!(RotationPlanner { stored: &begun, has_next: true, ..asking }.reset(), Reset::Begun);
+        assert_eq!(RotationPlanner { stored: &begun.after_reset(), ..asking }.reset(), Reset::NotRequested);
+    }
+}
+
+#[test]
+fn sessions_end_for_a_revocation_and_where_there_is_no_tenant() {
+    let (stored, one, leak) = (Rotation::default(), rotate("1"), revoke("1"));
+    let rotating = RotationPlanner { database: &one, ..planner(&stored) };
+    for (planner, ends_sessions) in [
+        (rotating, false),
+        (RotationPlanner { tenant: None, ..rotating }, true),
+        (RotationPlanner { tenant: Some(&leak), ..rotating }, true),
+    ] {
+        for opens_owner in [false, true] {
+            assert_eq!(planner.begin_reset(opens_owner).method, Method::Reset { ends_sessions, opens_owner });
+        }
+    }
+}
+
+#[test]
+fn a_second_revocation_opens_what_the_first_has_closed() {
+    let (stored, first, second) = (Rotation::default(), revoke("1"), revoke("2"));
+    let begun = RotationPlanner { tenant: Some(&first), ..planner(&stored) }.begin_reset(true);
+    let again = RotationPlanner { tenant: Some(&second), has_next: true, ..planner(&begun) };
+    assert_eq!(again.reset(), Reset::Requested);
+    assert_eq!(again.begin_reset(false).method, Method::Reset { ends_sessions: true, opens_owner: true });
+}
+
+#[test]
+fn a_released_database_keeps_its_twin_and_a_reopened_one_does_not() {
+    let stored = Rotation::default();
+    let released = RotationPlanner { tenant: None, policy: None, uses_twin: true, ..planner(&stored) };
+    assert_eq!(
+        (released.reset(), released.overlap_step(START, START)),
+        (Reset::NotRequested, OverlapStep::Done)
+    );
+    assert_eq!(RotationPlanner { is_taken: false, ..released }.reset(), Reset::Requested);
+}
+
+#[test]
+fn requests_wait_for_the_overlap_and_become_one() {
+    let (stored, one, three) = (Rotation::default(), rotate("1"), rotate("3"));
+    let first = RotationPlanner { tenant: Some(&one), ..planner(&stored) };
+    assert_eq!(first.overlap_step(START, START), OverlapStep::Switch);
+    assert_eq!(RotationPlanner { policy: None, ..first }.overlap_step(START, START), OverlapStep::Done);
+    let switched = first.switched("shop");
+    let later = RotationPlanner { tenant: Some(&three), uses_twin: true, ..planner(&switched) };
+    assert_eq!(later.overlap_step(START, START), OverlapStep::AwaitDelivery);
+    let retired = Rotation { overlap: None, ..switched.clone() };
+    let second = RotationPlanner { stored: &retired, ..later };
+    assert_eq!(second.overlap_step(START, START), OverlapStep::Switch);
+    let done = Rotation { overlap: None, ..second.switched("_shop") };
+    assert_eq!(RotationPlanner { stored: &done, ..second }.overlap_step(START, START), OverlapStep::Done);
+}
+
+#[test]
+fn a_switch_does_not_answer_a_revocation() {
+    let (stored, leak) = (Rotation::default(), revoke("1"));
+    let asking = RotationPlanner { tenant: Some(&leak), ..planner(&stored) };
+    assert_eq!(RotationPlanner { stored: &asking.switched("shop"), ..asking }.reset(), Reset::Requested);
+}
+
+#[test]
+fn missed_due_times_make_one_rotation() {
+    let stored = Rotation::default();
+    let daily = RotationPolicy { every: Some(SignedDuration::from_hours(24)), ..RotationPolicy::default() };
+    let daily = RotationPlanner { policy: Some(daily), ..planner(&stored) };
+    assert_eq!(daily.overlap_step(START, hours(23)), OverlapStep::Done);
+    assert_eq!(daily.overlap_step(START, hours(100)), OverlapStep::Switch);
+    assert_eq!(daily.overlap_step(hours(100), hours(101)), OverlapStep::Done);
+}
+
+#[test]
+fn removing_the_field_leads_back_to_the_owner_within_the_last_limits() {
+    let stored = Rotation::default();
+    let overlap = OverlapLimits { min: SignedDuration::ZERO, max: Some(SignedDuration::from_mins(5)) };
+    let policy = Some(RotationPolicy { every: None, overlap });
+    let on_twin =
+        Rotation { overlap: None, ..RotationPlanner { policy, ..planner(&stored) }.switched("shop") };
+    let removed = RotationPlanner { policy: None, uses_twin: true, ..planner(&on_twin) };
+    assert_eq!((removed.overlap_step(START, START), removed.limits()), (OverlapStep::Switch, overlap));
+    let blocked = Rotation { method: Method::Overlap, ..Rotation::default() };
+    let removed = RotationPlanner { policy: None, has_next: true, ..planner(&blocked) };
+    assert_eq!(removed.overlap_step(START, START), OverlapStep::Abandon);
+}

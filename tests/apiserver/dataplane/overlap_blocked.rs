@@ -1,0 +1,87 @@
+//! What keeps a rotation with overlap from beginning: the delivered login goes on working, and the condition says why.
+
+use serde_json::json;
+
+use super::rules::import;
+use super::team::{rotating_database, rotation};
+use super::world::{World, majors, on_each};
+use crate::binding::lab::TENANT;
+
+/// Asks again, so that the test need not wait for the next try.
+fn until_blocked(world: &World, request: &str, part: &str) -> String {
+    world.ask(TENANT, "shop", "rotate", request);
+    rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].to_string()
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
+    on_each("blocked", |world| {
+        let mut spec = rotating_database();
+        spec["delivery"] = json!({"keys": {"URL": "postgres://shop:${password}@db/shop"}});
+        let first = world.tenant("shop", &spec);
+        let stands = || assert!(world.secret("shop") == first && world.logs_in(&first));
+
+        world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
+        until_blocked(world, "1", "which another role has");
+        assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
+        world.sql("postgres", "DROP ROLE _shop");
+
+        world.pod("chart", &["password"]);
+        world.pod("url", &["URL"]);
+        world.sql_as(
+            &first,
+            "ALTER ROLE shop SET search_path = app; ALTER ROLE shop IN DATABASE shop SET work_mem = '8MB'",
+        );
+        world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
+        let message = until_blocked(world, "2", "differ in");
+        for part in ["chart", "url", "search_path", "work_mem", "CONNECTION LIMIT", "VALID UNTIL"] {
+            assert!(message.contains(part), "{part}: {message}");
+        }
+        assert_eq!(world.open_logins(), "shop");
+        stands();
+        world.delete_pod("chart");
+        world.delete_pod("url");
+        world.sql_as(&first, "ALTER ROLE shop RESET ALL; ALTER ROLE shop IN DATABASE shop RESET ALL");
+        let admit = |user: &str| {
+            let rules = ["postgres", "administrator", user]
+                .map(|user| format!("hostssl all {user} 127.0.0.1/32 scram-sha-256\n"));
+            world.server.write("pg_hba.conf", &rules.concat()).unwrap();
+            world.sql("postgres", "SELECT pg_reload_conf()");
+        };
+        admit("shop");
+        world.sql("postgres", "ALTER ROLE _shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
+        until_blocked(world, "3", "with the user +shop");
+        stands();
+
+        // A request that is taken back leaves no second login open.
+        world.ask(TENANT, "shop", "rotate", "");
+        world.until_rotation("shop", "Complete", "");
+        assert_eq!(world.open_logins(), "shop");
+        until_blocked(world, "4", "pg_hba.conf");
+        admit("+shop");
+        assert!(world.logs_in(&world.until_rotated("shop", "4")));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
+    let world = World::new("no-twin", *majors().last().unwrap());
+    let mut long = rotating_database();
+    long["provision"]["loginRole"] = json!("a".repeat(63));
+    import(&world);
+    let imported = json!({"databaseRef": {"name": "old"}, "rotation": {}});
+    for (tenant, spec, cause) in [("long", long, "63 bytes"), ("old", imported, "imported database")] {
+        let secret = world.tenant(tenant, &spec);
+        world.until_rotation(tenant, "RotationBlocked", cause);
+        world.ask(TENANT, tenant, "rotate", "1");
+        world.lab.quiet();
+        assert!(world.secret(tenant) == secret && world.logs_in(&secret));
+    }
+    world.ask(TENANT, "old", "revoke", "1");
+    world.until_says(TENANT, "old", "have no effect here");
+    world.lab.quiet();
+    assert!(world.logs_in(&world.secret("old")));
+    assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE starts_with(rolname, '_')"), "0");
+}

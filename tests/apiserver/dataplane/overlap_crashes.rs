@@ -1,0 +1,163 @@
+//! A rotation with overlap that is interrupted at each of its steps: the delivered Secret logs in at every moment, and the end
+//! is always the same.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use serde_json::Value;
+
+use super::crashes::{killer, world};
+use super::team::{rotating_database, rotation};
+use super::wire::Fault;
+use super::world::{World, majors};
+use crate::binding::lab::{DATABASE, TENANT};
+use crate::fault::{self, Write};
+use crate::support::eventually_or;
+
+/// The statements of a rotation, each with how many like it come before.
+const STATEMENTS: [(&str, usize); 6] = [
+    ("PASSWORD 'SCRAM", 0),
+    ("COMMIT", 0),
+    ("DISCARD ALL", 0),
+    ("NOLOGIN PASSWORD NULL", 0),
+    ("COMMIT", 1),
+    ("pg_terminate_backend", 0),
+];
+/// The writes of a rotation to the stored credential: the next password, the switch, the time of delivery, the end.
+const STORE_WRITES: usize = 4;
+
+/// One rotation. The controllers are started again wherever they were killed.
+fn rotate(world: &World, case: &str) {
+    let before = world.secret("shop");
+    world.ask(TENANT, "shop", "rotate", case);
+    let is_done = || {
+        // A Secret that was replaced after it was read may rightly be refused.
+        let secret = world.secret("shop");
+        assert!(world.logs_in(&secret) || world.secret("shop") != secret, "{case}");
+        world.start_if_killed();
+        let tenant = world.lab.get(TENANT, "shop");
+        (tenant["status"]["login"]["request"] == case && rotation(&tenant)["status"] == "True").then_some(())
+    };
+    eventually_or(case, is_done, || format!("{:#}", world.lab.get(TENANT, "shop")["status"]));
+    let after = world.secret("shop");
+    assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
+    assert!(world.logs_in(&after) && !world.logs_in(&before), "{case}");
+    assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
+}
+
+fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
+    let kill = killer(&Arc::downgrade(world));
+    [
+        ("before", Fault::KillBefore(kill.clone())),
+        ("after", Fault::KillAfter(kill)),
+        ("lost", Fault::LoseReply),
+    ]
+}
+
+#[test]
+#[ignore = "slow"]
+fn any_statement_of_a_rotation_may_be_the_last_one() {
+    for major in majors() {
+        let (world, wire) = world(&format!("twin-sql-{major}"), major);
+        for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
+            world.tenant("shop", &rotating_database());
+            for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
+                wire.fail_after(skipped, statement, fault.clone());
+                rotate(&world, &format!("{statement} {skipped}, {word}"));
+                assert!(wire.is_over(), "{statement} was never sent");
+            }
+            wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
+            let database = world.drop_tenant("shop");
+            let is_gone = || {
+                world.start_if_killed();
+                world.lab.find(DATABASE, &database).is_none().then_some(())
+            };
+            eventually_or(word, is_gone, String::new);
+            assert_eq!((world.count("shop"), world.count("_shop")), ((0, 0), (0, 0)), "{word}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn any_write_of_a_rotation_may_be_the_last_one() {
+    let (world, _wire) = world("twin-writes", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    let kill = killer(&Arc::downgrade(&world));
+    let writes =
+        (0..STORE_WRITES).map(|skipped| ("/covenant-credentials/", skipped)).chain([("-postgresql", 0)]);
+    for (path, skipped) in writes {
+        for (word, fault) in [
+            ("before", fault::Fault::KillBefore(kill.clone())),
+            ("after", fault::Fault::KillAfter(kill.clone())),
+            ("lost", fault::Fault::LoseReply),
+        ] {
+            let seen = AtomicUsize::new(0);
+            let is_it = move |write: &Write| {
+                write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
+            };
+            let rule = world.lab.rig.on(1, fault, is_it);
+            rotate(&world, &format!("{path} {skipped}, {word}"));
+            assert_eq!(world.lab.rig.hits(rule), 1, "{path} {skipped} was never sent");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_leaders_rotate_once() {
+    for major in majors() {
+        let (world, _wire) = world(&format!("twin-two-{major}"), major);
+        world.tenant("shop", &rotating_database());
+        let _second = world.second();
+        for round in 0..6 {
+            rotate(&world, &round.to_string());
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
+    let (world, wire) = world("twin-late", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    let (resume, paused) = std::sync::mpsc::channel();
+    wire.hold("NOLOGIN PASSWORD NULL", paused);
+    world.ask(TENANT, "shop", "rotate", "1");
+    eventually_or(
+        "the first leader is about to close the owner",
+        || wire.is_over().then_some(()),
+        String::new,
+    );
+    let _second = world.second();
+    world.until_rotated("shop", "1");
+    world.ask(TENANT, "shop", "rotate", "2");
+    let owner = world.until_rotated("shop", "2");
+    wire.fail("ROLLBACK", Fault::LoseReply);
+    resume.send(()).unwrap();
+    eventually_or("its transaction is rolled back", || wire.is_over().then_some(()), String::new);
+    assert!(owner["username"] == "shop" && world.logs_in(&owner));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_finished_after_a_crash() {
+    let (world, wire) = world("revoke-crash", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    for (word, fault) in faults(&world) {
+        for skipped in [0, 1] {
+            let (case, before) = (format!("{word} {skipped}"), world.secret("shop"));
+            wire.fail_after(skipped, "COMMIT", fault.clone());
+            world.ask(TENANT, "shop", "revoke", &case);
+            let is_done = || {
+                world.start_if_killed();
+                (world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case).then_some(())
+            };
+            eventually_or(&case, is_done, String::new);
+            assert!(
+                wire.is_over() && world.logs_in(&world.secret("shop")) && !world.logs_in(&before),
+                "{case}"
+            );
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Ready means that the delivered Secret logs in, also after accidents on the server and in the store.
+
+use covenant::pki::{Authority, LeafRequest};
+use jiff::{SignedDuration, Timestamp};
+use serde_json::json;
+
+use super::world::{World, majors, new_database};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT, ready};
+use crate::fault::{Fault, Write};
+
+fn world(id: &str) -> World {
+    let world = World::inspected_often(id, *majors().last().unwrap());
+    world.tenant("shop", &new_database());
+    world
+}
+
+fn until_usable(world: &World) {
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn logins_are_verified_when_the_server_has_restarted() {
+    let world = world("restored");
+    let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
+    world.rotate("shop", "1");
+    world.lab.quiet();
+    // The controller misses the outage, as it does when a restore takes less than its interval.
+    world.sql("postgres", &format!("ALTER ROLE shop PASSWORD '{verifier}'"));
+    world.server.restart().unwrap();
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.ask(TENANT, "shop", "revoke", "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
+    let world = world("unstored");
+    let is_second = |write: &Write| {
+        write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
+    };
+    world.lab.rig.on(usize::MAX, Fault::Answer(503), is_second);
+    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    world.until_says(TENANT, "shop", "refuses the login in the delivered Secret");
+    world.lab.rig.clear();
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
+    let world = world("both-gone");
+    world.on_credential("shop", "delete", &[]);
+    world.kill();
+    world.start();
+    world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
+    until_usable(&world);
+    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
+    let told = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    assert_eq!(ready(&told).unwrap().0, "False");
+    world.ask(TENANT, "shop", "revoke", "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() {
+    let world = world("recreated");
+    world.sql("postgres", "DROP DATABASE shop; DROP ROLE shop");
+    world.lab.until_reason(TENANT, "shop", "DatabaseLost");
+    world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
+    let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
+    assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
+    world.sql("postgres", &message[message.find("COMMENT ON ROLE").unwrap()..]);
+    world.until_says(TENANT, "shop", "To set a new one");
+    world.rotate("shop", "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_expired_ca_ends_readiness() {
+    let world = world("expired");
+    let hours = |hours| Timestamp::now() + SignedDuration::from_hours(hours);
+    for (valid_until, reason) in [(hours(-1), "ConnectionNotSecure"), (hours(9), "Ready")] {
+        let ca = Authority::new("ca", hours(-9), valid_until).unwrap();
+        let request = LeafRequest::serving("localhost", hours(-2), hours(5)).dns_name("localhost");
+        let pair = ca.issue(request).unwrap();
+        world.server.write("server.crt", &pair.cert_pem).unwrap();
+        world.server.write("server.key", pair.key_pem.pem()).unwrap();
+        world.server.restart().unwrap();
+        let (user, password) = (&world.server.administrator, &world.server.administrator_password);
+        world.admin_secret("main", &json!({"username": user, "password": password, "ca.crt": ca.cert_pem()}));
+        let by_name = json!({"spec": {"endpoint": {"hostaddr": null, "addressPolicy": "Resolve"}}});
+        world.lab.patch(INSTANCE, "main", &by_name).unwrap();
+        world.until_says(
+            INSTANCE,
+            "main",
+            if reason == "Ready" { "valid only until" } else { "has expired" },
+        );
+        world.lab.until_reason(TENANT, "shop", reason);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_extension_that_an_administrator_has_installed_is_noticed() {
+    let world = world("installed");
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["earthdistance"]}})).unwrap();
+    let statement = "CREATE EXTENSION \"earthdistance\" CASCADE";
+    world.until_says(TENANT, "shop", statement);
+    world.sql("shop", statement);
+    until_usable(&world);
+}

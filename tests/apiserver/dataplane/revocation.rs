@@ -1,0 +1,83 @@
+//! `revoke`, and `rotate` on a Database: the old passwords stop working at once.
+
+use serde_json::Value;
+
+use super::team::rotating_database;
+use super::world::{World, majors, new_database, on_each};
+use crate::binding::lab::{DATABASE, TENANT, ready};
+
+/// A Tenant in the middle of an overlap, with both of its logins.
+fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
+    let before = world.secret("shop");
+    world.pod(request, &["uri"]);
+    world.ask(TENANT, "shop", "rotate", request);
+    world.until_rotation("shop", "PodsOutdated", request);
+    [before, world.secret("shop")]
+}
+
+fn is_marked_as_revoked(world: &World) -> bool {
+    let get =
+        ["get", "secret", "main-shop-postgresql", "-n", &world.lab.namespace, "-o", "jsonpath={.metadata}"];
+    world.lab.kubectl(&get, None).contains("secrets.codepop.tech/revoked-at")
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_closes_both_logins_and_ends_all_sessions() {
+    on_each("revoke", |world| {
+        world.tenant("shop", &rotating_database());
+        let database = world.database_of("shop");
+        for (kind, name, annotation, answer, sessions) in [
+            (TENANT, "shop", "revoke", "/status/login/revoked", "0"),
+            (DATABASE, &database, "revoke", "/status/revocation", "0"),
+            (DATABASE, &database, "rotate", "/status/rotation", "2"),
+        ] {
+            let logins = with_two_logins(world, &format!("{annotation}-{}", kind.to_lowercase()));
+            assert!(!is_marked_as_revoked(world));
+            // An intruder holds the lock on the role, from another database.
+            let held =
+                if annotation == "revoke" { "BEGIN; ALTER ROLE shop PASSWORD 'mine'" } else { "SELECT 1" };
+            let _sessions =
+                [world.session(&logins[0], "postgres", held), world.session(&logins[1], "shop", "SELECT 1")];
+            world.ask(kind, name, annotation, "1");
+            world.lab.until(TENANT, "shop", answer, |tenant| {
+                tenant.pointer(answer).is_some() && ready(tenant).is_some_and(|(status, _)| status == "True")
+            });
+            assert_eq!(
+                (world.sessions().as_str(), world.open_logins().as_str()),
+                (sessions, "shop"),
+                "{answer}"
+            );
+            assert!(world.logs_in(&world.secret("shop")) && !logins.iter().any(|login| world.logs_in(login)));
+            assert!(is_marked_as_revoked(world));
+            world.until_rotation("shop", "Complete", "");
+        }
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
+    let world = World::new("revoke-closed", *majors().last().unwrap());
+    let first = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.until_says(TENANT, "shop", "not permitted to log in");
+    assert_eq!(world.open_logins(), "");
+    world.sql("postgres", "ALTER ROLE shop LOGIN");
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(&first));
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
+    let world = World::new("former-team", *majors().last().unwrap());
+    let (secret, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let _session = world.session(&secret, "shop", "SELECT 1");
+    world.lab.delete(TENANT, "shop");
+    world.lab.until_reason(DATABASE, &database, "Released");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    assert!(world.sessions() == "0" && !world.logs_in(&secret));
+}

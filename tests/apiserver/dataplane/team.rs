@@ -1,0 +1,135 @@
+//! What a team does in its namespace and in its database: Pods, sessions, and requests for a new password.
+
+use std::io::Write as _;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::{Value, json};
+
+use super::world::{World, new_database};
+use crate::binding::lab::{DATABASE, TENANT, message, ready};
+use crate::support::{Finished as _, eventually};
+
+/// A new database with two logins, whose old one is closed as soon as nothing uses it.
+pub fn rotating_database() -> Value {
+    let mut spec = new_database();
+    spec["rotation"] = json!({"minOverlap": "0s"});
+    spec
+}
+
+/// The condition RotationComplete; null if the Tenant has none.
+pub fn rotation(tenant: &Value) -> Value {
+    let mut conditions = tenant["status"]["conditions"].as_array().into_iter().flatten();
+    conditions.find(|condition| condition["type"] == "RotationComplete").cloned().unwrap_or_default()
+}
+
+/// A psql that stays connected until this is dropped.
+pub struct Session(Child);
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+impl World {
+    /// Sets the annotation `rotate` or `revoke`.
+    pub fn ask(&self, kind: &str, name: &str, annotation: &str, value: &str) {
+        let annotations = json!({format!("database.ayatori.ddupan.top/{annotation}"): value});
+        self.lab.patch(kind, name, &json!({"metadata": {"annotations": annotations}})).unwrap();
+    }
+
+    /// Waits until RotationComplete has this reason, and this part in its message. The Tenant must be Ready then.
+    #[track_caller]
+    pub fn until_rotation(&self, tenant: &str, reason: &str, part: &str) -> Value {
+        let found = self.lab.until(TENANT, tenant, part, |tenant| {
+            let condition = rotation(tenant);
+            condition["reason"] == reason
+                && condition["message"].as_str().is_some_and(|text| text.contains(part))
+        });
+        assert_eq!(ready(&found).unwrap().1, "Ready");
+        found
+    }
+
+    /// Waits until a request of the Tenant is answered and the old login is closed. Returns the Secret.
+    #[track_caller]
+    pub fn until_rotated(&self, tenant: &str, request: &str) -> Value {
+        self.lab.until(TENANT, tenant, "rotated", |tenant| {
+            tenant["status"]["login"]["request"] == request && rotation(tenant)["status"] == "True"
+        });
+        self.secret(tenant)
+    }
+
+    /// Waits until the message of Ready has this part, and returns the message.
+    #[track_caller]
+    pub fn until_says(&self, kind: &str, name: &str, part: &str) -> String {
+        message(&self.lab.until(kind, name, part, |object| message(object).contains(part)))
+    }
+
+    /// A Pod that takes these keys of the Secret of the Tenant `shop`. No node runs it.
+    pub fn pod(&self, name: &str, keys: &[&str]) {
+        let variable = |(index, key)| {
+            let reference = json!({"name": "main-shop-postgresql", "key": key});
+            json!({"name": format!("V{index}"), "valueFrom": {"secretKeyRef": reference}})
+        };
+        let env: Vec<Value> = keys.iter().enumerate().map(variable).collect();
+        let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
+            {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "app"}},
+            {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
+                "spec": {"serviceAccountName": "app", "containers": [{"name": "app", "image": "app", "env": env}]}},
+        ]});
+        self.lab.kubectl(&["apply", "-f", "-", "-n", &self.lab.namespace], Some(&objects.to_string()));
+    }
+
+    pub fn delete_pod(&self, name: &str) {
+        self.lab.kubectl(&["delete", "pod", name, "-n", &self.lab.namespace], None);
+    }
+
+    /// What statements answer to the login in a Secret.
+    #[track_caller]
+    pub fn sql_as(&self, secret: &Value, statements: &str) -> String {
+        let text = |key: &str| secret[key].as_str().unwrap();
+        let output = self.server.psql_as(text("username"), text("password"), text("database"), statements);
+        output.success().trim().to_owned()
+    }
+
+    /// A session of the login in a Secret, once it has run the statements in this database.
+    pub fn session(&self, secret: &Value, database: &str, statements: &str) -> Session {
+        let text = |key: &str| secret[key].as_str().unwrap();
+        let mut psql = Command::new(self.server.programs().join("psql"));
+        psql.args(["--no-psqlrc", "--host=127.0.0.1", "--port", &self.server.port.to_string(), database]);
+        psql.env("PGUSER", text("username")).env("PGPASSWORD", text("password"));
+        let mut child = psql.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
+        let name = format!("session-{}", child.id());
+        writeln!(child.stdin.as_mut().unwrap(), "{statements}; SET application_name = '{name}';").unwrap();
+        let count = format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{name}'");
+        let session = Session(child);
+        eventually("the session is open", || (self.sql("postgres", &count) == "1").then_some(()));
+        session
+    }
+
+    /// How many sessions of [`Self::session`] the server has.
+    pub fn sessions(&self) -> String {
+        self.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE 'session-%'")
+    }
+
+    /// Deletes a Tenant with `reclaimPolicy: Delete`, and returns the name of its Database.
+    pub fn drop_tenant(&self, tenant: &str) -> String {
+        let database = self.database_of(tenant);
+        self.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+        self.lab.delete(TENANT, tenant);
+        database
+    }
+
+    /// The roles of the Tenant `shop` that may log in.
+    pub fn open_logins(&self) -> String {
+        let query = "SELECT string_agg(rolname, ' ' ORDER BY rolname) FROM pg_roles WHERE rolname ~ '^_?shop$' AND rolcanlogin";
+        self.sql("postgres", query)
+    }
+
+    /// Runs kubectl on the Secret that stores the credential of a Tenant's database.
+    pub fn on_credential(&self, tenant: &str, verb: &str, arguments: &[&str]) {
+        let uid = crate::binding::lab::uid(&self.lab.get(DATABASE, &self.database_of(tenant)));
+        self.lab.kubectl(&[&[verb, "secret", &uid, "-n", "covenant-credentials"], arguments].concat(), None);
+    }
+}

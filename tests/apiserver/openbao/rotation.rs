@@ -1,0 +1,56 @@
+//! Rotations of a credential in Vault.
+
+use std::sync::Arc;
+
+use super::proxy::Proxy;
+use super::{Platform, operator};
+use crate::binding::lab::{DATABASE, TENANT};
+use crate::dataplane::team::rotating_database;
+use crate::dataplane::wire::Fault;
+use crate::dataplane::world::new_database;
+use crate::support::eventually;
+
+#[test]
+#[ignore = "slow"]
+fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
+    let platform = Platform::new("bao-twin");
+    let (world, operator) = (&platform.world, platform.operator());
+    let first = world.tenant("shop", &rotating_database());
+    drop(operator);
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.lab.until_reason(TENANT, "shop", "DeliveryPending");
+    assert!(world.logs_in(&first) && world.open_logins() == "_shop shop");
+    let operator = platform.operator();
+    let second = world.until_rotated("shop", "1");
+    assert!(second["username"] == "_shop" && world.logs_in(&second) && !world.logs_in(&first));
+
+    drop(operator);
+    operator::break_store(&world.lab);
+    world.ask(TENANT, "shop", "revoke", "1");
+    eventually("the leaked password is refused", || (!world.logs_in(&second)).then_some(()));
+    world.lab.until_reason(TENANT, "shop", "DeliveryPending");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
+    let platform = Platform::new("bao-midway");
+    let (world, _operator, proxy) = (&platform.world, platform.operator(), Proxy::start(&platform.vault));
+    world.restart_with(platform.vault.flags(&[&proxy.flag]));
+    let first = world.tenant("shop", &new_database());
+    let (vault, crashed) = (platform.vault.clone(), Arc::downgrade(world));
+    let seal = move || {
+        vault.seal();
+        crashed.upgrade().inspect(|world| world.kill());
+    };
+    proxy.fail_after(1, Fault::KillBefore(Arc::new(seal)));
+    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    eventually("the controller is killed", || (proxy.has_failed() && !world.is_running()).then_some(()));
+    world.start();
+    assert!(
+        world.until_says(TENANT, "shop", "refuses the login").contains("sealed") && !world.logs_in(&first)
+    );
+    platform.vault.unseal();
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.logs_in(&world.secret("shop")));
+}
