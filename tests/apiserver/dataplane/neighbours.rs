@@ -51,7 +51,7 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
     let world = World::new("public", *majors().last().unwrap());
     import(&world);
     let message = world.until_says(DATABASE, "old", "Every role of the server may connect");
-    world.sql("postgres", &message[message.find("REVOKE").unwrap()..]);
+    world.sql("postgres", message.split_at(message.find("REVOKE").unwrap()).1);
     world.lab.patch(DATABASE, "old", &json!({"spec": {"reclaimPolicy": "Retain"}})).unwrap();
     world.lab.until(DATABASE, "old", "without the note", |database| {
         !database["status"].to_string().contains("REVOKE")

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use covenant::process::clock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 
@@ -96,7 +97,7 @@ fn a_schedule_rotates_once_for_each_due_time() {
     // Due in a moment, and long overdue when the controller starts.
     for (age, username) in [(3595, "_shop"), (100_000, "shop")] {
         world.kill();
-        let since = Timestamp::now() - SignedDuration::from_secs(age);
+        let since = clock::now() - SignedDuration::from_secs(age);
         world.on_credential(
             "shop",
             "annotate",

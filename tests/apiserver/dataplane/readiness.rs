@@ -1,7 +1,8 @@
 //! Ready means that the delivered Secret logs in, also after accidents on the server and in the store.
 
 use covenant::pki::{Authority, LeafRequest};
-use jiff::{SignedDuration, Timestamp};
+use covenant::process::clock;
+use jiff::SignedDuration;
 use serde_json::json;
 
 use super::world::{World, majors, new_database};
@@ -73,7 +74,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
     let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
-    world.sql("postgres", &message[message.find("COMMENT ON ROLE").unwrap()..]);
+    world.sql("postgres", message.split_at(message.find("COMMENT ON ROLE").unwrap()).1);
     world.until_says(TENANT, "shop", "To set a new one");
     world.rotate("shop", "1");
     until_usable(&world);
@@ -83,7 +84,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
 #[ignore = "slow"]
 fn an_expired_ca_ends_readiness() {
     let world = world("expired");
-    let hours = |hours| Timestamp::now() + SignedDuration::from_hours(hours);
+    let hours = |hours| clock::now() + SignedDuration::from_hours(hours);
     for (valid_until, reason) in [(hours(-1), "ConnectionNotSecure"), (hours(9), "Ready")] {
         let ca = Authority::new("ca", hours(-9), valid_until).unwrap();
         let request = LeafRequest::serving("localhost", hours(-2), hours(5)).dns_name("localhost");
