@@ -4,6 +4,8 @@
 use std::process::Command;
 use std::sync::OnceLock;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use crate::installation::Installation;
@@ -261,4 +263,27 @@ fn a_cluster_or_namespace_without_injection_is_a_finding() {
     until_configured(covenant, namespace, "db", "leaves out");
     component(covenant, "delete");
     until_configured(covenant, namespace, "db", "not installed in this cluster");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
+    let covenant = &start();
+    install_component(covenant);
+    let configuration = "mutatingwebhookconfiguration/covenant";
+    let renewed = covenant.bundle.repeat(2);
+    let until_renewed = || {
+        let path = "-o=jsonpath={.webhooks[0].clientConfig.caBundle}";
+        until(covenant, &["get", configuration, path], &STANDARD.encode(&renewed));
+    };
+    let path = |entry| format!("/webhooks/{entry}/clientConfig/caBundle");
+    let renew = [0, 1, 2]
+        .map(|entry| json!({"op": "replace", "path": path(entry), "value": STANDARD.encode(&renewed)}));
+    let patch = |name, patch: Value| {
+        covenant.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
+    };
+    patch("validatingwebhookconfiguration/covenant", json!(renew));
+    until_renewed();
+    patch(configuration, json!([{"op": "remove", "path": path(0)}]));
+    until_renewed();
 }

@@ -3,8 +3,10 @@
 use serde_json::{Value, json};
 
 use super::*;
+use crate::api::secret_contract::EffectiveContract;
 use crate::rules::Installation;
-use crate::rules::facts::WorkloadFacts;
+use crate::rules::facts::{ContractFacts, Lookup, WorkloadFacts};
+use crate::rules::secret_contract::state::apply_injection;
 
 fn contract(keys: Value, workloads: &[(&str, &str, &[&str])]) -> Value {
     let reference = |(kind, name, containers): &(&str, &str, &[&str])| {
@@ -193,4 +195,22 @@ fn the_workload_is_found_from_the_owner() {
     }
     let no_controller = with(pod("a"), "/metadata/ownerReferences/0/controller", json!(false));
     assert_eq!(injected(&no_controller, &contracts), Err(vec![Error::NoOwner("a".into())]));
+}
+
+#[test]
+fn a_contract_without_keys_is_invalid() {
+    let errors = injected(&pod("a"), &[with(payments(), "/spec/requiredKeys", json!([]))]).unwrap_err();
+    assert!(errors[0].to_string().contains("spec.requiredKeys: Required value"), "{errors:?}");
+}
+
+/// Restarts ask these facts which containers hold the Secret's content.
+#[test]
+fn the_facts_of_a_contract_get_its_variables() {
+    let (contract, mut facts) = (payments(), ContractFacts::of_secret(Lookup::NotInInput));
+    let deployment = json!({"kind": "Deployment", "spec": {"template": pod("any")}});
+    facts.workloads.push(Lookup::Found(WorkloadFacts::of_object(&deployment)));
+    apply_injection(&EffectiveContract::of_object(&contract), &mut facts);
+    let [Lookup::Found(workload)] = &facts.workloads[..] else { panic!("{facts:?}") };
+    let counts: Vec<_> = workload.pod.containers.iter().map(|container| container.env.len()).collect();
+    assert_eq!(counts, [0, 3]);
 }
