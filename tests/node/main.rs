@@ -7,5 +7,6 @@ mod helm;
 mod injection;
 mod kustomize;
 mod restarts;
+mod rotation;
 mod team;
 mod uninstall;
