@@ -1,9 +1,10 @@
 //! `covenant demo`: a local control plane with Covenant in it, shown at work, and left running for a person to try.
 //!
-//! `install` applies what is shipped, `scenes` and `injection` are what is shown.
+//! `install` applies what is shipped, `scenes`, `rotation` and `injection` are what is shown.
 
 mod injection;
 mod install;
+mod rotation;
 mod scenes;
 
 use std::fmt::Display;

@@ -6,7 +6,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
-use super::{bold, injection, say};
+use super::{bold, injection, rotation, say};
 use crate::api::names;
 use crate::cli::layout::{Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
@@ -153,6 +153,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
     fs::write(manifests.join("running-pod.yaml"), RUNNING_POD)?;
     fs::write(manifests.join("shop.yaml"), include_str!("shop.yaml"))?;
     fs::write(manifests.join("payments.yaml"), injection::PAYMENTS)?;
+    fs::write(manifests.join("billing.yaml"), rotation::BILLING)?;
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
@@ -169,7 +170,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
 /// Shows every scene, and returns how much was not as expected.
 pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
-    for scene in SCENES.iter().chain(injection::SCENES) {
+    for scene in SCENES.iter().chain(rotation::SCENES).chain(injection::SCENES) {
         if !scene.heading.is_empty() {
             say(bold(&format!("\n{}", scene.heading)));
         }
