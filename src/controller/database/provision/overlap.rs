@@ -37,7 +37,8 @@ impl Waiting {
 
     /// The login that came into use at `changed_at` is not in the Tenant's Secret.
     pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
-        let message = "The new login is not in the Secret yet. The old one stays open.".to_owned();
+        let message =
+            "The delivery of the new login is not confirmed yet. The old one stays open.".to_owned();
         Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }
     }
 }
