@@ -12,6 +12,7 @@ use super::limits;
 /// What the controller knows of the Secret's content.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored status")]
 pub struct Content {
     /// The keys that the fingerprint covers. Absent: all keys of the Secret.
     #[serde(skip_serializing_if = "Vec::is_empty")]
