@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures::{Stream, StreamExt as _};
 use kube::Client;
-use kube::runtime::watcher::{self, Event};
+use kube::runtime::watcher::Event;
 use parking_lot::RwLock;
 use serde_json::Value;
 use tokio::task::JoinSet;
@@ -48,17 +48,17 @@ impl View {
         tasks
     }
 
-    /// Watches the contracts that inject, for ever. Their list gets a check in `readiness`.
+    /// Watches the contracts that inject, for ever. Their list gets a check in `readiness`, which also passes in a cluster
+    /// without the kind: that one may still use the PostgreSQL kinds.
     pub fn watch_contracts(
         self: Arc<Self>,
         client: &Client,
         readiness: &Checks,
         installation: Installation,
     ) -> impl Future<Output = ()> + use<> {
-        let (kind, config) =
-            (Kind::SecretContract, watcher::Config::default().fields(contract_cache::SELECTOR));
-        let events =
-            watch::selected(client, kind, config, readiness.register(kind.plural(), "not listed yet"));
+        let kind = Kind::SecretContract;
+        let check = readiness.register(kind.plural(), "not listed yet");
+        let events = watch::selected(client, kind, contract_cache::SELECTOR, check);
         async move { self.contracts.follow(events, &installation).await }
     }
 

@@ -63,34 +63,43 @@ pub fn values(
     what: &'static str,
     check: Check,
 ) -> impl Stream<Item = Event<Value>> + Send {
+    events(api, config, what, check).map(as_json)
+}
+
+/// The same for one of our kinds, in all namespaces.
+pub fn all(client: &Client, kind: Kind, check: Check) -> impl Stream<Item = Event<Value>> + Send + use<> {
+    values(api_of(client, kind), watcher::Config::default(), kind.plural(), check)
+}
+
+/// The same for the objects that a field selector selects, of a kind that is [`optional`].
+pub fn selected(
+    client: &Client,
+    kind: Kind,
+    fields: &str,
+    check: Check,
+) -> impl Stream<Item = Event<Value>> + Send + use<> {
+    let config = watcher::Config::default().fields(fields).timeout(OPTIONAL_TIMEOUT);
+    let versions = vec![(kind.plural().to_owned(), api_of(client, kind))];
+    Watch { is_optional: true, ..Watch::new(versions, config, check) }.into_stream().map(as_json)
+}
+
+fn api_of(client: &Client, kind: Kind) -> Api<DynamicObject> {
+    let gvk = GroupVersionKind::gvk(kind.group(), kind.version(), kind.as_str());
+    Api::all_with(client.clone(), &ApiResource::from_gvk_with_plural(&gvk, kind.plural()))
+}
+
+fn as_json(event: Event<DynamicObject>) -> Event<Value> {
     let value = |mut object: DynamicObject| {
         object.metadata.managed_fields = None;
         serde_json::to_value(object).unwrap_or_default()
     };
-    events(api, config, what, check).map(move |event| match event {
+    match event {
         Event::Init => Event::Init,
         Event::InitApply(object) => Event::InitApply(value(object)),
         Event::InitDone => Event::InitDone,
         Event::Apply(object) => Event::Apply(value(object)),
         Event::Delete(object) => Event::Delete(value(object)),
-    })
-}
-
-/// The same for one of our kinds, in all namespaces.
-pub fn all(client: &Client, kind: Kind, check: Check) -> impl Stream<Item = Event<Value>> + Send + use<> {
-    selected(client, kind, watcher::Config::default(), check)
-}
-
-/// The same for the objects that `config` selects.
-pub fn selected(
-    client: &Client,
-    kind: Kind,
-    config: watcher::Config,
-    check: Check,
-) -> impl Stream<Item = Event<Value>> + Send + use<> {
-    let gvk = GroupVersionKind::gvk(kind.group(), kind.version(), kind.as_str());
-    let api = Api::all_with(client.clone(), &ApiResource::from_gvk_with_plural(&gvk, kind.plural()));
-    values(api, config, kind.plural(), check)
+    }
 }
 
 /// Something each time that the one object `name` behind `api` may have changed, for ever: one list and one watch of the

@@ -287,3 +287,15 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
     patch(configuration, json!([{"op": "remove", "path": path(0)}]));
     until_renewed();
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_webhook_gets_ready_in_a_cluster_without_contracts() {
+    let covenant = Installation::new();
+    covenant.kubectl(&["delete", "crd", "secretcontracts.secrets.codepop.tech"]).success();
+    covenant.kill_webhook();
+    covenant.start_webhook();
+    eventually("the webhook is ready", || {
+        covenant.webhook_health("/readyz").filter(|(code, _)| *code == 200)
+    });
+}
