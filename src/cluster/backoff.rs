@@ -1,28 +1,35 @@
-//! How long a watch waits after a failure.
+//! How long to wait after a failure.
 
 use std::time::{Duration, Instant};
 
-/// The pause after the first failure; it doubles with each further one.
+/// Exponential backoff: `first` after the first failure, twice as long after each further one, at most `longest`.
+pub(crate) fn doubled(first: Duration, longest: Duration, failures: u32) -> Duration {
+    first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(longest)
+}
+
+/// A watch's pause after the first failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
-/// The longest pause: a kind that is installed later is found within it.
+/// Its longest pause: a kind that is installed later is found within it.
 const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 
-/// Pauses that double from [`FIRST_PAUSE`] to [`LONGEST_PAUSE`]. Only a time without any failure starts over: a list may
+/// The pauses of a watch. Only a time without any failure starts over: a list may
 /// succeed each time before its watch fails.
 pub(super) struct Backoff {
-    pub(super) pause: Duration,
+    pub(super) first: Duration,
+    failures: u32,
     last: Instant,
 }
 
 impl Backoff {
     pub(super) fn new() -> Self {
-        Self { pause: FIRST_PAUSE, last: Instant::now() }
+        Self { first: FIRST_PAUSE, failures: 0, last: Instant::now() }
     }
 
     pub(super) fn next(&mut self, now: Instant) -> Duration {
-        let pause = if now - self.last > 2 * LONGEST_PAUSE { FIRST_PAUSE } else { self.pause };
-        *self = Self { pause: LONGEST_PAUSE.min(2 * pause), last: now };
-        pause
+        let is_in_a_row = now - self.last <= 2 * LONGEST_PAUSE;
+        self.failures = if is_in_a_row { self.failures.saturating_add(1) } else { 1 };
+        self.last = now;
+        doubled(self.first, LONGEST_PAUSE, self.failures)
     }
 }
 
@@ -33,7 +40,7 @@ mod tests {
     #[test]
     fn pauses_double_and_are_bounded() {
         let now = Instant::now();
-        let mut backoff = Backoff { pause: FIRST_PAUSE, last: now };
+        let mut backoff = Backoff { last: now, ..Backoff::new() };
         assert_eq!(
             [now; 7].map(|now| backoff.next(now).as_millis()),
             [500, 1000, 2000, 4000, 8000, 8000, 8000]

@@ -2,7 +2,7 @@
 //!
 //! It is the only place that turns Kubernetes objects into [`facts`](crate::rules::facts), and the only one that writes.
 
-mod backoff;
+pub(crate) mod backoff;
 pub mod client;
 pub mod contract_cache;
 pub mod contract_facts;

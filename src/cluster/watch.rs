@@ -299,7 +299,7 @@ mod tests {
             (format!("things of g/{version}"), Api::all_with(client.clone(), &resource))
         };
         let mut watch = Watch::new(vec![api("v1"), api("v1beta1")], watcher::Config::default(), check);
-        (watch.is_optional, watch.backoff.pause) = (true, std::time::Duration::ZERO);
+        (watch.is_optional, watch.backoff.first) = (true, std::time::Duration::ZERO);
         watch.into_stream().boxed()
     }
 

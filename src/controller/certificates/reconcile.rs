@@ -8,6 +8,7 @@ use super::Process;
 use super::execute::Outcome;
 use super::observe::{self, Stored};
 use super::repairs::{self, Repairs};
+use crate::cluster::backoff;
 use crate::api::names;
 use crate::controller::certificates::plan::{Entry, Memory, Mode, Observed, Step, plan};
 use crate::controller::flags::{Certificates, signed};
@@ -153,7 +154,7 @@ impl Reconciler {
     }
 
     fn pause(&mut self) -> Duration {
-        let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(self.failures)).min(LONGEST_PAUSE);
+        let pause = backoff::doubled(FIRST_PAUSE, LONGEST_PAUSE, self.failures.saturating_add(1));
         self.failures = self.failures.saturating_add(1);
         pause
     }

@@ -3,6 +3,7 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
+use crate::cluster::backoff::doubled;
 use crate::cluster::request::FailureClass;
 
 /// The pause after the `failures`-th failure in a row (counted from 1) of the object whose identity is `seed`; `None`
@@ -19,11 +20,6 @@ pub(crate) fn pause(class: FailureClass, failures: u32, seed: &str) -> Option<Du
         FailureClass::Refused | FailureClass::Internal => (Duration::from_mins(1), Duration::from_mins(30)),
     };
     Some(spread(doubled(first, longest, failures), 0.2, &format!("{seed}/{failures}")))
-}
-
-/// Exponential backoff: `first` after the first failure, twice as long after each further one, at most `longest`.
-pub(crate) fn doubled(first: Duration, longest: Duration, failures: u32) -> Duration {
-    first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(longest)
 }
 
 /// `duration`, lengthened by up to `share` of it; how much depends on `seed` alone.

@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use super::{Action, Affected, RETRY, Store};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
+use crate::cluster::backoff;
 use crate::controller::database::backend::Job;
 use crate::controller::database::binding::{
     Database, Delivery, Observation, Resource, Tenant, Verification, tenant_key,
@@ -128,7 +129,7 @@ impl Store {
             verify_interval(database, verification)
         } else {
             state.failures = state.failures.saturating_add(1);
-            retry::doubled(FIRST_RETRY, RETRY, state.failures)
+            backoff::doubled(FIRST_RETRY, RETRY, state.failures)
         };
         // The check may have changed the password, so the Secret is compared again.
         if is_verified || state.delivery.is_some() || *state.observation() != observation {
