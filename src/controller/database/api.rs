@@ -3,7 +3,6 @@
 
 use std::collections::HashMap;
 
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use serde_json::{Value, json};
 
 use super::binding::{Context, Crds, Metadata, ObjectKey, Operation, Read, Resource, Write};
@@ -12,9 +11,11 @@ use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
 use crate::cluster::events::Importance;
 use crate::cluster::objects;
-use crate::cluster::request::{RequestError, TIME_LIMIT};
+use crate::cluster::request::RequestError;
 use crate::controller::ObjectName;
 use crate::rules::facts::{Lookup, ReadFailure};
+
+const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
 /// The API server, as one reconcile uses it.
 pub(super) struct Api<'a> {
@@ -63,26 +64,18 @@ impl<'a> Api<'a> {
             }
             Read::Namespace(name) => {
                 let namespace = self.get("/api/v1/namespaces", name).await?;
-                context.is_terminating = namespace
-                    .is_none_or(|namespace| namespace.pointer("/metadata/deletionTimestamp").is_some());
+                context.is_terminating = is_gone_or_deleting(namespace.as_ref());
             }
         }
         Ok(())
     }
 
-    /// Reads the metadata of the three CRDs. The API server marks a CRD as deleted before it deletes the first of its objects.
+    /// Reads the three CRDs. The API server marks a CRD as deleted before it deletes the first of its objects.
     pub(super) async fn read_crds(&self) -> Result<Crds, RequestError> {
-        let api = kube::Api::<CustomResourceDefinition>::all(self.shared.controller.client.clone());
         for kind in Kind::POSTGRESQL {
-            let name = format!("{}.{}", kind.plural(), kind.group());
-            let crd = tokio::time::timeout(TIME_LIMIT, api.get_metadata_opt(&name)).await;
-            match crd.map_err(|_| unreadable(&name, ReadFailure::Timeout))? {
-                Ok(Some(crd)) if crd.metadata.deletion_timestamp.is_none() => {}
-                Ok(_) => return Ok(Crds::Deleted),
-                Err(kube::Error::Api(status)) => {
-                    return Err(unreadable(&name, ReadFailure::Status(status.code)));
-                }
-                Err(_) => return Err(unreadable(&name, ReadFailure::Connection)),
+            let crd = self.get(CRDS, &format!("{}.{}", kind.plural(), kind.group())).await?;
+            if is_gone_or_deleting(crd.as_ref()) {
+                return Ok(Crds::Deleted);
             }
         }
         Ok(Crds::Installed)
@@ -164,6 +157,10 @@ impl<'a> Api<'a> {
             None => objects::leases(&self.shared.controller.namespace),
         }
     }
+}
+
+fn is_gone_or_deleting(object: Option<&Value>) -> bool {
+    object.is_none_or(|object| object.pointer("/metadata/deletionTimestamp").is_some())
 }
 
 fn unreadable(what: &str, failure: ReadFailure) -> RequestError {
