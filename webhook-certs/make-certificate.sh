@@ -4,7 +4,7 @@
 #   webhook-certs/make-certificate.sh [FOLDER]      default: webhook-certs/certificates
 #
 # FOLDER gets ca.crt, ca.key, tls.crt, tls.key and ca-bundle.yaml, readable by you alone. When ca.key is there already, only the leaf is
-# made anew: that is a renewal, and caBundle stays as it is. Nothing is sent anywhere; the commands that do are printed.
+# made again: that is a renewal, and caBundle stays as it is. Nothing is sent anywhere; the commands that do are printed.
 #
 # Settings: COVENANT_NAMESPACE (default covenant-system), COVENANT_CERTIFICATE_DAYS (leaf, default 365),
 # COVENANT_AUTHORITY_DAYS (default 3650).

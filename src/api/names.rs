@@ -43,7 +43,7 @@ pub const DATABASE_NAME_ANNOTATION: &str = "database.ayatori.ddupan.top/database
 pub const CONFIRMED_SERVER_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-system-identifier";
 
 /// Annotation on a `PostgreSQLDatabase` by which an administrator confirms that a `PostgreSQLInstance` that was deleted and
-/// made anew stands for the server that the database is on: that Instance's UID.
+/// created again stands for the server that the database is on: that Instance's UID.
 pub const CONFIRMED_INSTANCE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-instance-uid";
 
 /// Annotation that asks for a new password, by any value that it did not have before. On a `PostgreSQLDatabase` the old one stops

@@ -187,7 +187,7 @@ impl Controller {
         events: &Events,
         ending: &CancellationToken,
     ) -> impl Future<Output = ()> + use<> {
-        let (waker, woken) = mpsc::unbounded();
+        let (waker, requeued) = mpsc::unbounded();
         let contracts = Arc::new(Contracts {
             client: self.client.clone(),
             installation: installation.clone(),
@@ -217,9 +217,9 @@ impl Controller {
         let kind = Kind::SecretContract;
         let check = self.check(kind.plural(), scope);
         let own = watches::contracts(contracts.clone(), namespace, check.clone());
-        let woken = woken.map(engine::urgent).boxed();
+        let requeued = requeued.map(engine::urgent).boxed();
         let due =
-            stream::select_all(built_in.into_iter().chain([batch, injection, external_secrets, own, woken]));
+            stream::select_all(built_in.into_iter().chain([batch, injection, external_secrets, own, requeued]));
         let (client, metrics, ending) = (self.client.clone(), self.metrics.clone(), ending.clone());
         async move {
             if crds::are_served(&client, kind, &[check], &ending).await {

@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stored_status_that_makes_no_sense_is_written_anew() {
+    fn a_stored_status_that_makes_no_sense_is_rewritten() {
         let stored: SecretContractStatus = crate::status::stored(&json!({"status": {"conditions": "none"}}));
         assert_eq!(stored, SecretContractStatus::default());
         let found = report(ConditionStatus::True, ContractReason::RulesSatisfied);

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 pub use crate::rules::conditions::time;
 
-/// The stored status of an object. One that is absent or cannot be understood reads as empty, and is then written anew.
+/// The stored status of an object. One that is absent or cannot be understood reads as empty, and is then rewritten.
 pub fn stored<S: DeserializeOwned + Default>(object: &Value) -> S {
     object.get("status").and_then(|status| S::deserialize(status).ok()).unwrap_or_default()
 }

@@ -103,7 +103,7 @@ impl Webhook {
         figures::memory(self.pid(), "VmHWM")
     }
 
-    /// From now on the peak counts anew.
+    /// Resets the peak.
     pub(crate) fn forget_peak(&self) {
         let _ = std::fs::write(format!("/proc/{}/clear_refs", self.pid()), "5");
     }

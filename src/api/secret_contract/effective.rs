@@ -155,7 +155,7 @@ open_words! {
 }
 
 impl WorkloadKind<'_> {
-    /// Whether its Pods run to completion. Each run reads the Secret anew, so it is never restarted.
+    /// Whether its Pods run to completion. Each run reads the Secret again, so it is never restarted.
     pub const fn is_batch(self) -> bool {
         matches!(self, Self::CronJob | Self::Job)
     }

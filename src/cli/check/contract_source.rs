@@ -63,8 +63,8 @@ impl<'a> ContractSource<'a> {
 
     /// What is not known: all that counts for Ready and is Unknown, each text once, and workloads that stand beside faulty
     /// ones.
-    pub fn doubts(self, report: &Report) -> Vec<Part> {
-        let mut doubts: Vec<Part> = Vec::new();
+    pub fn unknowns(self, report: &Report) -> Vec<Part> {
+        let mut unknowns: Vec<Part> = Vec::new();
         for (condition, verdict) in &report.conditions {
             let is_unknown = verdict.status == ConditionStatus::Unknown
                 && counts(*condition, self.contract.policy)
@@ -77,12 +77,12 @@ impl<'a> ContractSource<'a> {
                 found.push(self.condition(*condition, verdict));
             }
             for part in found {
-                if doubts.iter().all(|told| told.message != part.message) {
-                    doubts.push(part);
+                if unknowns.iter().all(|told| told.message != part.message) {
+                    unknowns.push(part);
                 }
             }
         }
-        doubts
+        unknowns
     }
 
     /// Whether the input gives workloads of the kinds that the contract names: then one that is missing may be mistyped.
@@ -94,12 +94,12 @@ impl<'a> ContractSource<'a> {
     /// Each workload of which nothing is known.
     fn unread_workloads(self) -> Vec<Part> {
         let unread = self.contract.workloads.iter().zip(self.workloads).filter_map(|(reference, lookup)| {
-            let doubt = workload_doubt(reference, lookup)?;
+            let unknown = workload_doubt(reference, lookup)?;
             let (kind, name, line) = self.workload(reference);
             Some(match lookup {
                 Lookup::Forbidden => self.forbidden(line, kind, name),
-                Lookup::NotInInput => Part::new(line, &doubt.summary, &self.remedy_for_missing(kind, name)),
-                _ => Part::new(line, &doubt.summary, &doubt.remedy),
+                Lookup::NotInInput => Part::new(line, &unknown.summary, &self.remedy_for_missing(kind, name)),
+                _ => Part::new(line, &unknown.summary, &unknown.remedy),
             })
         });
         unread.collect()

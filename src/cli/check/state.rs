@@ -58,18 +58,18 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     report.notes.iter().filter_map(note).collect()
 }
 
-/// What is not known: where it keeps Ready Unknown and that is asked for an error, else doubts, which are told beside faults
-/// too. Of a spec that was not evaluated the findings about it say so already.
+/// Reports what is not known: as an error if Ready is Unknown and `strict` is set, otherwise as remarks beside any faults. For a
+/// spec that was not evaluated, its findings say so already.
 fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);
-    let doubts = if is_evaluated { source.doubts(report) } else { Vec::new() };
+    let unknowns = if is_evaluated { source.unknowns(report) } else { Vec::new() };
     if strict && ready.status == ConditionStatus::Unknown {
         let parts =
-            if is_evaluated { doubts } else { vec![source.condition(ContractCondition::Ready, ready)] };
+            if is_evaluated { unknowns } else { vec![source.condition(ContractCondition::Ready, ready)] };
         let finding = Finding::new(Severity::Error, ready.reason.as_str(), &ready.message(), "");
         entry.findings.push(finding.with_parts(parts));
     } else {
-        entry.doubts = doubts;
+        entry.unknowns = unknowns;
     }
 }

@@ -47,7 +47,7 @@ pub struct Entry {
     pub findings: Vec<Finding>,
     /// What keeps people from knowing whether a contract is Ready, where no finding says it.
     #[serde(skip)]
-    pub doubts: Vec<Part>,
+    pub unknowns: Vec<Part>,
     /// Whether it is printed on standard error, and so left out of the text.
     #[serde(skip)]
     pub on_stderr: bool,

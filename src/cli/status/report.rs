@@ -221,7 +221,7 @@ fn failing<'a>(
     told
 }
 
-/// The faults of the spec one by one, where the message lists them. They are found anew, for a fault may hold what stands
+/// The faults of the spec one by one, where the message lists them. They are computed again, for a fault may hold what stands
 /// between two of them.
 fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     let findings = shape(kind, &spec_of(object), &Installation::default());

@@ -287,7 +287,7 @@ mod tests {
         assert!(handler.follow(&Event::Apply(object("n", "web", 1))).is_empty());
         assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 2)))), ["a"]);
         assert_eq!(names(&handler.follow(&Event::Delete(object("n", "web", 2)))), ["a"]);
-        assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 2)))), ["a"], "made anew");
+        assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 2)))), ["a"], "recreated");
         assert!(handler.follow(&Event::Apply(object("n", "other", 1))).is_empty());
         assert_eq!(handler.versions.len(), 1, "what nobody refers to is not kept");
     }

@@ -103,7 +103,7 @@ fn an_immutable_secret_that_is_replaced_is_told_of() {
         apply(&made.to_string());
         until(&object, "Ready", "True", "ContractSatisfied");
     };
-    // As people do it: deleted, seen to be away, and made anew.
+    // As people do it: deleted, seen to be gone, and recreated.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
         eventually("the replaced Secret is told of", || (told() >= expected).then_some(()));

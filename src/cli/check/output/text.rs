@@ -39,7 +39,7 @@ pub fn render(report: &Report, style: Style) -> String {
                 lines.extend(finding_lines(entry, finding, style));
             }
         }
-        lines.extend(entry.doubts.iter().map(|part| ReportLine::single(entry, None, None, part, "", style)));
+        lines.extend(entry.unknowns.iter().map(|part| ReportLine::single(entry, None, None, part, "", style)));
         if lines.is_empty() {
             continue;
         }

@@ -26,7 +26,7 @@
 //!
 //! `failurePolicy` of the two validating entries goes to Fail once a canary came back refused by the webhook, and never back;
 //! that of the third is Ignore, always. What the memory does not know after a restart is found out again: the wait begins
-//! anew, a canary is sent again.
+//! again, a canary is sent again.
 
 mod decide;
 mod entries;

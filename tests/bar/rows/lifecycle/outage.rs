@@ -1,4 +1,4 @@
-//! The webhook is dead, and the API server and its store come up anew: everything that is not ours can be written, and
+//! The webhook is dead, and the API server and its store restart: everything that is not ours can be written, and
 //! everything of ours can be deleted.
 
 use std::time::Duration;

@@ -1,5 +1,5 @@
 //! An old fault never stands in the way of an edit, a new one always does. For every rule that the webhook holds about an
-//! object alone, what it answers to five kinds of edits; the table is on file in `ratchet.tsv`, and made anew with
+//! object alone, what it answers to five kinds of edits; the table is on file in `ratchet.tsv`, and regenerated with
 //! `COVENANT_REMAKE_TEXTS=1`. What must be so whatever the table says is checked too.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! What the real `kubectl` prints of objects that are refused, compared with what is on file, with the rules, and with
 //! what it prints of built-in objects.
 //!
-//! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` writes the files anew: `tests/kubectl/texts.txt` with the newest Kubernetes,
+//! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` rewrites the files: `tests/kubectl/texts.txt` with the newest Kubernetes,
 //! `texts-<minor>.txt` beside it for a version that prints something else. A change of them shows in the diff.
 
 use std::collections::BTreeSet;

@@ -18,11 +18,11 @@ fn a_bundle_counts_from_when_it_was_first_seen_and_a_canary_counts_for_it_alone(
     assert_eq!(observe(memory, "u", "a", "Ignore", 107), (7, Some(seconds(5)), true));
     assert_eq!(observe(memory, "u", "b", "Ignore", 109), (0, None, true));
     assert_eq!(observe(memory, "u", "a", "Ignore", 110), (0, None, true));
-    assert_eq!(observe(memory, "v", "a", "Ignore", 111), (0, None, false), "installed anew");
+    assert_eq!(observe(memory, "v", "a", "Ignore", 111), (0, None, false), "reinstalled");
     assert_eq!(observe(memory, "v", "a", "Fail", 112), (1, None, true));
     memory.found_right();
     observe(memory, "v", "", "Ignore", 113);
     assert_eq!(memory.last_right.as_ref().unwrap().entries, configuration("a", "Fail").entries);
     assert_eq!(observe(memory, "w", "a", "Ignore", 115), (0, None, false));
-    assert_eq!(memory.last_right, None, "installed anew");
+    assert_eq!(memory.last_right, None, "reinstalled");
 }

@@ -181,7 +181,7 @@ fn a_ca_that_has_expired_gives_way_to_the_announced_one() {
 }
 
 #[test]
-fn an_announced_ca_that_is_damaged_is_announced_anew() {
+fn an_announced_ca_that_is_damaged_is_announced_again() {
     let observed = settled().with(|observed| {
         observed.now = noon() + days(300);
         observed.secrets().0.announced = None;

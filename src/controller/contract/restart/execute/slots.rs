@@ -100,7 +100,7 @@ mod tests {
     fn slots_of_an_earlier_process_count_and_the_rest_is_served_in_order() {
         let [old, first, second, third] = ["old", "1", "2", "3"].map(|name| ObjectName::new("", name));
         let (waker, mut due) = futures::channel::mpsc::unbounded();
-        let mut woken = || due.next().now_or_never().flatten();
+        let mut requeued = || due.next().now_or_never().flatten();
         let slots = Slots::new(2, 1);
         assert!(!slots.acquire(&first, &waker), "the list is not complete");
         slots.expect(&old);
@@ -109,9 +109,9 @@ mod tests {
             assert!(!slots.acquire(contract, &waker), "one contract was not read");
         }
         slots.read(&old, true);
-        assert_eq!((woken(), woken()), (Some(first.clone()), None));
+        assert_eq!((requeued(), requeued()), (Some(first.clone()), None));
         assert!(slots.acquire(&first, &waker) && !slots.acquire(&third, &waker));
         slots.release(&old);
-        assert_eq!((woken(), woken()), (Some(second), None));
+        assert_eq!((requeued(), requeued()), (Some(second), None));
     }
 }
