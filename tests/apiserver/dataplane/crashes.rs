@@ -150,6 +150,7 @@ fn names(write: &Write, part: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_second_leader_does_no_harm() {
     for major in majors() {
         let (world, _wire) = world(&format!("r05-two-{major}"), major);

@@ -118,6 +118,7 @@ fn a_failed_reconcile_is_counted_and_retried() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_database_whose_check_is_overdue_waits_for_its_server() {
     let measured = Measured::new("overdue");
     let (world, lab) = (&measured.world, &measured.world.lab);

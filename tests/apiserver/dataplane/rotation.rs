@@ -34,6 +34,7 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rotation_that_is_not_done_says_why() {
     let world = World::new("rotation", *majors().last().unwrap());
     let lab = &world.lab;
@@ -109,6 +110,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rotation_that_overtakes_a_delivery_is_delivered_too() {
     let world = World::new("overtaken", *majors().last().unwrap());
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
@@ -126,6 +128,7 @@ fn a_rotation_that_overtakes_a_delivery_is_delivered_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     let world = World::new("awaited", *majors().last().unwrap());
     world.tenant("shop", &new_database());

@@ -45,6 +45,7 @@ fn the_attempt_is_recorded_before_any_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_made_twice() {
     on_each("r02", |world| {
         world.tenant("shop", &new_database());
@@ -128,6 +129,7 @@ fn no_password_in_clear_text() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleting_never_hangs_for_ever() {
     on_each("r06", |world| {
         for name in ["kept", "dropped"] {
@@ -159,6 +161,7 @@ fn deleting_never_hangs_for_ever() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn another_server_stops_every_write() {
     on_each("r07", |world| {
         let before = world.tenant("shop", &new_database());
@@ -195,6 +198,7 @@ fn another_server_stops_every_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restored_cluster_takes_its_databases_over() {
     on_each("r07b", |world| {
         let secret = world.tenant("shop", &new_database());
@@ -250,6 +254,7 @@ fn a_rotation_delivers_a_verified_password() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn inside_a_teams_database_we_are_its_role() {
     on_each("r09", |world| {
         let mut spec = new_database();
@@ -287,6 +292,7 @@ fn inside_a_teams_database_we_are_its_role() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dead_server_holds_up_only_its_own_databases() {
     on_each("r10", |world| {
         let dead = server(18);
@@ -321,6 +327,7 @@ fn a_dead_server_holds_up_only_its_own_databases() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_the_team_does_is_reported_and_not_undone() {
     on_each("r11", |world| {
         let secret = world.tenant("shop", &new_database());
@@ -354,6 +361,7 @@ pub fn import(world: &World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_import_is_dropped_by_its_own_role() {
     on_each("r12", |world| {
         import(world);

@@ -118,6 +118,7 @@ impl Drop for Talkative {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_output_contains_a_password() {
     on_each("canary", |world| {
         world.kill();

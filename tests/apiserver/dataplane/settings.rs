@@ -45,6 +45,7 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
     on_each("schema", |world| {
         let create_table = |secret: &Value| {

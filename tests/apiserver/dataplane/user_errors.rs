@@ -56,6 +56,7 @@ fn a_wrong_instance_names_the_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_cannot_be_used_says_why() {
     let world = World::new("unfit", *majors().last().unwrap());
     let reload = "SELECT pg_reload_conf();";

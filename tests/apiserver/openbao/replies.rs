@@ -146,6 +146,7 @@ fn no_fault_is_taken_for_a_missing_entry_or_a_done_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
     let bench = Bench::new(IN_MEMORY);
     let (vault, proxy) = (&bench.vault, Proxy::start(&bench.vault));

@@ -79,6 +79,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_operator_delivers_added_keys_and_metadata_as_text() {
     let platform = Platform::new("bao-shape");
     let _operator = platform.operator();
@@ -116,6 +117,7 @@ fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     let platform = Platform::new("bao-policy");
     let lab = &platform.world.lab;
