@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::backend::Backend;
-use super::binding::{Object, ObjectKey, Resource};
+use super::binding::{Metadata, Object, ObjectKey, Resource};
 use super::reconcile::KindReconciler;
 use super::store::{Affected, Store};
 use super::{uninstall, watches};
@@ -160,10 +160,13 @@ impl Shared {
 
     /// Puts an object from the API server into the store. `None` if its metadata is incomplete.
     pub(super) fn apply(&self, resource: Resource, stored: &serde_json::Value) -> Option<ObjectKey> {
-        let object = Object::of_stored(resource, stored, &self.controller.installation)?;
-        let key = object.metadata().key();
-        self.update(|store| store.apply(object));
-        Some(key)
+        let metadata = Metadata::of_object(resource, stored)?;
+        // Each version comes several times: as the answer to a write, from the watch, and from live reads.
+        if self.store.lock().graph().is_unseen(&metadata) {
+            let object = Object::of_stored(resource, stored, &self.controller.installation)?;
+            self.update(|store| store.apply(object));
+        }
+        Some(metadata.key())
     }
 
     /// Removes the object with this UID from the store.

@@ -49,7 +49,7 @@ impl Object {
         }
     }
 
-    /// Whether the plan for either object may depend on the other.
+    /// Whether the plan for `other` may depend on this object.
     fn concerns(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Tenant(tenant), Self::Database(database))
@@ -69,6 +69,8 @@ impl Object {
                 one.shares_names(&other.instance, &other.database, &other.login_role)
                     || one.tenant_ref.as_ref().is_some_and(|tenant| other.carries(&tenant.uid))
             }
+            // Only the plan of an Instance that is being deleted depends on what refers to it.
+            (_, Self::Instance(instance)) if !instance.metadata.is_deleting => false,
             (Self::Instance(instance), Self::Database(database))
             | (Self::Database(database), Self::Instance(instance)) => {
                 database.instance == instance.metadata.name
@@ -102,14 +104,19 @@ pub struct Graph {
 }
 
 impl Graph {
+    /// Whether this version is newer than the known one, and its object is not known to be gone.
+    pub fn is_unseen(&self, version: &Metadata) -> bool {
+        let known = self.objects.get(&version.key());
+        known.is_none_or(|known| version.is_newer_than(known.metadata())) && !self.gone.contains(&version.uid)
+    }
+
     /// Stores a version of an object, unless a newer one is known. Returns the others whose plans may change.
     pub fn put(&mut self, object: Object) -> BTreeSet<ObjectKey> {
-        let key = object.metadata().key();
-        let before = self.objects.get(&key);
-        let is_old = before.is_some_and(|before| !object.metadata().is_newer_than(before.metadata()));
-        if is_old || self.gone.contains(&object.metadata().uid) {
+        if !self.is_unseen(object.metadata()) {
             return BTreeSet::new();
         }
+        let key = object.metadata().key();
+        let before = self.objects.get(&key);
         let concerned = match (&object, before) {
             // The name of a Lease is a hash, which does not tell which objects need it.
             (Object::Lease(lease), Some(Object::Lease(before))) if lease.holder != before.holder => {
