@@ -133,6 +133,12 @@ pub fn kubectl_with_input(arguments: &[&str], input: &str) -> Output {
     control_plane().kubectl(arguments, Some(input)).expect("kubectl runs")
 }
 
+/// Runs `kubectl` as the administrator of `plane`; it must succeed. Returns its standard output.
+#[track_caller]
+pub fn kubectl_on(plane: &ControlPlane, arguments: &[&str], input: Option<&str>) -> String {
+    plane.kubectl(arguments, input).expect("kubectl runs").success()
+}
+
 /// What tests ask of a finished `kubectl`.
 pub trait Finished {
     /// Its standard output; fails the test if it did not succeed.
@@ -163,18 +169,25 @@ pub fn eventually<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
 
 /// The same; `instead` says what there is in place of what was waited for.
 #[track_caller]
-pub fn eventually_or<T>(
+pub fn eventually_or<T>(what: &str, look: impl FnMut() -> Option<T>, instead: impl FnOnce() -> String) -> T {
+    eventually_within(PATIENCE, what, look, instead)
+}
+
+/// The same with another time limit.
+#[track_caller]
+pub fn eventually_within<T>(
+    limit: Duration,
     what: &str,
     mut look: impl FnMut() -> Option<T>,
     instead: impl FnOnce() -> String,
 ) -> T {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + limit;
     loop {
         let begun = Instant::now();
         if let Some(found) = look() {
             return found;
         }
-        assert!(Instant::now() < end, "{what}: not within {} s{}", PATIENCE.as_secs(), instead());
+        assert!(Instant::now() < end, "{what}: not within {} s{}", limit.as_secs(), instead());
         // A look may run a program: at least half of the time is left to what is waited for.
         std::thread::sleep(begun.elapsed().max(Duration::from_millis(50)));
     }

@@ -7,20 +7,19 @@ use serde_json::{Value, json};
 
 use super::{Controller, MANIFESTS};
 use crate::support::audit::audit;
-use crate::support::{Finished as _, OwnControlPlane, eventually};
+use crate::support::{OwnControlPlane, eventually, kubectl_on};
 
 fn shipped(plural: &str) -> Value {
     let path = Path::new(MANIFESTS).join(format!("crds/{plural}.yaml"));
     serde_saphyr::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
 
-fn kubectl(plane: &ControlPlane, arguments: &[&str], object: Option<&Value>) -> String {
-    let input = object.map(Value::to_string);
-    plane.kubectl(arguments, input.as_deref()).expect("kubectl runs").success()
-}
-
 fn define(plane: &ControlPlane, definition: &Value) {
-    kubectl(plane, &["apply", "--server-side", "--force-conflicts", "-f", "-"], Some(definition));
+    kubectl_on(
+        plane,
+        &["apply", "--server-side", "--force-conflicts", "-f", "-"],
+        Some(&definition.to_string()),
+    );
 }
 
 fn remove(object: &mut Value, pointer: &str, name: &str) {
@@ -42,7 +41,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     for folder in ["namespace", "rbac"] {
-        kubectl(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
+        kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
     }
     let controller = Controller::start_as(plane, "covenant-controller", "definitions", &[]);
     let text = until_said(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
@@ -70,7 +69,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
             // The rules that speak of it would not be taken without it.
             remove(&mut old, &format!("{version}/schema/openAPIV3Schema"), "x-kubernetes-validations");
         }
-        kubectl(
+        kubectl_on(
             plane,
             &["delete", "crd", "--ignore-not-found", "postgresqldatabases.database.ayatori.ddupan.top"],
             None,
@@ -90,7 +89,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
         "metadata": {"name": "shop", "namespace": "default"}, "spec": {"provision": {"instanceRef": {"name": "main"}}}});
     for object in [&instance, &tenant] {
-        kubectl(plane, &["create", "-f", "-"], Some(object));
+        kubectl_on(plane, &["create", "-f", "-"], Some(&object.to_string()));
     }
     std::thread::sleep(std::time::Duration::from_secs(5));
     let user = "system:serviceaccount:covenant-system:covenant-controller";
@@ -108,7 +107,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
         (controller.http("/readyz").0 == 200).then_some(())
     });
     eventually("the Tenant is bound", || {
-        let found = kubectl(plane, &["get", "postgresqltenant", "shop", "-o", "json"], None);
+        let found = kubectl_on(plane, &["get", "postgresqltenant", "shop", "-o", "json"], None);
         let found: Value = serde_json::from_str(&found).unwrap();
         (found["status"]["phase"] == "Bound").then_some(())
     });

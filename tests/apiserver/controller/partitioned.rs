@@ -15,11 +15,11 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::Controller;
-use super::paused::{ACCOUNTS, kubectl, lease, plane_without_controller, rounds};
+use super::paused::{ACCOUNTS, lease, plane_without_controller, rounds};
 use crate::binding::history::History;
 use crate::fault::{Cut, Fault, Rig, point};
 use crate::support::audit::{AuditEvent, audit};
-use crate::support::{OwnControlPlane, PATIENCE, admin_client, eventually, eventually_or};
+use crate::support::{OwnControlPlane, PATIENCE, admin_client, eventually, eventually_or, kubectl_on};
 
 /// How a leader is cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,19 +133,19 @@ fn ask(plane: &ControlPlane, names: &[String]) {
             "spec": {"provision": {"instanceRef": {"name": "main"}}}})
     });
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items.collect::<Vec<_>>()});
-    kubectl(plane, &["create", "-f", "-"], Some(&list.to_string()));
+    kubectl_on(plane, &["create", "-f", "-"], Some(&list.to_string()));
 }
 
 fn give_back(plane: &ControlPlane, names: &[String]) {
     let names = names.iter().map(String::as_str);
     let arguments: Vec<&str> =
         ["delete", "postgresqltenants", "--wait=false"].into_iter().chain(names).collect();
-    kubectl(plane, &arguments, None);
+    kubectl_on(plane, &arguments, None);
 }
 
 fn items(plane: &ControlPlane, what: &[&str]) -> Vec<Value> {
     let arguments: Vec<&str> = ["get", "-o", "json"].into_iter().chain(what.iter().copied()).collect();
-    let list: Value = serde_json::from_str(&kubectl(plane, &arguments, None)).unwrap();
+    let list: Value = serde_json::from_str(&kubectl_on(plane, &arguments, None)).unwrap();
     list["items"].as_array().unwrap().clone()
 }
 
@@ -159,7 +159,7 @@ fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
         if tenants.iter().any(|name| name == text(&tenant, "/metadata/name")) {
             let patch = r#"{"spec": {"reclaimPolicy": "Delete"}}"#;
             let name = text(&tenant, "/status/databaseRef/name");
-            kubectl(plane, &["patch", "postgresqldatabase", name, "--type=merge", "-p", patch], None);
+            kubectl_on(plane, &["patch", "postgresqldatabase", name, "--type=merge", "-p", patch], None);
         }
     }
 }

@@ -12,17 +12,13 @@ use serde_json::{Value, json};
 
 use super::{Controller, MANIFESTS, install_definitions};
 use crate::support::audit::{AuditEvent, audit};
-use crate::support::{Finished as _, OwnControlPlane, PATIENCE, eventually, eventually_or};
+use crate::support::{OwnControlPlane, PATIENCE, eventually, eventually_or, kubectl_on};
 
 pub(super) const ACCOUNTS: [&str; 2] = ["covenant-controller", "second-controller"];
 
 /// How many rounds are asked for; `few` where nobody asks.
 pub(super) fn rounds(few: usize) -> usize {
     std::env::var("COVENANT_TEST_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(few)
-}
-
-pub(super) fn kubectl(plane: &ControlPlane, arguments: &[&str], input: Option<&str>) -> String {
-    plane.kubectl(arguments, input).expect("kubectl runs").success()
 }
 
 /// A second account with the rights of the first, so that the audit log tells who wrote what.
@@ -40,12 +36,15 @@ pub(super) fn second_account(plane: &ControlPlane) {
         binding("ClusterRoleBinding", "second-secrets", role("ClusterRole", "covenant-controller-secrets"), None),
         binding("RoleBinding", "second-controller", role("Role", "covenant-controller"), Some("covenant-system")),
     ]});
-    kubectl(plane, &["apply", "-f", "-"], Some(&all.to_string()));
+    kubectl_on(plane, &["apply", "-f", "-"], Some(&all.to_string()));
 }
 
 pub(super) fn lease(plane: &ControlPlane) -> Value {
-    let text =
-        kubectl(plane, &["get", "lease", "covenant-controller", "-n", "covenant-system", "-o", "json"], None);
+    let text = kubectl_on(
+        plane,
+        &["get", "lease", "covenant-controller", "-n", "covenant-system", "-o", "json"],
+        None,
+    );
     serde_json::from_str(&text).unwrap()
 }
 
@@ -63,7 +62,7 @@ fn tenants(round: usize) -> String {
 #[track_caller]
 fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
     let read = || -> Value {
-        let tenants = kubectl(plane, &["get", "postgresqltenants", "-o", "json"], None);
+        let tenants = kubectl_on(plane, &["get", "postgresqltenants", "-o", "json"], None);
         serde_json::from_str(&tenants).unwrap()
     };
     let is_bound = |tenant: &&Value| tenant["status"]["phase"] == "Bound";
@@ -88,12 +87,12 @@ fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
 /// Gives every Tenant's Database back to be dropped, so that each round has as much to do as the first.
 fn empty(plane: &ControlPlane) {
     let patch = ["patch", "-f", "-", "--type=merge", "-p", r#"{"spec": {"reclaimPolicy": "Delete"}}"#];
-    let databases = kubectl(plane, &["get", "postgresqldatabases", "-o", "json"], None);
-    kubectl(plane, &patch, Some(&databases));
-    kubectl(plane, &["delete", "postgresqltenants", "--all", "--wait=false"], None);
+    let databases = kubectl_on(plane, &["get", "postgresqldatabases", "-o", "json"], None);
+    kubectl_on(plane, &patch, Some(&databases));
+    kubectl_on(plane, &["delete", "postgresqltenants", "--all", "--wait=false"], None);
     eventually("nothing is left", || {
         let left = ["get", "postgresqltenants,postgresqldatabases", "-A", "-o", "name"];
-        kubectl(plane, &left, None).trim().is_empty().then_some(())
+        kubectl_on(plane, &left, None).trim().is_empty().then_some(())
     });
 }
 
@@ -103,12 +102,12 @@ pub(super) fn plane_without_controller() -> OwnControlPlane {
     let plane = own.as_static();
     install_definitions(plane);
     for folder in ["namespace", "rbac"] {
-        kubectl(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
+        kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
     }
     second_account(plane);
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
-    kubectl(plane, &["apply", "-f", "-"], Some(&instance.to_string()));
+    kubectl_on(plane, &["apply", "-f", "-"], Some(&instance.to_string()));
     own
 }
 
@@ -124,7 +123,7 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
     for round in 0..rounds(2) {
         let (old, new) = (ACCOUNTS[round % 2], ACCOUNTS[(round + 1) % 2]);
         let next = Controller::start_as(plane, new, "round", &[]);
-        kubectl(plane, &["create", "-f", "-"], Some(&tenants(round)));
+        kubectl_on(plane, &["create", "-f", "-"], Some(&tenants(round)));
         plane.processes().signal(&leader.name, Signal::STOP);
         eventually("the other leads", || (next.metric("covenant_leader") > 0.0).then_some(()));
         let taken: Timestamp = lease(plane)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
@@ -145,7 +144,7 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
         // Eight passes at once over each of the four kinds, of which Tenants and Databases have work here.
         assert!(late.len() <= 16, "round {round}: after {taken}: {late:#?}");
         let databases = ["get", "postgresqldatabases", "-o", "jsonpath={.items[*].spec.tenantRef.uid}"];
-        let databases = kubectl(plane, &databases, None);
+        let databases = kubectl_on(plane, &databases, None);
         let mut tenants: Vec<&str> = databases.split(' ').collect();
         tenants.sort_unstable();
         tenants.dedup();

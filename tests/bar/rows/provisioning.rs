@@ -13,8 +13,8 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::cpu;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::Finished as _;
 use crate::support::health::ask;
+use crate::support::{Finished as _, eventually_within};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -35,6 +35,8 @@ const CPU_EACH: Duration = Duration::from_millis(12);
 const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
 /// How many make Tenants, and how many run `psql`, at the same time.
 const CONNECTIONS: usize = 2;
+/// Each scrape costs the controller CPU time that would count for the Tenants.
+const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_mins(10);
 
 /// What `psql` is told for one database. It connects again as the role, as an application would, and back.
@@ -150,7 +152,11 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
         let (begun, before, [controller, api_server]) = (Instant::now(), ready(), cpu_times(cluster));
         create(cluster, namespace, count);
         let all = before + count + meanwhile();
-        eventually_within(|| ready() == all);
+        let are_ready = || {
+            std::thread::sleep(SCRAPE_INTERVAL);
+            (ready() == all).then_some(())
+        };
+        eventually_within(PATIENCE, "all Tenants are Ready", are_ready, String::new);
         let (took, after, count) = (begun.elapsed(), cpu_times(cluster), u32::try_from(count).unwrap());
         (took, after[0].saturating_sub(controller) / count, after[1].saturating_sub(api_server) / count)
     };
@@ -180,17 +186,10 @@ fn neighbour_waits(cluster: &Cluster) -> Duration {
     let begun = Instant::now();
     create(cluster, "neighbour", 1);
     let path = format!("{}/neighbour0", collection(Kind::PostgreSQLTenant, "neighbour"));
-    eventually_within(|| {
-        cluster.wait(cluster.rest.get(&path)).success("the Tenant")["status"]["phase"] == "Ready"
-    });
+    let is_ready = || {
+        let tenant = cluster.wait(cluster.rest.get(&path)).success("the Tenant");
+        (tenant["status"]["phase"] == "Ready").then_some(())
+    };
+    eventually_within(PATIENCE, "the neighbour is Ready", is_ready, String::new);
     begun.elapsed()
-}
-
-/// Polls until `holds`.
-fn eventually_within(holds: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < PATIENCE, "not within {} s", PATIENCE.as_secs());
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }

@@ -16,7 +16,7 @@ use crate::rows::security::SYSTEM;
 use crate::support::health::free_port;
 use crate::support::installation::shipped;
 use crate::support::rest::Rest;
-use crate::support::{Finished as _, start_control_plane};
+use crate::support::{Finished as _, eventually_within, start_control_plane};
 
 const ROUNDS: usize = 20;
 
@@ -135,22 +135,11 @@ impl Ground {
 
     /// Waits until something is so.
     #[track_caller]
-    fn until<T>(&self, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-        let begun = Instant::now();
-        loop {
-            if let Some(found) = look() {
-                return found;
-            }
-            let log =
-                || std::fs::read_to_string(self.plane.processes().log_file("controller")).unwrap_or_default();
-            let last = || log().lines().last().unwrap_or_default().to_owned();
-            assert!(
-                begun.elapsed() < PATIENCE,
-                "{what}: not within {PATIENCE:?}; the controller: {}",
-                last()
-            );
-            std::thread::sleep(Duration::from_millis(100));
-        }
+    fn until<T>(&self, what: &str, look: impl FnMut() -> Option<T>) -> T {
+        eventually_within(PATIENCE, what, look, || {
+            let log = std::fs::read_to_string(self.plane.processes().log_file("controller"));
+            format!("; the controller: {}", log.unwrap_or_default().lines().last().unwrap_or_default())
+        })
     }
 
     fn wait<T>(&self, future: impl Future<Output = T>) -> T {
