@@ -218,8 +218,13 @@ impl Controller {
         let check = self.check(kind.plural(), scope);
         let own = watches::contracts(contracts.clone(), namespace, check.clone());
         let requeued = requeued.map(engine::urgent).boxed();
-        let due =
-            stream::select_all(built_in.into_iter().chain([batch, injection, external_secrets, own, requeued]));
+        let due = stream::select_all(built_in.into_iter().chain([
+            batch,
+            injection,
+            external_secrets,
+            own,
+            requeued,
+        ]));
         let (client, metrics, ending) = (self.client.clone(), self.metrics.clone(), ending.clone());
         async move {
             if crds::are_served(&client, kind, &[check], &ending).await {

@@ -39,7 +39,8 @@ pub fn render(report: &Report, style: Style) -> String {
                 lines.extend(finding_lines(entry, finding, style));
             }
         }
-        lines.extend(entry.unknowns.iter().map(|part| ReportLine::single(entry, None, None, part, "", style)));
+        lines
+            .extend(entry.unknowns.iter().map(|part| ReportLine::single(entry, None, None, part, "", style)));
         if lines.is_empty() {
             continue;
         }
