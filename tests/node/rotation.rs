@@ -42,6 +42,19 @@ const DEPLOYMENT: Application =
     Application { name: "web", kind: "Deployment", probe: "started", customize: |_, _| () };
 const STATEFUL_SET: Application =
     Application { name: "ledger", kind: "StatefulSet", probe: "database", ..DEPLOYMENT };
+const INJECTED: Application = Application { name: "api", customize: use_injection, ..DEPLOYMENT };
+
+/// Takes `DATABASE_URL` out of the workload, and lets the contract inject it.
+fn use_injection(workload: &mut Value, contract: &mut Value) {
+    let template = &mut workload["spec"]["template"];
+    let env = template["spec"]["containers"][0]["env"].as_array_mut().unwrap();
+    env.retain(|variable| variable["name"] != "DATABASE_URL");
+    template["metadata"]["labels"]["secrets.codepop.tech/inject"] = json!("true");
+    template["metadata"]["annotations"] =
+        json!({"secrets.codepop.tech/contracts": contract["metadata"]["name"]});
+    contract["spec"]["injection"] = json!({"mode": "EnvVars"});
+    contract["spec"]["workloadRefs"][0]["containers"] = json!(["app"]);
+}
 
 impl Application {
     fn deploy(&self) {
@@ -171,9 +184,9 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
 #[test]
 fn with_two_logins_no_login_fails_in_three_rotations() {
     on_node(|| {
-        let applications = [DEPLOYMENT, STATEFUL_SET];
+        let applications = [DEPLOYMENT, STATEFUL_SET, INJECTED];
         let server = start(
-            "--set controller.flags.restart-delay=2s,controller.flags.restart-interval=0s",
+            "--set injection.enabled=true,controller.flags.restart-delay=2s,controller.flags.restart-interval=0s",
             &json!({"minOverlap": "1s"}),
             &applications,
         );
