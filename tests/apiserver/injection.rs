@@ -276,15 +276,15 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
         let path = "-o=jsonpath={.webhooks[0].clientConfig.caBundle}";
         until(covenant, &["get", configuration, path], &STANDARD.encode(&renewed));
     };
-    let path = |entry| format!("/webhooks/{entry}/clientConfig/caBundle");
+    let bundle = |entry| format!("/webhooks/{entry}/clientConfig/caBundle");
     let renew = [0, 1, 2]
-        .map(|entry| json!({"op": "replace", "path": path(entry), "value": STANDARD.encode(&renewed)}));
+        .map(|entry| json!({"op": "replace", "path": bundle(entry), "value": STANDARD.encode(&renewed)}));
     let patch = |name, patch: Value| {
         covenant.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
     };
     patch("validatingwebhookconfiguration/covenant", json!(renew));
     until_renewed();
-    patch(configuration, json!([{"op": "remove", "path": path(0)}]));
+    patch(configuration, json!([{"op": "remove", "path": bundle(0)}]));
     until_renewed();
 }
 
