@@ -2535,7 +2535,7 @@ monitoring/prometheus-rule.yaml: |
               severity: critical
             annotations:
               summary: No covenant-webhook is scraped.
-              description: New contracts and claims and changes of their spec are refused while no webhook answers; other requests are not affected.
+              description: New contracts and claims and changes of their spec are refused while no webhook answers, and so are Pods that ask for injection; other requests are not affected.
               runbook: docs/alerts.md#covenantwebhookabsent
 
           - alert: CovenantCertificateUntrusted
@@ -2734,6 +2734,19 @@ monitoring/prometheus-rule.yaml: |
               summary: A PostgreSQL server refuses a stored credential, or the credential is missing.
               description: Covenant never resets a password by itself; the Ready condition of the object says what to do.
               runbook: docs/alerts.md#covenantcredentialunusable
+
+          - alert: CovenantRotationStuck
+            expr: >-
+              time() - min by (reason) (covenant_oldest_rotation_start_timestamp_seconds{reason=~"RotationBlocked|DeliveryPending"}) > 3600
+              or
+              time() - min by (reason) (covenant_oldest_rotation_start_timestamp_seconds{reason=~"PodsOutdated|SessionsOpen"}) > 7 * 86400
+            for: 10m
+            labels:
+              severity: warning
+            annotations:
+              summary: The rotation of a Tenant's password does not complete.
+              description: The old password still works; the condition RotationComplete of the Tenant says what to do.
+              runbook: docs/alerts.md#covenantrotationstuck
 
           - alert: CovenantContractNotReady
             expr: sum(covenant_contracts{ready!="True"}) > 0

@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: No covenant-webhook is scraped.
-          description: New contracts and claims and changes of their spec are refused while no webhook answers; other requests are not affected.
+          description: New contracts and claims and changes of their spec are refused while no webhook answers, and so are Pods that ask for injection; other requests are not affected.
           runbook: docs/alerts.md#covenantwebhookabsent
 
       - alert: CovenantCertificateUntrusted
