@@ -8,7 +8,7 @@ mod rules;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use covenant::api::conditions::{DatabaseReason, InstanceReason};
+use covenant::api::conditions::{DatabaseReason, InstanceReason, RotationReason};
 use serde_json::Value;
 
 use rules::cases::CASES;
@@ -65,6 +65,7 @@ fn every_alert_speaks_of_figures_that_there_are() {
             for value in found[2].split('|') {
                 let is_known = InstanceReason::from_word(value).is_some()
                     || DatabaseReason::from_word(value).is_some()
+                    || RotationReason::from_word(value).is_some()
                     || source.contains(&format!("\"{value}\""));
                 assert!(
                     is_known && source.contains(&format!("(\"{label}\", ")),

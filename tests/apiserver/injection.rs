@@ -245,6 +245,23 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
 
 #[test]
 #[ignore = "slow"]
+fn a_pod_with_the_variables_of_an_earlier_contract_is_outdated() {
+    let covenant = shared();
+    let namespace = &namespace(covenant, "renamed");
+    covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
+    covenant.apply(&deployment(namespace, "api", "db"));
+    until(covenant, &["get", "pods", "-n", namespace, "-o=name"], "pod/api-");
+    let path = r#"-o=jsonpath={.status.conditions[?(@.type=="PodsCurrent")].message}"#;
+    let until_pods = |expected| until(covenant, &["get", "sctr", "db", "-n", namespace, path], expected);
+    until_pods("No Pod of the declared workloads");
+    covenant.apply(&contract(namespace, "db", "DATABASE_URL", "api", "app"));
+    until_pods("1 of 1 Pods lack variables that the contract injects now");
+    covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
+    until_pods("No Pod of the declared workloads");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_cluster_or_namespace_without_injection_is_a_finding() {
     let covenant = &start();
     let namespace = &namespace(covenant, "shop");

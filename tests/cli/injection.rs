@@ -54,7 +54,7 @@ fn injected_variables_are_checked_wherever_the_contract_is_in_the_input() {
 #[test]
 fn pods_that_would_be_refused_or_get_nothing_are_found() {
     for (from, to, expected) in [
-        (", secrets.codepop.tech/inject: \"true\"", "", "so its Pods run without the variables"),
+        (", secrets.codepop.tech/inject: \"true\"", "", "so its Pods get no injected variables"),
         ("inject: \"true\"", "inject: true", "set that label to \"true\", in quotes"),
         (
             "secrets.codepop.tech/contracts",
@@ -89,6 +89,13 @@ fn a_contract_that_is_not_in_the_input_is_no_error_unless_the_input_is_complete(
     );
     assert!(covenant(&["scan"], &[&input]).contains("SecretContract \"mail\", which is not known"));
     assert!(covenant(&["scan", "--complete"], &[&input]).contains("so its Pods are refused"));
+}
+
+#[test]
+fn a_contract_in_the_input_that_does_not_inject_is_an_error() {
+    assert!(
+        covenant(&["scan"], &[&PAYMENTS.replace("EnvVars", "Disabled")]).contains("so its Pods are refused")
+    );
 }
 
 #[test]

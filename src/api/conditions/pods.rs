@@ -23,7 +23,8 @@ closed_words! {
         RestartReverted => "restart the workload yourself",
         /// False: Pods are outdated, and a restart is not possible or would do harm. The message says why, and what to do.
         RestartBlocked,
-        /// False: Pods started before the Secret changed, and Covenant will not restart them.
+        /// False: Pods started before the Secret changed, or lack variables that the contract injects, and Covenant will not
+        /// restart them.
         PodsOutdated => "restart the workload",
         /// False: the outdated Pods are being replaced.
         RestartRunning => "wait for the rollout",

@@ -78,9 +78,10 @@ impl Error {
             Self::NamespaceExcluded => {
                 "use secretKeyRef in place of injection, or move it to another namespace"
             }
-            Self::NoLabel(_) | Self::LabelValue => {
-                "set that label to \"true\", in quotes, in the pod template"
+            Self::NoLabel(_) => {
+                "set that label to \"true\" in the pod template, not on the workload itself; or turn injection off in the contract"
             }
+            Self::LabelValue => "set that label to \"true\", in quotes, in the pod template",
             Self::NotNamed(_) => {
                 "add the name to that annotation of the pod template, where commas separate names"
             }
@@ -118,7 +119,7 @@ impl Error {
     /// The text as it follows a workload, with what becomes of its Pods.
     pub fn of_workload(&self) -> String {
         let consequence = match self {
-            Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) => "run without the variables",
+            Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) => "get no injected variables",
             Self::NotNamed(_) => "do not get those variables",
             _ => "are refused",
         };

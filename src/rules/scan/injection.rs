@@ -20,6 +20,8 @@ use crate::rules::injection::{self, Contract, Contracts, Coverage, Error, Owner}
 pub(super) struct Injection {
     /// The contracts that inject, by namespace.
     contracts: BTreeMap<String, Contracts>,
+    /// The namespaces and names of those that do not.
+    others: BTreeSet<(String, String)>,
     /// None while contracts are being added. Then, whether a contract that was not added does not exist.
     knows_absence: Option<bool>,
     /// The labelled workloads that wait for that.
@@ -33,10 +35,12 @@ pub(super) struct Injection {
 impl Injection {
     pub(super) fn add_contract(&mut self, object: &Value, reference: &ObjectRef) {
         let contracts = self.contracts.entry(reference.namespace.clone()).or_default();
-        match Contract::of_object(object, &Installation::default()) {
-            Some(contract) => contracts.insert(reference.name.clone(), contract),
-            None => contracts.remove(&reference.name),
-        };
+        if let Some(contract) = Contract::of_object(object, &Installation::default()) {
+            contracts.insert(reference.name.clone(), contract);
+        } else {
+            contracts.remove(&reference.name);
+            self.others.insert((reference.namespace.clone(), reference.name.clone()));
+        }
     }
 
     /// Adds the injected variables to the pod template of `object`, and returns what is wrong.
@@ -58,8 +62,11 @@ impl Injection {
         let plan =
             injection::plan(pod, owner, self.contracts.entry(reference.namespace.clone()).or_default());
         plan.apply(pod);
+        let is_known = |name: &String| {
+            knows_absence || self.others.contains(&(reference.namespace.clone(), name.clone()))
+        };
         let finding = |error: &Error| match error {
-            Error::UnknownContract(name) if !knows_absence => Some(unknown_contract(reference, name)),
+            Error::UnknownContract(name) if !is_known(name) => Some(unknown_contract(reference, name)),
             // `injection_errors` reports it.
             Error::NotNamed(_) => None,
             _ => Some(not_injected(reference, error)),

@@ -1,7 +1,7 @@
 //! Which Pods of a workload started before the Secret changed.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{ContainerState, PodStatus};
+use k8s_openapi::api::core::v1::{ContainerState, EnvVarSource, PodStatus};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use serde::Deserialize;
 
@@ -25,7 +25,30 @@ const REPLICA_SET_PREFIX: usize = 242;
 #[serde(default)]
 pub struct Pod {
     metadata: Metadata,
+    spec: Spec,
     status: PodStatus,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Spec {
+    containers: Vec<Variables>,
+    init_containers: Vec<Variables>,
+}
+
+/// The `env` of a container, without its literal values.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Variables {
+    name: String,
+    env: Vec<Variable>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Variable {
+    name: String,
+    value_from: Option<EnvVarSource>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -54,6 +77,8 @@ pub struct Count {
     pub terminating: i64,
     /// Those that started before the record of the content begins.
     pub unknown: i64,
+    /// Those that lack a variable that the contract injects now. No rollout follows a change of the contract.
+    pub uninjected: i64,
     /// When to count again even if the workload does not change. Never if all are current: later Pods are current too.
     pub expires: Option<Timestamp>,
 }
@@ -118,6 +143,24 @@ impl Pod {
         })
     }
 
+    fn has_ended(&self) -> bool {
+        matches!(self.status.phase.as_deref(), Some("Succeeded" | "Failed"))
+    }
+
+    /// Whether it has each variable from `secret` that this container of the injected template has.
+    fn has_variables_of(&self, container: &Container, secret: &str) -> bool {
+        let own = self.spec.containers.iter().chain(&self.spec.init_containers);
+        let env = own.filter(|own| own.name == container.name).flat_map(|own| &own.env);
+        container.env.iter().all(|wanted| match &wanted.source {
+            EnvSource::SecretKey { name, key, .. } if name == secret => env.clone().any(|found| {
+                let reference = found.value_from.as_ref().and_then(|source| source.secret_key_ref.as_ref());
+                found.name == wanted.name
+                    && reference.is_some_and(|found| found.name == *name && found.key == *key)
+            }),
+            _ => true,
+        })
+    }
+
     /// When a container read the content that is in use. What an init container did with it outlasts the container.
     fn started(&self, container: &str) -> Option<Timestamp> {
         let [regular, init] = [&self.status.container_statuses, &self.status.init_container_statuses]
@@ -135,7 +178,7 @@ impl Pod {
 impl Count {
     /// Counts one more Pod, in which the containers `holders` matter.
     pub fn add(&mut self, pod: &Pod, holders: &[&str], content: &Content, now: Timestamp) {
-        if matches!(pod.status.phase.as_deref(), Some("Succeeded" | "Failed")) {
+        if pod.has_ended() {
             return;
         }
         self.pods += 1;
@@ -162,9 +205,27 @@ impl Count {
         } else {
             return;
         }
+        self.expire_with(*deletion_timestamp, may_be_unreported, now);
+    }
+
+    /// Counts the Pod if it lacks a variable from `secret` that `template` has after injection.
+    pub fn add_if_uninjected(&mut self, pod: &Pod, template: &PodTemplate, secret: &str, now: Timestamp) {
+        let mut containers = template.containers.iter().chain(&template.init_containers);
+        if !pod.has_ended() && !containers.all(|container| pod.has_variables_of(container, secret)) {
+            self.uninjected += 1;
+            self.expire_with(pod.metadata.deletion_timestamp, false, now);
+        }
+    }
+
+    fn expire_with(
+        &mut self,
+        deletion_timestamp: Option<Timestamp>,
+        may_be_unreported: bool,
+        now: Timestamp,
+    ) {
         let valid = match deletion_timestamp {
             // A workload's status does not show when a terminating Pod is gone. On a lost node that can take for ever.
-            Some(deadline) => now.duration_since(*deadline).clamp(SHORTEST, LONGEST),
+            Some(deadline) => now.duration_since(deadline).clamp(SHORTEST, LONGEST),
             None if may_be_unreported => SHORTEST,
             None => LONGEST,
         };

@@ -107,7 +107,10 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
         planner.plan.workloads.push(WorkloadStatus {
             kind: workload.kind.to_owned(),
             name: workload.name.to_owned(),
-            outdated_pods: workload.rollout.and(workload.count.as_ref().ok()).map(|count| count.outdated),
+            outdated_pods: workload
+                .rollout
+                .and(workload.count.as_ref().ok())
+                .map(|count| count.outdated.max(count.uninjected)),
             reason: reason.as_str().to_owned(),
             message: text::cut(message, MAX_MESSAGE_BYTES),
             restart: workload.restart,
@@ -140,7 +143,7 @@ impl Planner<'_> {
         self.requeue_at(count.expires);
         let running = workload.restart.filter(|restart| restart.state == RestartState::Running);
         self.requeue_at(running.map(|restart| progress::deadline(rollout, restart.progress_time)));
-        let Count { pods, outdated, unknown, .. } = *count;
+        let Count { pods, outdated, unknown, uninjected, .. } = *count;
         if let Some(changed) = self.content.changed_time.filter(|_| outdated > 0) {
             let (reason, more) = self.evaluate_outdated(workload, rollout, count, changed);
             let found = format!("{outdated} of {pods} Pods started before the Secret changed at {changed}");
@@ -152,6 +155,11 @@ impl Planner<'_> {
             }
             _ if running.is_some() => {
                 (PodsReason::RestartRunning, "the new Pods are not all available yet".to_owned())
+            }
+            _ if uninjected > 0 => {
+                let reason =
+                    if rollout.is_running { PodsReason::RestartRunning } else { PodsReason::PodsOutdated };
+                (reason, format!("{uninjected} of {pods} Pods lack variables that the contract injects now"))
             }
             _ if unknown > 0 => {
                 let since = self.content.known_since;

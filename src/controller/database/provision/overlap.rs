@@ -74,7 +74,7 @@ pub fn switch_blockers(
     if !lacking.is_empty() {
         blockers.push(format!(
             "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
-             or uri too, or ${{username}} in spec.delivery.keys. Delete those that have finished.",
+             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, also those that have finished.",
             listed(lacking.into_iter(), NAMES)
         ));
     }

@@ -41,9 +41,13 @@ impl Counts {
         let mut count = Count::default();
         let holders = count::holders(observed.contract, reference, &workload.pod);
         if !holders.is_empty() {
+            let injected = observed.contract.secret_name.filter(|_| observed.contract.injects());
             let each = |pod: Pod| {
                 if pod.belongs_to(reference) {
                     count.add(&pod, &holders, content, observed.now);
+                    if let Some(secret) = injected {
+                        count.add_if_uninjected(&pod, &workload.pod, secret, observed.now);
+                    }
                 }
             };
             workloads::for_each_pod(client, &observed.key.namespace, &workload.rollout.selector, each)
@@ -73,7 +77,8 @@ impl Counts {
         {
             return None;
         }
-        if stored.reason == PodsReason::AllPodsCurrent.as_str() {
+        // Later Pods have the present content, but they miss injection while its component is not installed.
+        if stored.reason == PodsReason::AllPodsCurrent.as_str() && !observed.contract.injects() {
             return Some(Count::default());
         }
         let last = self.0.iter().find(|counted| counted.index == reference.index)?;
