@@ -51,6 +51,23 @@ fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
 
 #[test]
 #[ignore = "slow"]
+fn no_password_is_replaced_while_delivery_is_refused() {
+    let world = world("unguarded");
+    let (first, database) = (world.secret("shop"), world.database_of("shop"));
+    world.kill();
+    let is_guard = |write: &Write| write.target.starts_with("/api/v1/namespaces?");
+    world.lab.rig.on(usize::MAX, Fault::Answer(403), is_guard);
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.start();
+    world.until_says(DATABASE, &database, "the old password stays valid");
+    assert!(world.logs_in(&first));
+    world.lab.rig.clear();
+    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     let world = world("both-gone");
     world.on_credential("shop", "delete", &[]);

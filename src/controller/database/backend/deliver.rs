@@ -96,12 +96,17 @@ impl PostgresBackend {
             let was_pending = tenant.status.conditions.iter().any(|condition| condition.reason == pending);
             return Ok(was_pending || tenant.status.binding.is_none());
         }
-        self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await?;
+        self.check_guard().await?;
         let has_changed = delivery::sync(&self.client, external.delivery).await?;
         if self.credentials.has_openbao() || tenant.status.credential_url.is_some() {
             external.withdraw(&self.client).await?;
         }
         Ok(has_changed)
+    }
+
+    /// Fails unless the admission policy was seen to restrict this controller to its own Secrets.
+    pub(super) async fn check_guard(&self) -> Result<(), DeliveryError> {
+        self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await.copied()
     }
 
     /// Whether the Tenant never had a Secret, or has lost it.

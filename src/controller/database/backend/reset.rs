@@ -4,7 +4,8 @@ use super::ChangeKind;
 use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
-use crate::controller::database::credentials::{Credential, Password, StoreError, Stored};
+use crate::api::conditions::DatabaseReason;
+use crate::controller::database::credentials::{Credential, Password, StoreError, StoreKind, Stored};
 use crate::controller::database::postgres::{LoginChange, PgErrorKind};
 use crate::controller::database::provision::{Found, Method, twin_name};
 use crate::process::clock;
@@ -22,9 +23,22 @@ impl Worker<'_> {
                 .await;
         };
         if !self.is_urgent(rotation.method) {
-            self.backend.credentials.check_delivery().await?;
+            self.check_delivery().await?;
         }
         self.store(stored, Credential { next, rotation, ..stored.credential.clone() }).await
+    }
+
+    /// Fails if a new password could not be delivered now: the reset would lock the application out.
+    async fn check_delivery(&self) -> Result<(), Stop> {
+        let backend = self.backend;
+        backend.credentials.check_delivery().await?;
+        if self.tenant.is_none() || backend.credentials.place() == StoreKind::OpenBao {
+            return Ok(());
+        }
+        backend.check_guard().await.map_err(|error| {
+            let text = format!("The rotation waits, and the old password stays valid, because nothing can be delivered: {error}");
+            Stop::Failed(DatabaseReason::CredentialStoreFailed, text)
+        })
     }
 
     /// A leaked password must stop working even if the next one cannot be delivered or moved to another store.

@@ -91,6 +91,11 @@ impl CredentialStore {
         Self { client, openbao: Some(openbao), place }
     }
 
+    /// Where new passwords are stored.
+    pub const fn place(&self) -> StoreKind {
+        self.place
+    }
+
     /// Whether credentials can be in OpenBao.
     pub const fn has_openbao(&self) -> bool {
         self.openbao.is_some()
