@@ -28,8 +28,8 @@ closed_words! {
         DeliveryPending => "wait a moment; if this stays, the Tenant's Ready says why",
         /// False: Pods that take the Secret were created before the new login was delivered. The old one stays open.
         PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
-        /// False: no Pod needs the old login, which stays open until `minOverlap` is over.
-        OverlapRunning => "wait until the time in the message",
+        /// False: the new login is delivered, and the old one stays open at least until `minOverlap` is over.
+        OverlapRunning => "wait for the end of minOverlap",
         /// False: the old login has sessions on the server, and stays open.
         SessionsOpen
             => "give the new login to the clients at the addresses in the message, or set spec.rotation.maxOverlap",

@@ -5,6 +5,7 @@ use covenant::process::clock;
 use jiff::SignedDuration;
 use serde_json::json;
 
+use super::team::rotating_database;
 use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, ready};
 use crate::fault::{Fault, Write};
@@ -94,6 +95,47 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     world.sql("postgres", message.split_at(message.find("COMMENT ON ROLE").unwrap()).1);
     world.until_says(TENANT, "shop", "To set a new one");
     world.rotate("shop", "1");
+    until_usable(&world);
+}
+
+/// A world whose Tenant has gone over to the twin.
+fn world_on_twin(id: &str) -> World {
+    let world = world(id);
+    world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotated("shop", "1");
+    world
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
+    let world = world_on_twin("restored-twin");
+    world.ask(TENANT, "shop", "rotate", "2");
+    world.until_rotated("shop", "2");
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD NULL; ALTER ROLE _shop LOGIN PASSWORD 'earlier'");
+    world.server.restart().unwrap();
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.ask(TENANT, "shop", "revoke", "1");
+    until_usable(&world);
+    assert_eq!(world.open_logins(), "shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_twin_is_of_use_again_once_its_recreated_owner_has_the_marker() {
+    let world = world_on_twin("recreated-twin");
+    let again =
+        "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";
+    world.sql("postgres", &format!("DROP DATABASE shop; DROP ROLE shop; {again}"));
+    let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
+    world.sql("postgres", message.split_at(message.find("COMMENT ON ROLE").unwrap()).1);
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    world.sql_as(&world.secret("shop"), "CREATE TABLE t ()");
+
+    world.sql("postgres", "DROP ROLE _shop");
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.ask(TENANT, "shop", "revoke", "1");
     until_usable(&world);
 }
 

@@ -7,7 +7,8 @@ closed_words! {
     pub enum ChangeKind {
         /// A login role was created.
         RoleCreated,
-        /// A role that was created for a former UID got the marker of the present one.
+        /// A role that was created for a former UID got the marker of the present one, or a twin was given back to its
+        /// owner.
         RoleAdopted,
         /// A database was created.
         DatabaseCreated,

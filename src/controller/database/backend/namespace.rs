@@ -88,13 +88,17 @@ impl Worker<'_> {
         let Some(delivered) = self.delivered_login().await.filter(is_ours) else { return stop };
         let Ok((mut connection, _)) = self.inspect().await else { return stop };
         let (user, password) = (delivered.username.as_str(), delivered.password.expose());
-        match connection.log_in(&Login { user, password, database: &self.database.database }).await {
-            Err(error) if is_refusal(error.kind) => {
-                let text = format!("The server refuses the login in the delivered Secret. Cause: {cause}");
-                Stop::Failed(DatabaseReason::CredentialRefused, text)
-            }
-            _ => stop,
+        let is_refused =
+            match connection.log_in(&Login { user, password, database: &self.database.database }).await {
+                // A twin that cannot act as its owner gets in, and may do nothing.
+                Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
+                Err(error) => is_refusal(error.kind),
+            };
+        if !is_refused {
+            return stop;
         }
+        let text = format!("The server refuses the login in the delivered Secret. Cause: {cause}");
+        Stop::Failed(DatabaseReason::CredentialRefused, text)
     }
 }
 

@@ -14,7 +14,7 @@ impl Worker<'_> {
     /// Stores the password of a reset before the server gets it, so that it is never lost.
     pub(super) async fn begin_reset(&self, stored: Option<&Stored>, found: &Found) -> Result<Stored, Stop> {
         let before = stored.map(|stored| &stored.credential);
-        let is_open = found.is_open(before.map(|credential| self.uses_twin(credential)));
+        let is_open = found.is_open(before.is_some_and(|credential| self.uses_twin(credential)));
         let (rotation, next) = (self.planner(before).begin_reset(is_open), Some(Password::random()?));
         let Some(stored) = stored else {
             let lost = self.new_credential(self.database.status.identity.clone())?;

@@ -54,6 +54,23 @@ impl Worker<'_> {
         Ok(())
     }
 
+    /// An owner that was created again has lost its members.
+    pub(super) async fn restore_twin_membership(
+        &self,
+        connection: &mut Connection<'_>,
+        found: &Found,
+    ) -> Result<(), Stop> {
+        if found.own_twin().is_some_and(|twin| !twin.is_member_of_owner) {
+            let owner = &self.database.login_role;
+            connection.administrator().await?.grant_owner_to_twin(owner).await?;
+            self.changed(
+                ChangeKind::RoleAdopted,
+                format!("Made role {:?} a member of {owner:?}", twin_name(owner)),
+            );
+        }
+        Ok(())
+    }
+
     /// Lets the role of a new database create tables, or fails with the statement that would.
     pub(super) async fn grant_public_schema(&self, connection: &mut Connection<'_>) -> Result<(), Stop> {
         self.check_leadership()?;

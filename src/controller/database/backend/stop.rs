@@ -83,7 +83,14 @@ impl Stop {
                 let text = format!("{text}. The role's password was changed, or has expired. {remedy}");
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
-            PgErrorKind::LoginNotAllowed | PgErrorKind::NotPermitted | PgErrorKind::DatabaseClosed => {
+            PgErrorKind::LoginNotAllowed => Self::Failed(
+                DatabaseReason::CredentialRefused,
+                format!(
+                    "{text}. A new password does not help. Unless this is meant, an administrator of the server gives the role \
+                     LOGIN (ALTER ROLE … LOGIN), or admits it in pg_hba.conf"
+                ),
+            ),
+            PgErrorKind::NotPermitted | PgErrorKind::DatabaseClosed => {
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
             PgErrorKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),

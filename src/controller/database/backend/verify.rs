@@ -19,6 +19,7 @@ impl Worker<'_> {
         former_uid: Option<&str>,
     ) -> Result<Observation, Stop> {
         self.apply_connection_limit(connection, found).await?;
+        self.restore_twin_membership(connection, found).await?;
         let mut verification = self.log_in(connection, &stored.credential, true).await?;
         let is_new = stored.credential.evidence.is_none() && self.database.status.identity.is_none();
         if is_new && verification.note.is_some() {

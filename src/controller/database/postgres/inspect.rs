@@ -155,6 +155,7 @@ fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {
         is_expired: row.try_get(3)?,
         is_privileged: row.try_get(4)?,
         connection_limit: row.try_get(12)?,
+        is_member_of_owner: row.try_get(13)?,
     }))
 }
 

@@ -75,6 +75,13 @@ impl Session {
         self.run(SHORT, &format!("cannot create role \"{twin}\""), &sql).await
     }
 
+    /// Makes the twin a member of `owner` again.
+    pub async fn grant_owner_to_twin(&self, owner: &str) -> Result<(), PgError> {
+        let twin = twin_name(owner);
+        let action = format!("cannot grant role \"{owner}\" to role \"{twin}\"");
+        self.run(SHORT, &action, &statements::grant_role(owner, &twin, false)).await
+    }
+
     /// Closes the twin of `owner`, and then `drops` it or not. Nothing changes unless it has the marker of this UID, which is read
     /// once the role is locked.
     pub async fn remove_twin(&self, owner: &str, uid: &str, drops: bool) -> Result<(), PgError> {

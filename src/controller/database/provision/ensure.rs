@@ -89,7 +89,8 @@ impl Wanted<'_> {
             return Err(self.foreign_role(role, stored.evidence));
         }
         if let Some(database) = database.filter(|database| !self.owns(role, database)) {
-            return Err(self.foreign_database(database));
+            let was_ours = stored.evidence.is_some();
+            return Err(if was_ours { self.reassigned(database) } else { self.foreign_database(database) });
         }
         if database.is_some_and(|database| database.is_half_dropped) {
             return Err(lost("database", self.database));
@@ -138,6 +139,14 @@ impl Wanted<'_> {
     /// The statement that gives a role to this Database.
     fn adoption(&self) -> String {
         format!("COMMENT ON ROLE {:?} IS '{}'", self.role, marker(self.uid))
+    }
+
+    fn reassigned(&self, database: &FoundDatabase) -> Blocker {
+        let (name, role, owner) = (self.database, self.role, &database.owner);
+        Blocker::Foreign(format!(
+            "the database {name:?} now belongs to the role {owner:?}. If it has the data of this PostgreSQLDatabase, an \
+             administrator of the server gives it and its objects back: ALTER DATABASE {name:?} OWNER TO {role:?}"
+        ))
     }
 
     fn foreign_database(&self, database: &FoundDatabase) -> Blocker {

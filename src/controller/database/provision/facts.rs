@@ -43,6 +43,8 @@ pub struct FoundRole {
     pub is_privileged: bool,
     /// Its connection limit.
     pub connection_limit: Option<i32>,
+    /// Whether it is a member of the database's login role, as the twin must be.
+    pub is_member_of_owner: bool,
 }
 
 /// A database as the server's catalogue has it.
@@ -88,16 +90,11 @@ impl Found {
         self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
     }
 
-    /// Whether the current login has not been closed by an administrator. `uses_twin` is unknown if the credential is lost.
-    pub fn is_open(&self, uses_twin: Option<bool>) -> bool {
-        let owner = self.role.as_ref().is_some_and(|role| role.can_login);
-        let twin = self.own_twin().map(|twin| twin.can_login);
-        match uses_twin {
-            Some(false) => owner,
-            // An owner that is open beside a closed twin is what a restore of the server leaves.
-            Some(true) => owner || twin != Some(false),
-            None => owner || twin == Some(true),
-        }
+    /// Whether the team is not locked out. Either login counts, because after a restore the open one need not be the current one.
+    pub fn is_open(&self, uses_twin: bool) -> bool {
+        let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
+        // If the twin in use was dropped, it is Covenant that has closed the owner.
+        is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
     }
 
     /// What identifies the database and its role; the OID of one that is missing is 0.

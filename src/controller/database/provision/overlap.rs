@@ -80,8 +80,8 @@ pub fn switch_blockers(
     }
     if !differences.is_empty() {
         blockers.push(format!(
-            "The roles {owner:?} and {:?} differ in {}. Move parameters from the role to the database (ALTER ROLE {owner:?} \
-             RESET …; ALTER DATABASE {database:?} SET …), or have an administrator of the server set both roles alike.",
+            "The roles {owner:?} and {:?} differ in {}. Have an administrator of the server set both roles alike. A parameter \
+             you can move to the database yourself: ALTER ROLE {owner:?} RESET …; ALTER DATABASE {database:?} SET ….",
             twin_name(owner),
             differences.join(", ")
         ));
@@ -126,8 +126,8 @@ impl Retirement<'_> {
         // What the team can act on comes first.
         let (reason, message, until) = if !outdated.is_empty() {
             let message = format!(
-                "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, or let a \
-                 SecretContract with restartOnChange do it. {limit}",
+                "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, unless a \
+                 SecretContract with restartOnChange is about to. {limit}",
                 listed(outdated.into_iter(), NAMES)
             );
             (RotationReason::PodsOutdated, message, polled)

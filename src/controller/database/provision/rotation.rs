@@ -39,7 +39,7 @@ pub enum Method {
     Reset {
         /// Whether all sessions are ended first.
         ends_sessions: bool,
-        /// Whether the owner gets LOGIN. It does not if an administrator of the server had closed the login.
+        /// Whether the owner gets LOGIN. It does not if an administrator of the server had closed the logins.
         opens_owner: bool,
     },
     /// It is for the login that is not in use.
@@ -153,7 +153,7 @@ impl RotationPlanner<'_> {
         }
     }
 
-    /// The state to store with the password of a reset. `is_open` says whether the current login may log in.
+    /// The state to store with the password of a reset. `is_open` says whether one of the logins may log in.
     pub fn begin_reset(&self, is_open: bool) -> Rotation {
         let method = Method::Reset {
             // Without a Tenant, a session can only be the former team's, and it could set the old password again.

@@ -62,9 +62,10 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
     }
     if !unmanaged.is_empty() {
         notes.push(format!(
-            "the role {:?} may not manage {}: a superuser or the former administrator runs, for each, GRANT … TO {:?} WITH ADMIN OPTION",
+            "the role {:?} may not manage {}: a superuser or the former administrator runs GRANT {} TO {:?} WITH ADMIN OPTION",
             server.user,
             listed(&mut unmanaged),
+            unmanaged.iter().take(NAMES).map(|name| format!("{name:?}")).collect::<Vec<_>>().join(", "),
             server.user
         ));
     }

@@ -140,10 +140,11 @@ fn a_password_changes_only_where_that_is_asked_for() {
 fn a_login_that_an_administrator_has_closed_is_not_open() {
     let closed = role("covenant:7").map(|role| FoundRole { can_login: false, ..role });
     let on_twin = Found { role: closed.clone(), twin: role("covenant:7"), ..whole() };
-    assert_eq!([Some(true), Some(false), None].map(|twin| on_twin.is_open(twin)), [true, false, true]);
+    assert_eq!([true, false].map(|uses_twin| on_twin.is_open(uses_twin)), [true; 2]);
     let both_closed = Found { twin: closed, ..on_twin.clone() };
-    assert_eq!([Some(true), Some(false), None].map(|twin| both_closed.is_open(twin)), [false; 3]);
-    assert!(!Found { twin: role("another's"), ..on_twin }.is_open(None));
+    assert_eq!([true, false].map(|uses_twin| both_closed.is_open(uses_twin)), [false; 2]);
+    let twin_gone = Found { twin: role("another's"), ..on_twin };
+    assert_eq!([true, false].map(|uses_twin| twin_gone.is_open(uses_twin)), [true, false]);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{
     Instance, InstanceObservation, Observation, Verification, tenant_key,
 };
-use crate::controller::database::provision::{Endpoint, ServerInfo, server_notes, setup_notes};
+use crate::controller::database::provision::{Endpoint, ServerInfo, server_notes, setup_notes, twin_name};
 use crate::process::clock;
 
 /// The last inspection of a server.
@@ -24,6 +24,8 @@ pub(super) struct ServerState {
     started_at: Option<String>,
     /// The markers on the server's roles.
     markers: BTreeSet<String>,
+    /// The names of the roles that have one.
+    roles: BTreeSet<String>,
     /// When it is inspected again; `None` for now.
     pub(super) next_check: Option<Instant>,
 }
@@ -75,6 +77,14 @@ impl Store {
             || server.error().is_none() != result.is_ok()
             || server.is_certificate_refused != is_certificate_refused;
         server.is_certificate_refused = is_certificate_refused;
+        let mut dropped_roles = BTreeSet::new();
+        if let Ok(info) = &result {
+            dropped_roles = std::mem::replace(
+                &mut server.roles,
+                info.roles.iter().map(|role| role.name.clone()).collect(),
+            );
+            dropped_roles.retain(|name| !server.roles.contains(name));
+        }
         server.inspected = version(instance);
         server.endpoint = endpoint.or(server.endpoint.take());
         server.next_check =
@@ -102,7 +112,10 @@ impl Store {
         let mut affected = Affected::new();
         for database in self.graph.databases_on(&instance.metadata.name) {
             let state = self.databases.entry(database.metadata.uid.clone()).or_default();
-            let differs = |info| !is_confirmed(state.observation(), &database.database, info);
+            let has_lost_a_role = dropped_roles.contains(&database.login_role)
+                || dropped_roles.contains(&twin_name(&database.login_role));
+            let differs =
+                |info| has_lost_a_role || !is_confirmed(state.observation(), &database.database, info);
             if result.as_ref().is_ok_and(|info| has_changed || differs(info)) {
                 state.next_check = None;
                 affected.insert(database.metadata.key());

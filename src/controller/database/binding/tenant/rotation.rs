@@ -34,12 +34,28 @@ pub(super) fn conditions(
         .conditions
         .iter()
         .any(|stored| stored.type_ == TYPE && stored.status == ConditionStatus::False);
+    let begun = || {
+        if has_overlap && !tenant.requests.wants_rotation(&status.answered()) {
+            (
+                RotationReason::OverlapRunning,
+                "The new login is delivered. The old one is still open.".to_owned(),
+            )
+        } else {
+            (
+                RotationReason::DeliveryPending,
+                "The new login is not in the Secret yet. The old one stays open.".to_owned(),
+            )
+        }
+    };
     let (reason, message) = match &planner.context.observation {
         _ if database.is_import() => {
             (RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation."))
         }
         Observation::Verified { verification, .. } if let Some(waiting) = &verification.rotation_waits => {
-            (waiting.reason, texts::from_server(&waiting.message))
+            match waiting.reason {
+                RotationReason::DeliveryPending => begun(),
+                reason => (reason, texts::from_server(&waiting.message)),
+            }
         }
         Observation::Verified { .. } if !is_unfinished => {
             (RotationReason::Complete, "Only the delivered login is open.".to_owned())
@@ -47,9 +63,7 @@ pub(super) fn conditions(
         Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
             (RotationReason::RotationBlocked, format!("The rotation waits: {}", texts::foreign(message)))
         }
-        _ if is_unfinished && !was_unfinished => {
-            (RotationReason::DeliveryPending, "The rotation has begun.".to_owned())
-        }
+        _ if is_unfinished && !was_unfinished => begun(),
         _ => return status.conditions.clone(),
     };
     let holds =
@@ -58,7 +72,7 @@ pub(super) fn conditions(
     merged(&status.conditions, [wanted], tenant.metadata.generation, planner.now)
 }
 
-/// A note on an annotation of the Tenant that has no effect. The webhook is not asked about annotations, so it cannot warn.
+/// A note on an annotation of the Tenant that has had no effect. The webhook is not asked about annotations, so it cannot warn.
 pub(super) fn note(
     planner: &Planner<'_>,
     database: &Database,
@@ -69,6 +83,15 @@ pub(super) fn note(
         let is_asked = tenant.requests.is_pending(&answered);
         return is_asked
             .then(|| format!("{ROTATE_ANNOTATION} and {REVOKE_ANNOTATION} have no effect here. {IMPORT}"));
+    }
+    if let Observation::Unreachable { message } | Observation::Failed { message, .. } =
+        &planner.context.observation
+        && tenant.requests.wants_revocation(&answered)
+    {
+        return Some(format!(
+            "the revocation is not done, and the old password may still work: {}",
+            texts::foreign(message)
+        ));
     }
     (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {
         format!(
