@@ -43,7 +43,7 @@ fn a_lost_database_is_not_replaced() {
     assert_eq!(lost["status"]["phase"], "Lost");
     assert_eq!(lost["status"]["databaseRef"]["name"], "orders", "the record stays");
     lab.check();
-    assert!(lab.all(DATABASE).is_empty(), "nothing is made anew");
+    assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
     lab.check();

@@ -26,7 +26,7 @@ fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
     let database = lab.until_reason(DATABASE, name, "DeletionBlocked");
     assert!(message(&database).contains("Delete the tenant first"), "{}", message(&database));
     lab.quiet();
-    assert_eq!(uid(&lab.get(DATABASE, name)), before, "nothing was made anew");
+    assert_eq!(uid(&lab.get(DATABASE, name)), before, "nothing was recreated");
     assert_eq!(lab.all(DATABASE).len(), 1);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -230,7 +230,7 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     assert!(told.contains("delete this tenant and make a new one"), "{told}");
     lab.restart();
     lab.quiet();
-    assert!(lab.all(DATABASE).is_empty(), "nothing is made anew");
+    assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
     // The way out that it names.
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");

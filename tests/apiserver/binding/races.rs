@@ -97,7 +97,7 @@ fn the_winner_is_deleted_with_the_database() {
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
     holds_nothing(&waiting);
     lab.check();
-    assert!(lab.all(DATABASE).is_empty(), "nothing is made anew");
+    assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
 }
 
 #[test]

@@ -75,7 +75,7 @@ fn a_uid_of_odd_letters_holds_up_nothing() {
     lab.check();
 }
 
-/// The claim on the name before a correction is left, and nobody can tell it from one on an Instance that was made anew.
+/// The claim on the name before a correction is left, and nobody can tell it from one on an Instance that was recreated.
 #[test]
 #[ignore = "slow"]
 fn a_corrected_database_says_which_lease_is_left() {

@@ -93,7 +93,7 @@ fn a_terminating_database_is_not_reopened() {
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(DATABASE, "orders");
     lab.check();
-    assert!(lab.all(DATABASE).is_empty(), "nothing is made anew");
+    assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn clock_skew_changes_nothing() {
     }
 }
 
-/// A claim's name, counted anew.
+/// A claim's name, computed again.
 fn claim_name(what: &str, instance: &str, name: &str) -> String {
     let digest = Sha256::digest(format!("v1\0{what}\0{instance}\0{name}"));
     let hex: String = digest.iter().take(20).fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));

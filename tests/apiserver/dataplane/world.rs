@@ -88,7 +88,7 @@ impl World {
         *running = Some(self.second());
     }
 
-    /// Starts them anew, with these flags for their credential store.
+    /// Starts them again, with these flags for their credential store.
     pub fn restart_with(&self, flags: Vec<String>) {
         self.kill();
         *self.flags.lock().unwrap() = flags;

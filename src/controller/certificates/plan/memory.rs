@@ -34,7 +34,7 @@ impl Memory {
         self.is_proven |= found.is_strict();
     }
 
-    /// The configuration for injection is about to get the bundle, so the wait until API servers know it begins anew.
+    /// The configuration for injection is about to get the bundle, so the wait until API servers know it begins again.
     pub fn restart_wait(&mut self, uptime: SignedDuration) {
         (self.since, self.held_for) = (uptime, SignedDuration::ZERO);
     }

@@ -111,7 +111,7 @@ impl<'a> Planner<'a> {
         let message = if instance.is_another_server() {
             texts::another_server(&database.instance)
         } else if !database.is_on(instance) {
-            texts::instance_made_anew(&database.metadata.name, &database.instance, uid)
+            texts::instance_recreated(&database.metadata.name, &database.instance, uid)
         } else if self.was_verified()
             || database.confirmed_instance.as_ref() == Some(uid)
             || self.unexpected_claims().is_empty()

@@ -76,7 +76,7 @@ scenarios! {
     the_record_does_not_depend_on_the_completion: with(made(), complete()) => "RecordBinding Bound/ServerNotObserved";
     bound_and_verified: observed(with(made(), complete())) => "RecordBinding Bound/Bound";
     tenant_gone: alone(made()) => "RecordRelease Releasing/Releasing";
-    tenant_made_anew: with(made(), another()) => "RecordRelease Releasing/Releasing";
+    tenant_recreated: with(made(), another()) => "RecordRelease Releasing/Releasing";
     first_the_finalizer: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
     then_the_claims: unclaimed(with(made(), tenant())) => "TakeClaim";
     between_the_claims: DatabaseWorld {
@@ -202,7 +202,7 @@ scenarios! {
     } => "ReportStatus Pending/ImportRefused";
     restored_first_the_finalizer: alone(legacy().carrying("t1")) => "AddDatabaseFinalizer";
     restored_then_the_claims: unclaimed(alone(made())) => "TakeClaim";
-    instance_made_anew: {
+    instance_recreated: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         with(database, complete())

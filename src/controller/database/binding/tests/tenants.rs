@@ -125,7 +125,7 @@ scenarios! {
         database.tenant_ref.as_mut().unwrap().namespace = "elsewhere".to_owned();
         with(tenant().binding(), database)
     } => "BackToPending Pending/Conflict";
-    race_instance_made_anew: {
+    race_instance_recreated: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         with(tenant().binding(), database)
@@ -262,7 +262,7 @@ scenarios! {
     the_name_is_not_the_database: wanting_legacy(
         tenant_for_legacy().bound_to("legacy", "d0").phase("Lost", "DatabaseLost"), available()
     ) => "ReportStatus Lost/DatabaseLost";
-    made_anew_between_the_binding_and_the_completion: with(tenant_for_legacy().binding(), legacy())
+    recreated_between_the_binding_and_the_completion: with(tenant_for_legacy().binding(), legacy())
         => "BackToPending Pending/NotAvailable";
     tenant_ref_removed: with(
         tenant().bound_to("tenant-t1", "d1"), Database { tenant_ref: None, ..made().on_record("t1") }
@@ -320,7 +320,7 @@ scenarios! {
         => "ReportStatus Pending/Conflict";
     restored_status: with(tenant().bound_to("tenant-t1", "d0"), Database { tenant_ref: None, ..made() })
         => "ReportStatus Lost/DatabaseLost";
-    recovery_instance_made_anew: {
+    recovery_instance_recreated: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         with(tenant().bound_to("tenant-t1", "d1"), database)

@@ -63,7 +63,7 @@ impl Simulation {
                 self.server.edit_database(&name, |database| database.metadata.finalizers.clear());
             }
             15 if self.random.chance(30) => {
-                self.log.push("somebody forces the instance and makes it anew".to_owned());
+                self.log.push("somebody forces the instance and recreates it".to_owned());
                 self.server.edit_instance("main", |instance| {
                     instance.metadata.finalizers.clear();
                     delete(&mut instance.metadata);

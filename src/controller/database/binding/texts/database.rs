@@ -24,7 +24,7 @@ pub(crate) fn another_server(instance: &str) -> String {
 }
 
 /// `uid` is that of the Instance that exists now.
-pub(crate) fn instance_made_anew(name: &str, instance: &str, uid: &str) -> String {
+pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> String {
     format!(
         "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again. Nothing on it \
          is trusted or changed. If it stands for the same server: kubectl annotate --overwrite \
