@@ -228,7 +228,8 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 return;
             }
         }
-        if self.is_optional && code == Some(403) {
+        // 400: the CRD is of an earlier release, and lacks the field that is selected by.
+        if self.is_optional && matches!(code, Some(400 | 403)) {
             self.check.pass();
         } else if matches!(error, InitialListFailed(_)) {
             if code == Some(404) {
