@@ -1,5 +1,12 @@
 //! Covenant as people install it, on a cluster with a real kubelet and real Pods. Needs root: `cargo test --test node`.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr, missing_docs)]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    clippy::print_stderr,
+    missing_docs
+)]
 
 mod calls;
 mod harness;

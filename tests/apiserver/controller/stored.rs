@@ -72,10 +72,12 @@ fn what_no_admission_lets_in_is_told_and_holds_up_nobody() {
     let run = |arguments: &[&str], input: Option<&str>| {
         plane.kubectl(arguments, input).expect("kubectl runs").success()
     };
-    let loose = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema", "value": {
-        "type": "object", "x-kubernetes-preserve-unknown-fields": true,
-        "properties": {"status": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}},
-    }}]);
+    let open = |properties| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true, "properties": properties});
+    // A selectable field must be in the schema.
+    let injection = open(json!({"mode": {"type": "string"}}));
+    let spec = json!({"x-kubernetes-preserve-unknown-fields": true, "properties": {"injection": injection}});
+    let loose = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema",
+        "value": open(json!({"spec": spec, "status": open(json!({}))}))}]);
     let definition = "secretcontracts.secrets.codepop.tech";
     let strict: Value = serde_json::from_str(&run(&["get", "crd", definition, "-o", "json"], None)).unwrap();
     run(&["patch", "crd", definition, "--type=json", "-p", &loose.to_string()], None);

@@ -10,7 +10,7 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
-use crate::controller::database::provision::{Endpoint, ServerInfo};
+use crate::controller::database::provision::{Endpoint, MarkedRole, ServerInfo};
 use crate::rules::Installation;
 
 const MINUTE: Duration = Duration::from_mins(1);
@@ -167,6 +167,19 @@ fn an_inspection_enqueues_only_a_database_that_has_changed() {
     assert_eq!(fixture.inspect(5432, Ok(server_with(1))), Affected::new());
     assert_eq!(fixture.inspect(5432, Ok(server_with(9))), [Resource::Database.key("orders")].into());
     assert_eq!(fixture.observation(), Observation::Due);
+}
+
+#[test]
+fn a_login_is_verified_when_the_server_has_restarted_or_its_role_is_gone() {
+    let role = MarkedRole { name: "orders".into(), ..MarkedRole::default() };
+    let before = ServerInfo { roles: vec![role], ..server_with(1) };
+    for after in [ServerInfo { started_at: "later".into(), ..before.clone() }, server_with(1)] {
+        let mut fixture = Fixture::ready();
+        fixture.inspect(5432, Ok(before.clone()));
+        assert_eq!(fixture.observation(), verified());
+        fixture.inspect(5432, Ok(after));
+        assert_eq!(fixture.observation(), Observation::Due);
+    }
 }
 
 #[test]
