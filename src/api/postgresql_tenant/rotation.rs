@@ -1,6 +1,6 @@
 //! `spec.rotation` and `status.login` of a Tenant, and the annotations that ask for a new password.
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -100,6 +100,11 @@ impl RotationPolicy {
             every: at_least("every", SHORTEST_PERIOD),
             overlap: OverlapLimits { min, max: at_least("maxOverlap", min) },
         })
+    }
+
+    /// When the schedule makes a password due that came into use at `changed_at`.
+    pub fn due_time(self, changed_at: Timestamp) -> Option<Timestamp> {
+        changed_at.checked_add(self.every?).ok()
     }
 }
 

@@ -7,7 +7,7 @@ use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret;
-use crate::controller::database::binding::{Database, Delivery, Tenant};
+use crate::controller::database::binding::{Database, Delivery, Instance, Tenant};
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
 use crate::controller::database::provision::Method;
@@ -52,7 +52,7 @@ impl PostgresBackend {
         };
         let place = &tenant.metadata;
         let name = delivery_name(&instance.metadata.name, &place.name);
-        let secret = tenant.secret_name.clone().unwrap_or_else(|| name.clone());
+        let secret = secret_name(tenant, instance);
         let delivery = delivery::Delivery {
             namespace: &place.namespace,
             tenant: &place.name,
@@ -131,6 +131,14 @@ impl PostgresBackend {
     }
 }
 
+/// The name of the Secret that a Tenant gets.
+pub(super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
+    tenant
+        .secret_name
+        .clone()
+        .unwrap_or_else(|| delivery_name(&instance.metadata.name, &tenant.metadata.name))
+}
+
 /// What the Tenant's status says of a delivered credential: the Database's requests that it answers, and `status.login`.
 fn rotation_status(
     tenant: &Tenant,
@@ -144,7 +152,7 @@ fn rotation_status(
         _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),
     };
     let overlap = rotation.overlap.as_ref();
-    let due = tenant.rotation.and_then(|policy| credential.changed_at.checked_add(policy.every?).ok());
+    let due = tenant.rotation.and_then(|policy| policy.due_time(credential.changed_at));
     let login = LoginStatus {
         username: credential.username.clone(),
         previous_username: overlap.map(|overlap| overlap.previous.clone()),

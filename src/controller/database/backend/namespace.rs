@@ -3,12 +3,11 @@
 use jiff::Timestamp;
 use serde_json::json;
 
+use super::deliver::secret_name;
 use super::job::Worker;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
-use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::cluster::{stored_secret, workloads};
-use crate::controller::database::binding::Tenant;
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::postgres::{Login, PgErrorKind};
 use crate::controller::database::provision::{Consumer, twin_name};
@@ -29,15 +28,10 @@ impl DeliveredLogin {
 }
 
 impl Worker<'_> {
-    fn secret_name(&self, tenant: &Tenant) -> String {
-        let default = || delivery_name(&self.instance.metadata.name, &tenant.metadata.name);
-        tenant.secret_name.clone().unwrap_or_else(default)
-    }
-
     /// The login that the application gets, if the Secret can be read.
     pub(super) async fn delivered_login(&self) -> Option<DeliveredLogin> {
         let tenant = self.tenant?;
-        let name = self.secret_name(tenant);
+        let name = secret_name(tenant, self.instance);
         let read = stored_secret::read(&self.backend.client, &tenant.metadata.namespace, &name).await;
         let Lookup::Found(secret) = read else { return None };
         let text = |key| Some(std::str::from_utf8(secret.value(key)?).ok()?.to_owned());
@@ -51,7 +45,7 @@ impl Worker<'_> {
     /// The Pods that take something from the Secret. They are listed when needed: most never matter.
     pub(super) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
         let Some(tenant) = self.tenant else { return Ok(Vec::new()) };
-        let (namespace, secret) = (&tenant.metadata.namespace, self.secret_name(tenant));
+        let (namespace, secret) = (&tenant.metadata.namespace, secret_name(tenant, self.instance));
         let (all, mut consumers) = (json!({}), Vec::new());
         let each = |pod| consumers.extend(Consumer::of_pod(pod, &secret, &tenant.delivery));
         workloads::for_each_pod(&self.backend.client, namespace, &all, each).await.map_err(|failure| {
@@ -73,14 +67,14 @@ impl Worker<'_> {
     /// Secret itself, and makes the error one that the Tenant shows if the server refuses it.
     pub(super) async fn with_delivered_login_checked(&self, stop: Stop) -> Stop {
         let Stop::Failed(reason, cause) = &stop else { return stop };
-        let is_in_doubt = match reason {
+        let may_be_refused = match reason {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
             // An outage of the store hits all databases at once, and changes a password only in the middle of a reset.
             DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
             _ => true,
         };
         let was_delivered = self.tenant.is_some_and(|tenant| tenant.status.binding.is_some());
-        if !is_in_doubt || !was_delivered {
+        if !may_be_refused || !was_delivered {
             return stop;
         }
         let owner = &self.database.login_role;

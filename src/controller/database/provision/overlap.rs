@@ -28,6 +28,9 @@ pub struct Waiting {
 }
 
 impl Waiting {
+    /// The message of the reason DeliveryPending.
+    pub const UNDELIVERED: &str = "The new login is not in the Secret yet. The old one stays open.";
+
     /// A rotation that cannot go on. Each cause is a sentence with its remedy.
     pub fn blocked(causes: &[String], now: Timestamp) -> Self {
         let message =
@@ -37,8 +40,7 @@ impl Waiting {
 
     /// The login that came into use at `changed_at` is not in the Tenant's Secret.
     pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
-        let message =
-            "The delivery of the new login is not confirmed yet. The old one stays open.".to_owned();
+        let message = Self::UNDELIVERED.to_owned();
         Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }
     }
 }

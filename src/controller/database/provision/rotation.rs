@@ -168,9 +168,9 @@ impl RotationPlanner<'_> {
         self.policy.map_or(self.stored.limits, |policy| policy.overlap)
     }
 
-    /// When the schedule makes a password due that came into use at `changed_at`.
+    /// [`RotationPolicy::due_time`], if the Tenant has a policy.
     pub fn due_time(&self, changed_at: Timestamp) -> Option<Timestamp> {
-        changed_at.checked_add(self.policy?.every?).ok()
+        self.policy?.due_time(changed_at)
     }
 
     /// The next step with overlap. Requests that come while the old login is open wait, and then become one.

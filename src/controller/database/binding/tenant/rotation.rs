@@ -7,6 +7,7 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::texts;
+use crate::controller::database::provision::Waiting;
 use crate::rules::conditions::{Wanted, merged};
 
 const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
@@ -41,10 +42,7 @@ pub(super) fn conditions(
                 "The new login is delivered. The old one is still open.".to_owned(),
             )
         } else {
-            (
-                RotationReason::DeliveryPending,
-                "The new login is not in the Secret yet. The old one stays open.".to_owned(),
-            )
+            (RotationReason::DeliveryPending, Waiting::UNDELIVERED.to_owned())
         }
     };
     let (reason, message) = match &planner.context.observation {
