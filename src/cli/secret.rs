@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 use super::report::Finding;
 use crate::api::raw;
-use crate::cli::input::object::Object;
+use crate::cli::input::object::{Object, Place};
 use crate::cli::text_at;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{OwnerReference, SecretBytes, SecretFacts};
@@ -30,16 +30,18 @@ pub fn key_map(object: &Object) -> &'static [&'static str] {
     KEY_MAPS.into_iter().find(|path| object.at(*path).is_some()).unwrap_or_default()
 }
 
-/// Each key with its line. An ExternalSecret without a template lists them in `spec.data`.
-pub fn keys(object: &Object) -> Vec<(&str, u32)> {
-    let line = |path: &[&str], last: &str| object.lines.line_of(path.iter().chain([&last]));
+/// Each key with its place. An ExternalSecret without a template lists them in `spec.data`.
+pub fn keys(object: &Object) -> Vec<(&str, Place)> {
+    let place = |path: &[&str], last: &str| object.place_of(path.iter().chain([&last]));
     if key_map(object).is_empty() {
         return raw::items(object.value.get("spec"), "data")
-            .map(|item| (text_at(item.value, "/secretKey"), line(&["spec", "data"], &item.index.to_string())))
+            .map(|item| {
+                (text_at(item.value, "/secretKey"), place(&["spec", "data"], &item.index.to_string()))
+            })
             .collect();
     }
     let maps = KEY_MAPS.into_iter().filter_map(|path| Some((path, object.at(path)?.as_object()?)));
-    maps.flat_map(|(path, map)| map.keys().map(move |key| (key.as_str(), line(path, key)))).collect()
+    maps.flat_map(|(path, map)| map.keys().map(move |key| (key.as_str(), place(path, key)))).collect()
 }
 
 /// The Secret as the API server would store it; or all that is wrong with it, from top to bottom.
@@ -91,7 +93,7 @@ fn unknown_fields(secret: &Object) -> Vec<Finding> {
         let meant = suggestion::nearest(field, FIELDS.into_iter());
         let remedy = meant.map_or_else(|| "remove it".to_owned(), |meant| format!("is \"{meant}\" meant?"));
         let problem = format!("unknown field {}", quote_bounded(field));
-        Finding::unreadable(secret.lines.line_of([field]), &problem, &remedy)
+        Finding::unreadable_at(&secret.place_of([field]), &problem, &remedy)
     });
     unknown.collect()
 }
@@ -122,8 +124,8 @@ pub fn faults(object: &Object) -> Vec<Finding> {
         texts(object, &["spec", "encryptedData"], &mut faults);
     } else if object.kind() == "Secret" {
         if object.name().is_none() {
-            let line = object.lines.line_of(["metadata", "name"]);
-            faults.push(Finding::unreadable(line, "the Secret has no name", "give it a metadata.name"));
+            let place = object.place_of(["metadata", "name"]);
+            faults.push(Finding::unreadable_at(&place, "the Secret has no name", "give it a metadata.name"));
         }
         if object.value.get("sops").is_none() {
             faults.extend(parse(object).err().unwrap_or_default());
@@ -157,7 +159,7 @@ fn of_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
     };
     let problem = format!("the value of {} in {holder} is {is}", quote_bounded(key));
     let key = Some(key.to_owned()).filter(|_| holder != "metadata.annotations");
-    Finding { key, ..Finding::unreadable(object.lines.line_of(&path), &problem, remedy) }
+    Finding { key, ..Finding::unreadable_at(&object.place_of(&path), &problem, remedy) }
 }
 
 /// The texts of the map at `path`, which may be absent. `key: null` is present and empty, as the API server stores it. All
@@ -168,10 +170,10 @@ fn texts<'a>(object: &'a Object, path: &[&str], faults: &mut Vec<Finding>) -> Ve
         Some(Value::Object(entries)) => entries,
         Some(_) => {
             // A list begins below its name.
-            let line = object.lines.line_of(path.iter().chain(&["0"]));
+            let place = object.place_of(path.iter().chain(&["0"]));
             let problem = format!("{} is no map", path.join("."));
             let remedy = "write it as lines of KEY: VALUE, with a space after the colon";
-            faults.push(Finding::unreadable(line, &problem, remedy));
+            faults.push(Finding::unreadable_at(&place, &problem, remedy));
             return Vec::new();
         }
     };

@@ -90,7 +90,7 @@ pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     })?;
     let remedy = lookalike_before(given).map_or_else(|| format!("is \"{meant}\" meant?"), String::from);
     let problem = format!("{field} {} does not exist", quote_bounded(given));
-    Some(Finding::unreadable(object.lines.line_of([field]), &problem, &remedy))
+    Some(Finding::unreadable_at(&object.place_of([field]), &problem, &remedy))
 }
 
 fn is_fact(api_version: &str, kind: &str) -> bool {

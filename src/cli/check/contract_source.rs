@@ -95,20 +95,20 @@ impl<'a> ContractSource<'a> {
     fn unread_workloads(self) -> Vec<Part> {
         let unread = self.contract.workloads.iter().zip(self.workloads).filter_map(|(reference, lookup)| {
             let unknown = workload_doubt(reference, lookup)?;
-            let (kind, name, line) = self.workload(reference);
+            let (kind, name, at) = self.workload(reference);
             Some(match lookup {
-                Lookup::Forbidden => self.forbidden(line, kind, name),
-                Lookup::NotInInput => Part::new(line, &unknown.summary, &self.remedy_for_missing(kind, name)),
-                _ => Part::new(line, &unknown.summary, &unknown.remedy),
+                Lookup::Forbidden => self.forbidden(&at, kind, name),
+                Lookup::NotInInput => Part::at(&at, &unknown.summary, &self.remedy_for_missing(kind, name)),
+                _ => Part::at(&at, &unknown.summary, &unknown.remedy),
             })
         });
         unread.collect()
     }
 
     /// What the caller may not read. The rules speak of the controller, which may have the right.
-    fn forbidden(self, line: u32, kind: &str, name: &str) -> Part {
+    fn forbidden(self, at: &Place, kind: &str, name: &str) -> Part {
         let message = format!("you may not read {kind} \"{name}\" in namespace {}", self.namespace);
-        Part::new(line, &message, FORBIDDEN)
+        Part::at(at, &message, FORBIDDEN)
     }
 
     /// What to do where the input does not have something: often it does, under a similar name or in another namespace.
@@ -128,17 +128,17 @@ impl<'a> ContractSource<'a> {
         }
     }
 
-    /// Kind, name and line of a reference to a workload.
-    fn workload(self, reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str, u32) {
-        let line = self.line(&["workloadRefs", &reference.index.to_string(), "name"]);
-        (reference.kind.map_or("", WorkloadKind::as_str), reference.name.unwrap_or_default(), line)
+    /// Kind, name and place of a reference to a workload.
+    fn workload(self, reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str, Place) {
+        let at = self.field(&["workloadRefs", &reference.index.to_string(), "name"]);
+        (reference.kind.map_or("", WorkloadKind::as_str), reference.name.unwrap_or_default(), at)
     }
 
     /// One part for all that a condition says.
     pub fn condition(self, condition: ContractCondition, verdict: &Verdict) -> Part {
         let Message { summary, remedy } = &verdict.text;
         let is_missing = verdict.reason == ContractReason::NotInInput;
-        let line = self.line(match condition {
+        let at = self.field(match condition {
             ContractCondition::SecretExists => &["secretRef", "name"],
             ContractCondition::KeysValid => &["requiredKeys"],
             ContractCondition::RotationPolicySatisfied => &["rotation", "maxAge"],
@@ -149,7 +149,7 @@ impl<'a> ContractSource<'a> {
         let (kind, name, source) = match condition {
             // These may speak of several objects, so there is no single remedy.
             ContractCondition::WorkloadsConfigured | ContractCondition::Ready => {
-                return Part::new(line, summary, "");
+                return Part::at(&at, summary, "");
             }
             ContractCondition::ExternalSecretReady => {
                 let name =
@@ -159,18 +159,18 @@ impl<'a> ContractSource<'a> {
             _ => ("Secret", self.contract.secret_name.unwrap_or_default(), self.secret()),
         };
         if verdict.reason == ContractReason::AccessDenied {
-            return self.forbidden(line, kind, name);
+            return self.forbidden(&at, kind, name);
         }
         if let Some(generated) = self.generated().filter(|_| condition == ContractCondition::SecretExists) {
             let (name, place) = (generated.name().unwrap_or_default(), self.place(generated, &[]));
             let remedy = format!("\"{name}\" {place} has a name that kustomize made; {FOLLOW}");
-            return Part::new(line, summary, &remedy);
+            return Part::at(&at, summary, &remedy);
         }
         let Some(Fact { object, is_readable }) = source else {
             let is_made = kind == "Secret" && self.facts.has_maker(self.namespace, name);
             let remedy =
                 if is_missing && !is_made { self.remedy_for_missing(kind, name) } else { remedy.to_string() };
-            return Part::new(line, summary, &remedy);
+            return Part::at(&at, summary, &remedy);
         };
         let annotation = ["metadata", "annotations", self.contract.rotated_at()];
         let is_rotation = condition == ContractCondition::RotationPolicySatisfied;
@@ -182,17 +182,17 @@ impl<'a> ContractSource<'a> {
             } else {
                 ("cannot be read", "mend it")
             };
-            Part::new(line, &format!("{kind} \"{name}\" {fault}"), &format!("{remedy} {place}"))
+            Part::at(&at, &format!("{kind} \"{name}\" {fault}"), &format!("{remedy} {place}"))
         } else if verdict.status == ConditionStatus::False {
-            Part::new(line, summary, &also(remedy, &format!("the {kind} stands {place}")))
+            Part::at(&at, summary, &also(remedy, &format!("the {kind} stands {place}")))
         } else {
-            Part::new(line, summary, remedy)
+            Part::at(&at, summary, remedy)
         }
     }
 
-    /// The line of a field of the contract's spec.
-    fn line(self, path: &[&str]) -> u32 {
-        self.object.lines.line_of(["spec"].iter().chain(path))
+    /// The place of a field of the contract's spec.
+    fn field(self, path: &[&str]) -> Place {
+        self.object.place_of(["spec"].iter().chain(path))
     }
 
     /// Where a field of another object is, in words.
@@ -214,8 +214,8 @@ impl<'a> ContractSource<'a> {
         let source = self.secret().map(|fact| &fact.object);
         let present = source.map(secret::keys).unwrap_or_default();
         let place_of = |key: &str| {
-            let &(_, line) = present.iter().find(|(present, _)| *present == key)?;
-            Some(Place { line, ..source?.place.clone() }.relative_to(&self.object.place.file))
+            let (_, place) = present.iter().find(|(present, _)| *present == key)?;
+            Some(place.relative_to(&self.object.place.file))
         };
         let rule_of = |key: &str| self.contract.keys.iter().find(|rule| rule.name == Some(key));
         let name = source.and_then(Object::name).or(self.contract.secret_name).unwrap_or_default();
@@ -227,12 +227,12 @@ impl<'a> ContractSource<'a> {
         };
         let mut parts = Vec::new();
         let mut add = |key: &str, field: &str, message: &str, remedy: &str| {
-            let (order, line) = match rule_of(key) {
-                Some(rule) => (rule.index, self.line(&["requiredKeys", &rule.index.to_string(), field])),
+            let (order, at) = match rule_of(key) {
+                Some(rule) => (rule.index, self.field(&["requiredKeys", &rule.index.to_string(), field])),
                 // A workload may make a variable of a key that no rule names.
-                None => (usize::MAX, self.line(&["secretRef", "name"])),
+                None => (usize::MAX, self.field(&["secretRef", "name"])),
             };
-            parts.push((order, Part::new(line, message, remedy)));
+            parts.push((order, Part::at(&at, message, remedy)));
         };
         for key in &report.missing_keys {
             // A similar key that no rule asks for is probably a typing error.
@@ -255,7 +255,7 @@ impl<'a> ContractSource<'a> {
         parts.sort_by_key(|(order, _)| *order);
         let of_type = report.type_mismatch.iter().map(|mismatch| {
             let remedy = format!("set the type in the {target}, or correct this rule; a stored Secret must be deleted to change its type");
-            Part::new(self.line(&["secretRef", "type"]), mismatch, &remedy)
+            Part::at(&self.field(&["secretRef", "type"]), mismatch, &remedy)
         });
         of_type.chain(parts.into_iter().map(|(_, part)| part)).collect()
     }
@@ -278,7 +278,7 @@ impl<'a> ContractSource<'a> {
     fn workloads(self, findings: &[WorkloadFinding]) -> Vec<Part> {
         let mut parts = Vec::new();
         for (reference, lookup) in self.contract.workloads.iter().zip(self.workloads) {
-            let (kind, name, line) = self.workload(reference);
+            let (kind, name, at) = self.workload(reference);
             let gone = match lookup {
                 _ if is_deleted_job(reference, lookup) => None,
                 Lookup::Absent => Some("does not exist"),
@@ -287,7 +287,7 @@ impl<'a> ContractSource<'a> {
             };
             parts.extend(gone.map(|gone| {
                 let remedy = "make it again, or take this reference out";
-                Part::new(line, &format!("{kind} \"{name}\" {gone}"), remedy)
+                Part::at(&at, &format!("{kind} \"{name}\" {gone}"), remedy)
             }));
             let own = findings.iter().filter(|found| found.kind == kind && found.name == name);
             let source = self.facts.get(kind, self.namespace, name).map(|fact| &fact.object);
@@ -299,7 +299,7 @@ impl<'a> ContractSource<'a> {
                 };
                 let place = source.map(|source| self.place_of_container(source, &found.container));
                 let remedy = also(remedy, &place.unwrap_or_default());
-                Part::new(line, &found.summary(keys), &remedy)
+                Part::at(&at, &found.summary(keys), &remedy)
             }));
         }
         parts

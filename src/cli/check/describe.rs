@@ -21,7 +21,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         FieldStep::Index(index) => Cow::Owned(index.to_string()),
     });
     let path: Vec<_> = path.collect();
-    let line = object.lines.line_of(&path);
+    let place = object.place_of(&path);
     let fault = match finding.rule {
         RuleId::FieldType => "has the wrong type".to_owned(),
         RuleId::FieldUnknown => finding.detail.summary.to_string(),
@@ -35,7 +35,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         message: finding.body(),
         rule: Some(finding.rule.identifier(kind)),
         place: Some(finding.field.identity()),
-        parts: vec![Part::new(line, &fault, &finding.detail.remedy)],
+        parts: vec![Part::at(&place, &fault, &finding.detail.remedy)],
         hint: hint(finding, object.at(&path)),
     }
 }

@@ -219,8 +219,10 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
         (listed(keys.iter().map(String::as_str), KEYS), secret.place.relative_to(&source.object.place.file));
     let message = format!("the value of {keys} is still encrypted by SOPS, in the Secret {place}");
     let remedy = "make sure that it is decrypted before it is applied";
-    let line = source.object.lines.line_of(["spec", "secretRef", "name"]);
-    Some(Finding::new(Severity::Note, CheckReason::StillEncrypted.as_str(), &message, remedy).at(line))
+    let place = source.object.place_of(["spec", "secretRef", "name"]);
+    Some(
+        Finding::new(Severity::Note, CheckReason::StillEncrypted.as_str(), &message, remedy).in_place(&place),
+    )
 }
 
 /// A manifest as a cluster would store it: in its namespace, and with the UID and the status of its former version.

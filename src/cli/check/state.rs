@@ -1,7 +1,7 @@
 //! STATE for contracts: what the rules say of a contract and its facts, written into its entry.
 
 use super::contract_source::ContractSource;
-use super::report::{Condition, Entry, Finding, Violation, WorkloadFinding};
+use super::report::{Condition, Entry, Finding, Part, Violation, WorkloadFinding};
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::{self, Report};
@@ -52,8 +52,9 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
 fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     let note = |(condition, note): &(ContractCondition, String)| {
         let verdict = report.verdict(*condition)?;
-        let line = source.condition(*condition, verdict).line;
-        Some(Finding::new(Severity::Note, verdict.reason.as_str(), note, "").at(line))
+        let part =
+            Part { message: note.clone(), remedy: String::new(), ..source.condition(*condition, verdict) };
+        Some(Finding::new(Severity::Note, verdict.reason.as_str(), note, "").with_parts(vec![part]))
     };
     report.notes.iter().filter_map(note).collect()
 }

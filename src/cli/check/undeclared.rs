@@ -61,6 +61,6 @@ fn warning(workload: &Object, secret: &str, key: &str) -> Finding {
         format!("its Pods cannot start: they need the key {key}, which Secret {secret} does not have");
     let remedy =
         "add the key or correct the reference, and add this workload to spec.workloadRefs of the contract";
-    let line = workload.lines.line_of(WorkloadFacts::pod_spec_path(workload.kind()));
-    Finding::new(Severity::Warning, KeyNotInSecret.as_str(), &message, remedy).at(line)
+    let place = workload.place_of(WorkloadFacts::pod_spec_path(workload.kind()));
+    Finding::new(Severity::Warning, KeyNotInSecret.as_str(), &message, remedy).in_place(&place)
 }

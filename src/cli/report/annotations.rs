@@ -24,7 +24,7 @@ pub fn render(entries: &[Entry], files: &Files) -> String {
 
 fn command(entry: &Entry, finding: &Finding, files: &Files) -> String {
     let level = if finding.severity == Severity::Note { "notice" } else { finding.severity.as_str() };
-    let place = match files.name(&entry.file) {
+    let place = match files.name(entry.file_of(finding)) {
         Some(file) => format!("file={},line={},", property(&file), entry.line_of(finding)),
         None => String::new(),
     };
@@ -37,9 +37,13 @@ fn command(entry: &Entry, finding: &Finding, files: &Files) -> String {
 
 fn message(entry: &Entry, finding: &Finding) -> String {
     let mut lines = vec![finding.sentence()];
-    lines.extend(finding.hint.clone());
+    lines.extend(entry.hints(finding));
     for related in finding.related() {
-        lines.push(format!("line {}: {}", entry.line_at(related), related.message));
+        lines.push(if entry.file_at(related) == entry.file_of(finding) {
+            format!("line {}: {}", entry.line_at(related), related.message)
+        } else {
+            entry.prefix(related) + &related.message
+        });
     }
     lines.join("\n")
 }

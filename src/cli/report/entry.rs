@@ -1,5 +1,7 @@
 //! One entry of a report, and its findings. The field names and their order are fixed.
 
+use std::sync::Arc;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -9,6 +11,10 @@ use crate::api::words::closed_words;
 use crate::cli::exit::printable;
 use crate::cli::input::object::{Object, Place};
 use crate::rules::finding::Severity;
+use crate::rules::text::first_of;
+
+/// How many roots a hint names before it counts the rest.
+const ROOTS: usize = 3;
 
 /// One object, or one thing that could not be read.
 #[derive(Debug, Default, JsonSchema, Serialize)]
@@ -45,6 +51,9 @@ pub struct Entry {
     pub workload_findings: Vec<WorkloadFinding>,
     /// Every finding of every chain.
     pub findings: Vec<Finding>,
+    /// The roots for which this is the result. Absent for manifests that kustomize, Flux or Argo CD do not build.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub roots: Vec<String>,
     /// What keeps people from knowing whether a contract is Ready, where no finding says it.
     #[serde(skip)]
     pub unknowns: Vec<Part>,
@@ -146,6 +155,8 @@ pub struct Finding {
 pub struct Part {
     /// Line of the file, from 1; none where the whole entry is meant.
     pub line: Option<u32>,
+    /// The file of that line, which may be a patch of the object; none for the file of the entry.
+    pub file: Option<Arc<str>>,
     /// What is wrong there.
     pub message: String,
     /// What to do, and in which file and line if it is another one.
@@ -240,12 +251,47 @@ impl Entry {
     pub fn line_at(&self, part: &Part) -> u32 {
         part.line.unwrap_or(self.line)
     }
+
+    /// The file of a finding.
+    pub fn file_of<'a>(&'a self, finding: &'a Finding) -> &'a str {
+        finding.parts.first().map_or(&self.file, |first| self.file_at(first))
+    }
+
+    /// The file of a part of a finding.
+    pub fn file_at<'a>(&'a self, part: &'a Part) -> &'a str {
+        part.file.as_deref().unwrap_or(&self.file)
+    }
+
+    /// `file:line: ` for a part of a finding; empty if it is in no file.
+    pub fn prefix(&self, part: &Part) -> String {
+        match self.file_at(part) {
+            "" => String::new(),
+            file => printable(&format!("{file}:{}: ", self.line_at(part).max(1))),
+        }
+    }
+
+    /// `in overlays/dev, overlays/prod`; none if it has no roots.
+    pub fn in_roots(&self) -> Option<String> {
+        let noun = if self.roots.len() == 1 { "root" } else { "roots" };
+        (!self.roots.is_empty())
+            .then(|| format!("in the {noun} {}", first_of(self.roots.iter().cloned(), ROOTS)))
+    }
+
+    /// The lines that follow the message of a finding: its hint, and the roots.
+    pub fn hints(&self, finding: &Finding) -> impl Iterator<Item = String> {
+        finding.hint.clone().into_iter().chain(self.in_roots())
+    }
 }
 
 impl Part {
     /// A fault on a line, and what to do.
     pub fn new(line: u32, message: &str, remedy: &str) -> Self {
-        Self { line: Some(line), message: message.to_owned(), remedy: remedy.to_owned() }
+        Self { line: Some(line), file: None, message: message.to_owned(), remedy: remedy.to_owned() }
+    }
+
+    /// The same at a place, which may be in another file than the object.
+    pub fn at(place: &Place, message: &str, remedy: &str) -> Self {
+        Self { file: Some(Arc::clone(&place.file)), ..Self::new(place.line, message, remedy) }
     }
 }
 
@@ -253,7 +299,7 @@ impl Finding {
     /// A finding about the whole object: `fault` says what is wrong, `remedy` what to do.
     pub fn new(severity: Severity, reason: &'static str, fault: &str, remedy: &str) -> Self {
         let message = if remedy.is_empty() { fault.to_owned() } else { format!("{fault}; {remedy}") };
-        let part = Part { line: None, message: fault.to_owned(), remedy: remedy.to_owned() };
+        let part = Part { line: None, file: None, message: fault.to_owned(), remedy: remedy.to_owned() };
         Self {
             severity,
             reason,
@@ -272,6 +318,11 @@ impl Finding {
         Self::new(Severity::Error, CheckReason::InputUnreadable.as_str(), fault, remedy).at(line)
     }
 
+    /// The error about a field of an object that cannot be read.
+    pub fn unreadable_at(place: &Place, problem: &str, remedy: &str) -> Self {
+        Self::unreadable(place.line, problem, remedy).in_place(place)
+    }
+
     /// The note about a patch or a template, which is only a part of an object.
     pub fn part_of_object(note: &Message) -> Self {
         Self::new(Severity::Note, CheckReason::PartOfObject.as_str(), &note.summary, &note.remedy)
@@ -283,6 +334,13 @@ impl Finding {
         let line = line.into();
         self.parts.iter_mut().for_each(|part| part.line = line);
         self
+    }
+
+    /// The same finding at a place, which may be in another file than the object.
+    #[must_use]
+    pub fn in_place(mut self, place: &Place) -> Self {
+        self.parts.iter_mut().for_each(|part| part.file = Some(Arc::clone(&place.file)));
+        self.at(place.line)
     }
 
     /// The same finding with other words for people, if there are any. It stands at the line of the first.

@@ -46,8 +46,8 @@ fn case(entry: &Entry) -> String {
         None => "all objects".to_owned(),
     };
     let line = errors.first().map_or(entry.line, |first| entry.line_of(first));
-    let position =
-        entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(&entry.file)));
+    let file = errors.first().map_or(entry.file.as_str(), |first| entry.file_of(first));
+    let position = entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(file)));
     let mut xml = format!(
         "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
         // Of cases with one class and name GitLab keeps the last.
@@ -80,12 +80,11 @@ fn details(entry: &Entry, findings: &[&Finding]) -> String {
     let mut lines = Vec::new();
     for finding in findings {
         let (severity, reason) = (finding.severity.as_str(), finding.reason);
-        let at = |line| if entry.has_position() { entry.position(line) + ": " } else { String::new() };
-        let position = at(entry.line_of(finding));
+        let position = finding.parts.first().map(|first| entry.prefix(first)).unwrap_or_default();
         lines.push(format!("{position}{severity}: {reason}: {}", finding.sentence()));
-        lines.extend(finding.hint.iter().map(|hint| format!("  {hint}")));
+        lines.extend(entry.hints(finding).map(|hint| format!("  {hint}")));
         let related = finding.related().iter();
-        lines.extend(related.map(|related| format!("  {}{}", at(entry.line_at(related)), related.message)));
+        lines.extend(related.map(|related| format!("  {}{}", entry.prefix(related), related.message)));
     }
     lines.join("\n")
 }

@@ -84,10 +84,10 @@ fn result(
     fingerprints: &mut HashMap<u128, usize>,
 ) -> BTreeMap<&'static str, Value> {
     let id = finding.identifier();
-    let hint = finding.hint.as_ref().map_or_else(String::new, |hint| format!("\n{hint}"));
+    let hint = entry.hints(finding).flat_map(|hint| ["\n".to_owned(), hint]).collect::<String>();
     let mut location = BTreeMap::from([("logicalLocations", json!([logical(entry, finding)]))]);
     if entry.has_position() {
-        location.insert("physicalLocation", physical(entry, entry.line_of(finding), files));
+        location.insert("physicalLocation", physical(entry.file_of(finding), entry.line_of(finding), files));
     }
     let fingerprint = fingerprint(entry, finding, files, fingerprints);
     let mut prints = BTreeMap::from([(FINGERPRINT, &fingerprint)]);
@@ -106,7 +106,7 @@ fn result(
     }
     if !finding.related().is_empty() {
         let related = (1..).zip(finding.related()).map(|(id, part)| {
-            let place = physical(entry, entry.line_at(part), files);
+            let place = physical(entry.file_at(part), entry.line_at(part), files);
             json!({"physicalLocation": place, "id": id, "message": message(&part.message)})
         });
         result.insert("relatedLocations", related.collect());
@@ -114,8 +114,8 @@ fn result(
     result
 }
 
-fn physical(entry: &Entry, line: u32, files: &Files) -> Value {
-    let artifact = match files.name(&entry.file) {
+fn physical(file: &str, line: u32, files: &Files) -> Value {
+    let artifact = match files.name(file) {
         None => json!({"uri": "stdin"}),
         Some(name) if name.starts_with('/') => json!({"uri": format!("file://{}", encoded(&name))}),
         Some(name) => json!({"uri": encoded(&name), "uriBaseId": ROOT}),

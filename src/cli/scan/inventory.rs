@@ -122,7 +122,7 @@ impl Source {
         };
         if object.kind() == "ExternalSecret" {
             let keys = secret::keys(object).into_iter();
-            source.lines.extend(keys.map(|(key, line)| ((String::new(), key.to_owned()), line)));
+            source.lines.extend(keys.map(|(key, place)| ((String::new(), key.to_owned()), place.line)));
         } else if let Some(spec) = object.value.get("spec") {
             source.visit(object, spec, "spec", &mut vec!["spec".to_owned()]);
         }

@@ -85,7 +85,8 @@ fn heading(entry: &Entry) -> String {
         Some(kind) => format!("{kind} {}", entry.title()),
         None => format!("document {}", entry.document),
     };
-    format!("{}: {}{}", entry.position(entry.line), printable(&title), outcome(entry))
+    let roots = entry.in_roots().map(|roots| format!(" ({})", printable(&roots))).unwrap_or_default();
+    format!("{}: {}{roots}{}", entry.position(entry.line), printable(&title), outcome(entry))
 }
 
 fn outcome(entry: &Entry) -> &'static str {
@@ -160,7 +161,7 @@ fn label(severity: Option<Severity>, style: Style) -> String {
 
 /// `web.yaml:7: `; empty for a fault of the whole entry.
 fn position(entry: &Entry, part: &Part) -> String {
-    part.line.map(|line| entry.position(line) + ": ").unwrap_or_default()
+    part.line.map(|_| entry.prefix(part)).unwrap_or_default()
 }
 
 /// Adjacent faults with the same remedy get it once, below the last of them.
