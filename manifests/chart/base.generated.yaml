@@ -1851,9 +1851,9 @@ crds/secretcontracts.yaml: |
                       description: >-
                         Whether an implausible value makes KeysValid False, which also blocks restarts:
                         SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line
-                        that ends in a line break, and an expired or mismatched certificate in a TLS
-                        Secret. Applies to the keys of `requiredKeys`, or to all keys if there are none.
-                        Omitted: false; such values get a note.
+                        that ends in a line break, a URL whose password is not percent-encoded, and an
+                        expired or mismatched certificate in a TLS Secret. Applies to the keys of
+                        `requiredKeys`, or to all keys if there are none. Omitted: false; such values get a note.
                       type: boolean
                     requireRotationPolicy:
                       description: >-

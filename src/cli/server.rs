@@ -161,12 +161,32 @@ impl Server {
         namespace: Option<&str>,
         mut each: impl FnMut(SecretName),
     ) -> Result<(), ReadFailure> {
+        self.for_each_secret_metadata(namespace, |name, _| each(name))
+    }
+
+    /// Calls `each` with the name and the `managedFields` of each Secret, without reading its content.
+    pub(super) fn for_each_secret_metadata(
+        &self,
+        namespace: Option<&str>,
+        mut each: impl FnMut(SecretName, &[Value]),
+    ) -> Result<(), ReadFailure> {
         #[derive(Deserialize)]
         struct Item {
-            metadata: SecretName,
+            metadata: Metadata,
+        }
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Metadata {
+            namespace: String,
+            name: String,
+            #[serde(default)]
+            managed_fields: Vec<Value>,
         }
         let Some(path) = collection("v1", "secrets", namespace) else { return Ok(()) };
-        self.wait(pages::for_each(&self.client, &path, Items::Metadata, |item: Item| each(item.metadata)))
+        self.wait(pages::for_each(&self.client, &path, Items::Metadata, |item: Item| {
+            let Metadata { namespace, name, managed_fields } = item.metadata;
+            each(SecretName { namespace, name }, &managed_fields);
+        }))
     }
 
     /// Reads these Secrets, several at a time, as long as `each` returns true.

@@ -13,6 +13,7 @@ pub mod id;
 pub mod injection;
 pub mod limits;
 pub mod metadata;
+mod plausibility;
 mod postgresql;
 pub mod scan;
 pub mod schema;

@@ -15,5 +15,6 @@ mod health;
 mod injection;
 mod recipes;
 mod scan;
+mod scan_values;
 mod startup;
 mod words;

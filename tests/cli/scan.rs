@@ -9,18 +9,18 @@ use crate::check::harness::{Folder, check_input, run};
 use crate::json_schema;
 use crate::program::Run;
 
-fn text(objects: &[Value]) -> String {
+pub fn text(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{object:#}\n")).collect::<Vec<_>>().concat()
 }
 
-fn scan(flags: &[&str], objects: &[Value]) -> Run {
+pub fn scan(flags: &[&str], objects: &[Value]) -> Run {
     let run = run(&[&["scan", "-"], flags].concat(), Path::new("."), &text(objects));
     assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}", run.out);
     run
 }
 
 /// Severity and reason of each finding.
-fn found(flags: &[&str], objects: &[Value]) -> String {
+pub fn found(flags: &[&str], objects: &[Value]) -> String {
     let run = scan(&[flags, &["-o", "json"]].concat(), objects);
     let report = run.json();
     let findings = report["findings"].as_array().unwrap().iter();
@@ -29,17 +29,17 @@ fn found(flags: &[&str], objects: &[Value]) -> String {
     findings.join(", ").replace('"', "")
 }
 
-fn secret(name: &str, data: Value) -> Value {
+pub fn secret(name: &str, data: Value) -> Value {
     json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": data})
 }
 
-fn external(name: &str, key: &str, target: Value) -> Value {
+pub fn external(name: &str, key: &str, target: Value) -> Value {
     json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": name},
         "spec": {"target": target, "data": [{"secretKey": key}]}})
 }
 
 /// A pod spec whose container takes these keys; one that ends in `?` is optional.
-fn taking(secret: &str, keys: &[&str]) -> Value {
+pub fn taking(secret: &str, keys: &[&str]) -> Value {
     let variable = |key: &&str| {
         let reference =
             json!({"name": secret, "key": key.trim_end_matches('?'), "optional": key.ends_with('?')});
@@ -48,7 +48,7 @@ fn taking(secret: &str, keys: &[&str]) -> Value {
     json!({"containers": [{"name": "app", "env": keys.iter().map(variable).collect::<Vec<_>>()}]})
 }
 
-fn workload(kind: &str, name: &str, pod: Value) -> Value {
+pub fn workload(kind: &str, name: &str, pod: Value) -> Value {
     let template = json!({"template": {"spec": pod}});
     let (api_version, spec) = match kind {
         "Pod" => ("v1", pod),
@@ -60,7 +60,7 @@ fn workload(kind: &str, name: &str, pod: Value) -> Value {
     json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
-fn web(pod: Value) -> Value {
+pub fn web(pod: Value) -> Value {
     workload("Deployment", "web", pod)
 }
 

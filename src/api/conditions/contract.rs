@@ -72,7 +72,7 @@ closed_words! {
         SecretTerminating => "create it again when it is gone",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
-        SecretNotFound => "check spec.secretRef.name and what makes the Secret, such as a PostgreSQLTenant; if nothing does, create it",
+        SecretNotFound => "check spec.secretRef.name and what makes the Secret; if nothing does, create it",
         /// KeysValid True: every declared key rule holds for the Secret that was read.
         RulesSatisfied,
         /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
@@ -186,8 +186,8 @@ closed_words! {
         PatternForbidden,
         /// A certificate in the value is not valid for another `minValidity`, or the value has no readable certificate.
         ValidityTooShort => "renew the certificate",
-        /// The value is SOPS ciphertext, a placeholder, a single line that ends in a line break, or an expired or
-        /// mismatched certificate, and `policy.requirePlausibleValues` is true.
+        /// The value is SOPS ciphertext, a placeholder, a single line that ends in a line break, a URL whose password is
+        /// not percent-encoded, or an expired or mismatched certificate, and `policy.requirePlausibleValues` is true.
         Implausible => "correct the value where the Secret is made",
     }
 }

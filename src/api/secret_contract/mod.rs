@@ -297,9 +297,9 @@ pub struct Policy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_rotation_policy: Option<bool>,
     /// Whether an implausible value makes KeysValid False, which also blocks restarts: SOPS ciphertext, a placeholder
-    /// such as `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, and an expired or mismatched
-    /// certificate in a TLS Secret. Applies to the keys of `requiredKeys`, or to all keys if there are none. Omitted:
-    /// false; such values get a note.
+    /// such as `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose password is not
+    /// percent-encoded, and an expired or mismatched certificate in a TLS Secret. Applies to the keys of `requiredKeys`,
+    /// or to all keys if there are none. Omitted: false; such values get a note.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_plausible_values: Option<bool>,
 }

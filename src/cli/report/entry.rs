@@ -60,6 +60,9 @@ pub struct Entry {
     /// Whether it is printed on standard error, and so left out of the text.
     #[serde(skip)]
     pub on_stderr: bool,
+    /// For an object of the cluster, the place in the input that causes its findings.
+    #[serde(skip)]
+    pub cause: Option<Place>,
 }
 
 /// What admission would answer.

@@ -85,10 +85,7 @@ fn result(
 ) -> BTreeMap<&'static str, Value> {
     let id = finding.identifier();
     let hint = entry.hints(finding).flat_map(|hint| ["\n".to_owned(), hint]).collect::<String>();
-    let mut location = BTreeMap::from([("logicalLocations", json!([logical(entry, finding)]))]);
-    if entry.has_position() {
-        location.insert("physicalLocation", physical(entry.file_of(finding), entry.line_of(finding), files));
-    }
+    let location = json!({"logicalLocations": [logical(entry, finding)], "physicalLocation": locate(entry, finding, files)});
     let fingerprint = fingerprint(entry, finding, files, fingerprints);
     let mut prints = BTreeMap::from([(FINGERPRINT, &fingerprint)]);
     if !files.in_workflow {
@@ -112,6 +109,20 @@ fn result(
         result.insert("relatedLocations", related.collect());
     }
     result
+}
+
+/// GitHub refuses the whole upload if one result has no physical location. So an object of the cluster gets the place in the
+/// input that causes its finding, or else a path made from its name.
+fn locate(entry: &Entry, finding: &Finding, files: &Files) -> Value {
+    if entry.has_position() {
+        return physical(entry.file_of(finding), entry.line_of(finding), files);
+    }
+    if let Some(cause) = &entry.cause {
+        return physical(&cause.file, cause.line, files);
+    }
+    let path = [&entry.namespace, &entry.kind, &entry.name].into_iter().flatten();
+    let path: Vec<_> = path.map(|segment| encoded(segment)).collect();
+    json!({"artifactLocation": {"uri": format!("cluster/{}", path.join("/"))}, "region": {"startLine": 1}})
 }
 
 fn physical(file: &str, line: u32, files: &Files) -> Value {

@@ -152,7 +152,8 @@ impl Reader<'_> {
     fn read_secrets(mut self, namespaces: &[Option<&str>]) -> Result<(), Failure> {
         let mut has_all_names = true;
         for namespace in namespaces {
-            let listed = self.server.for_each_secret_name(*namespace, |name| {
+            let listed = self.server.for_each_secret_metadata(*namespace, |name, managed_fields| {
+                self.inventory.estate.add_managed_fields(&name, managed_fields);
                 self.inventory.estate.add_listed(name);
                 self.progress.count("names of Secrets");
             });

@@ -8,9 +8,10 @@ use crate::api::Kind;
 use crate::api::secret_contract::SecretContractSpec;
 use crate::cli::exit::{Code, Failure, tell};
 use crate::cli::report::{self as shared, Entry};
+use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::scan::ScanReason;
-use crate::rules::text::counted;
+use crate::rules::text::{counted, first_of};
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -42,6 +43,13 @@ pub fn print(inventory: Inventory, is_namespace_given: bool) -> Result<Code, Fai
         let metadata = Metadata { name: &contract.name.name, namespace };
         let manifest =
             Manifest { api_version: &api_version, kind: kind.as_str(), metadata, spec: &contract.spec };
+        if !contract.implausible_keys.is_empty() {
+            tell(format!(
+                "contract {} has no policy.requirePlausibleValues, because {} would fail it now; correct the value, then add the policy",
+                quote_bounded(&contract.name.name),
+                first_of(contract.implausible_keys.iter().map(|key| quote_bounded(key)), 6),
+            ));
+        }
         text += "---\n";
         text += &serde_saphyr::to_string(&manifest).map_err(Failure::internal)?;
     }

@@ -120,7 +120,7 @@ impl Source {
             has_namespace: object.namespace().is_some(),
             lines: HashMap::new(),
         };
-        if object.kind() == "ExternalSecret" {
+        if matches!(object.kind(), "ExternalSecret" | "Secret") {
             let keys = secret::keys(object).into_iter();
             source.lines.extend(keys.map(|(key, place)| ((String::new(), key.to_owned()), place.line)));
         } else if let Some(spec) = object.value.get("spec") {

@@ -118,6 +118,8 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         is_complete: flags.complete,
         is_cluster,
         contracts_at: flags.contracts.then(clock::now),
+        now: Some(clock::now()),
+        substitutes_variables: false,
     };
     let mut inventory = Inventory::new(settings, namespace);
     let mut input = Input::default();

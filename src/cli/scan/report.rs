@@ -146,6 +146,8 @@ impl Report {
         for finding in &found {
             let entry = by_id.entry(finding.object.id).or_insert_with(|| entry(&finding.object, &sources));
             entry.findings.push(describe(finding, &sources));
+            let cause = finding.related.as_ref().and_then(|related| sources.get(&related.id));
+            entry.cause = entry.cause.take().or_else(|| Some(cause?.place.clone()));
             let severity = worst.entry(finding.secret.as_ref()).or_insert(finding.severity);
             *severity = finding.severity.min(*severity);
         }

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use serde_json::json;
 
 use super::ObjectRef;
+use super::values::{self, Suspicion};
 use crate::api::secret_contract::EffectiveContract;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 use crate::rules::secret_contract::state::{Report, Settings, variable_error};
@@ -19,21 +20,23 @@ pub struct Content {
     pub(super) empty: BTreeSet<String>,
     /// The keys that cannot be environment variables, and why.
     pub(super) unfit: BTreeMap<String, &'static str>,
-    /// Whether a value would fail `policy.requirePlausibleValues`.
-    pub(super) is_implausible: bool,
+    /// The keys that would fail `policy.requirePlausibleValues`.
+    pub(super) implausible: BTreeSet<String>,
+    /// What the scan may warn about, by key.
+    pub(super) suspicions: Vec<(String, Suspicion)>,
     /// Its owner, without a namespace.
     pub(super) owner: Option<ObjectRef>,
 }
 
 impl Content {
-    /// Only contracts need to know whether the values are plausible, so that is evaluated only if a time is given.
+    /// Only generated contracts need the verdict of their policy, so it is evaluated only if a time is given.
     pub fn of_secret(secret: SecretFacts, plausible_at: Option<Timestamp>) -> Self {
-        let values = || secret.data.iter().map(|(key, value)| (key, value.expose()));
+        let entries = || secret.data.iter().map(|(key, value)| (key, value.expose()));
         Self {
             type_: secret.type_.clone(),
             keys: secret.data.keys().cloned().collect(),
-            empty: values().filter(|(_, value)| value.is_empty()).map(|(key, _)| key.clone()).collect(),
-            unfit: values()
+            empty: entries().filter(|(_, value)| value.is_empty()).map(|(key, _)| key.clone()).collect(),
+            unfit: entries()
                 .filter_map(|(key, value)| Some((key.clone(), variable_error(key, value)?)))
                 .collect(),
             owner: secret.owner_references.first().map(|owner| ObjectRef {
@@ -42,14 +45,15 @@ impl Content {
                 api_version: owner.api_version.clone(),
                 ..ObjectRef::default()
             }),
-            is_implausible: plausible_at.is_some_and(|now| is_implausible(secret, now)),
+            suspicions: values::inspect(&secret),
+            implausible: plausible_at.map(|now| implausible_keys(secret, now)).unwrap_or_default(),
         }
     }
 }
 
-fn is_implausible(secret: SecretFacts, now: Timestamp) -> bool {
+fn implausible_keys(secret: SecretFacts, now: Timestamp) -> BTreeSet<String> {
     let contract = json!({"spec": {"policy": {"requirePlausibleValues": true}}});
     let facts = ContractFacts::of_secret(Lookup::Found(secret));
     let report = Report::judge(&EffectiveContract::of_object(&contract), &facts, &Settings::default(), now);
-    !report.violations.is_empty()
+    report.violations.into_iter().map(|violation| violation.key).collect()
 }

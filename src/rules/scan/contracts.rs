@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use super::makers::Maker;
 use super::users::{User, Way};
 use super::{Estate, ObjectRef, Row, SecretName};
 use crate::api::Kind;
@@ -30,6 +31,8 @@ pub struct Contract {
     pub user: ObjectRef,
     /// Its spec.
     pub spec: SecretContractSpec,
+    /// The keys because of which it lacks `policy.requirePlausibleValues`.
+    pub implausible_keys: Vec<String>,
 }
 
 /// Each key that is taken, and whether it is required.
@@ -53,7 +56,8 @@ impl Estate {
                 let name = free_name(&row.secret.namespace, &wanted, &taken);
                 if is_admitted(&name, &spec) {
                     taken.insert(name.clone());
-                    contracts.push(Contract { name, user: user.object.clone(), spec });
+                    let implausible_keys = implausible_keys(row, &spec.required_keys);
+                    contracts.push(Contract { name, user: user.object.clone(), spec, implausible_keys });
                 }
             }
         }
@@ -61,7 +65,7 @@ impl Estate {
     }
 }
 
-fn specs<'a>(row: &Row<'a>) -> Vec<(&'a User, SecretContractSpec)> {
+fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec)> {
     let mut specs = Vec::new();
     for ((keys, pulls), takers) in takers(row) {
         let base = spec(row, &keys);
@@ -79,15 +83,20 @@ fn specs<'a>(row: &Row<'a>) -> Vec<(&'a User, SecretContractSpec)> {
 }
 
 /// The users of a Secret by the keys that they take, and by whether they pull images with it.
-fn takers<'a>(row: &Row<'a>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
+fn takers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
     let mut takers: BTreeMap<_, Vec<Taker<'a>>> = BTreeMap::new();
     for (user, uses) in &row.users {
         let mut containers: BTreeMap<(Option<&str>, bool), Keys<'a>> = BTreeMap::new();
         let is_taken = |way, container: &Option<String>| container.is_some() || way >= Way::ImagePull;
         for used in uses.iter().filter(|used| is_taken(used.way, &used.container)) {
             let keys = containers.entry((used.container.as_deref(), used.way == Way::ImagePull)).or_default();
-            if let Some(key) = used.key.as_deref().filter(|key| secret_key(key).is_empty()) {
-                *keys.entry(key).or_default() |= !used.optional;
+            let taken = match &used.key {
+                Some(key) => vec![(key.as_str(), true)],
+                None if matches!(used.way, Way::Variable | Way::Volume) => all_keys(row).collect(),
+                None => Vec::new(),
+            };
+            for (key, is_certain) in taken.into_iter().filter(|(key, _)| secret_key(key).is_empty()) {
+                *keys.entry(key).or_default() |= is_certain && !used.optional;
             }
         }
         for ((container, pulls), keys) in containers {
@@ -99,6 +108,21 @@ fn takers<'a>(row: &Row<'a>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
         }
     }
     takers
+}
+
+/// The known keys of a Secret, and whether each is certain. Certificates and Tenants list all keys that they may write.
+fn all_keys<'a>(row: &'a Row<'_>) -> impl Iterator<Item = (&'a str, bool)> {
+    let may_omit = |maker: &&Maker| matches!(maker.object.kind.as_str(), "Certificate" | "PostgreSQLTenant");
+    let is_certain = row.content.is_some() || !row.makers.iter().any(may_omit);
+    row.keys.iter().flatten().map(move |key| (key.as_str(), is_certain))
+}
+
+/// The keys that fail `policy.requirePlausibleValues` in a contract with these rules. It inspects a TLS pair in any case.
+fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
+    let is_inspected = |key: &&String| {
+        rules.is_empty() || key.starts_with("tls.") || rules.iter().any(|rule| rule.name == **key)
+    };
+    row.content.into_iter().flat_map(|content| &content.implausible).filter(is_inspected).cloned().collect()
 }
 
 /// A contract without workloads. No length and no pattern is guessed.
@@ -120,10 +144,11 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
         }
         _ => None,
     };
-    let is_plausible = row.content.is_none_or(|content| !content.is_implausible);
+    let required_keys: Vec<_> = keys.iter().take(limits::KEYS).map(rule).collect();
+    let is_plausible = implausible_keys(row, &required_keys).is_empty();
     SecretContractSpec {
         secret_ref: SecretRef { name: row.secret.name.clone(), ..SecretRef::default() },
-        required_keys: keys.iter().take(limits::KEYS).map(rule).collect(),
+        required_keys,
         external_secret_ref: external,
         policy: is_plausible.then(|| Policy { require_plausible_values: Some(true), ..Policy::default() }),
         ..SecretContractSpec::default()

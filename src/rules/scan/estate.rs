@@ -8,6 +8,8 @@ use serde_json::Value;
 
 use super::injection::Injection;
 use super::makers::{Maker, Makers};
+use super::paths::{MountedPath, mounted_paths};
+use super::stale::RunningPods;
 use super::users::{Owners, User, is_finished};
 use super::{Content, Declaration, Finding, Identity, ObjectRef, ScanReason, SecretName, template};
 use crate::api::Kind;
@@ -28,6 +30,10 @@ pub struct Settings {
     pub is_cluster: bool,
     /// The time at which values must be plausible, if contracts are wanted.
     pub contracts_at: Option<Timestamp>,
+    /// The current time. Without it, no certificate is reported as expired.
+    pub now: Option<Timestamp>,
+    /// Whether a tool replaces `${NAME}` before the objects are applied.
+    pub substitutes_variables: bool,
 }
 
 /// Everything that was added.
@@ -50,6 +56,9 @@ pub struct Estate {
     /// Namespace and name of the existing contracts.
     pub(super) contracts: BTreeSet<SecretName>,
     pub(super) injection: Injection,
+    /// The files that each user expects in mounts of Secrets.
+    pub(super) mounted_paths: BTreeMap<Identity, Vec<MountedPath>>,
+    pub(super) running: RunningPods,
     digests: HashMap<Identity, u64>,
     owners: Owners,
     pub(super) pod_templates: usize,
@@ -208,7 +217,13 @@ impl Estate {
         let inject = |pod: &mut _| not_injected = self.injection.apply(object, reference, &identity, pod);
         let Some(mut user) = User::with_injection(object, reference, inject) else { return false };
         self.pod_templates += usize::from(user.workload.is_some());
-        if is_finished(object, &reference.kind) || !self.owners.deduplicate(object, &mut user) {
+        if is_finished(object, &reference.kind) {
+            return true;
+        }
+        if self.settings.is_cluster {
+            self.running.add(object, &user);
+        }
+        if !self.owners.deduplicate(object, &mut user) {
             return true;
         }
         if !only_if_affected && !not_injected.is_empty() {
@@ -229,6 +244,9 @@ impl Estate {
                 self.errors.entry(identity.clone()).or_default().push(finding);
             }
         }
+        let mut paths = mounted_paths(object, &user);
+        paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
+        self.mounted_paths.insert(identity.clone(), paths);
         user.workload.take_if(|_| self.settings.contracts_at.is_none());
         self.users.insert(identity, user);
         true

@@ -116,6 +116,7 @@ impl Estate {
     pub fn findings(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let mut findings: Vec<_> = self.errors.values().flatten().chain(&self.duplicates).cloned().collect();
         findings.extend(self.injection_errors());
+        findings.extend([self.value_findings(rows), self.missing_files(rows), self.stale_pods()].concat());
         let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
         let made = self.makers.iter().filter(|maker| maker.reach == Reach::Namespace);
         let (byproducts, made): (Vec<_>, Vec<_>) = made.partition(|maker| maker.is_byproduct);

@@ -22,6 +22,13 @@ closed_words! {
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
         ContainerCannotStart,
+        /// A value is almost certainly a mistake: a placeholder, a variable that ends in a line break, a URL whose password is not
+        /// percent-encoded, base64 applied twice, or a certificate that is broken, expired or not the one of its key.
+        ImplausibleValue,
+        /// A variable or an argument is a path in the mount of a Secret that has no such file.
+        FileNotMounted,
+        /// Running Pods take a Secret as variables, and started before its data was last written.
+        StalePods,
         /// The Pods of a workload do not get the variables that a contract should inject: they are refused, or the webhook is not
         /// asked about them.
         NotInjected,

@@ -8,9 +8,12 @@ mod evaluate;
 mod finding;
 mod injection;
 pub mod makers;
+mod paths;
 mod similar;
+mod stale;
 mod template;
 mod users;
+mod values;
 
 use std::fmt;
 

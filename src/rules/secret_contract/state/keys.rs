@@ -2,14 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use jiff::{SignedDuration, Timestamp};
-use zeroize::Zeroizing;
 
-use super::plausibility::{self, Implausible, WITHOUT_LINE_BREAK, without_line_break};
 use super::secret::{self, content, future_keys, missing_from};
-use super::{Evaluator, Verdict, Violation, tls};
+use super::{Evaluator, Verdict, Violation};
 use crate::api::Message;
 use crate::api::conditions::{ContractReason, ViolationRule};
 use crate::api::secret_contract::EffectiveContract;
@@ -20,13 +16,13 @@ use crate::go::quote::quote_bounded;
 use crate::go::regexp::Budget;
 use crate::rules::facts::{ContractFacts, SecretFacts};
 use crate::rules::limits;
+use crate::rules::plausibility::{
+    self, ENCODE_ONCE, Implausible, WITHOUT_LINE_BREAK, decode_base64, tls, without_line_break,
+};
 use crate::rules::text::{counted, first_of, listed};
 
 /// How many names a message lists before it counts the rest; `status` lists more.
 const NAMES_IN_MESSAGE: usize = 5;
-
-/// What to do about a value that is valid once it is decoded again.
-const ENCODE_ONCE: &str = "encode it only once: data takes base64, stringData takes the text itself";
 
 /// What is most often wrong with a URI that a program takes all the same. It is said of every one, and so tells nothing of it.
 const ENCODE: &str =
@@ -98,14 +94,6 @@ pub(super) fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFa
     (actual != required).then(|| {
         format!("Secret \"{name}\" has the type {}, not {}", quote_bounded(actual), quote_bounded(required))
     })
-}
-
-/// What a value holds if it is base64, in one line or several.
-fn decode_base64(value: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
-    // Both are allocated once, so that no copy is left behind unwiped.
-    let [mut letters, mut decoded] = [(); 2].map(|()| Zeroizing::new(Vec::with_capacity(value.len() + 3)));
-    letters.extend(value.iter().filter(|byte| !b"\r\n".contains(byte)));
-    STANDARD.decode_vec(&*letters, &mut decoded).ok().map(|()| decoded)
 }
 
 /// Why Linux would not pass this variable on to a program, if it would not.

@@ -6,13 +6,11 @@
 mod deprecated;
 mod external_secret;
 mod keys;
-mod plausibility;
 mod ready;
 mod rotation;
 mod secret;
 #[cfg(test)]
 mod tests;
-mod tls;
 mod workloads;
 
 use std::borrow::Cow;
@@ -20,7 +18,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
 pub use keys::variable_error;
-pub use plausibility::is_sops_ciphertext;
 pub use ready::counts;
 pub use workloads::{
     apply_injection, doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, mount_errors,
@@ -39,6 +36,7 @@ use crate::go::regexp::{CACHE_BYTES, Cache, Program};
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 use crate::rules::finding::{Fault, Finding, Findings};
 use crate::rules::id::RuleId;
+pub use crate::rules::plausibility::is_sops_ciphertext;
 use crate::rules::text;
 
 /// How many keys are named in one fault.

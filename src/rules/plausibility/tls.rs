@@ -10,26 +10,25 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 use x509_parser::public_key::PublicKey;
 use zeroize::Zeroizing;
 
-use super::plausibility::Implausible;
+use super::Implausible;
 use crate::rules::facts::SecretFacts;
 
 const CERTIFICATE_LABEL: &str = "CERTIFICATE-----";
 
 /// What is wrong with a TLS Secret, by key, and when its certificate expires.
 #[derive(Default)]
-pub(super) struct Tls {
-    pub(super) implausible: Vec<(&'static str, Implausible)>,
-    pub(super) next_change: Option<Timestamp>,
+pub(crate) struct Tls {
+    pub(crate) implausible: Vec<(&'static str, Implausible)>,
+    pub(crate) next_change: Option<Timestamp>,
 }
 
 /// Evaluates the first certificate of a TLS Secret. A text that is no certificate is left to the key's `format`.
-pub(super) fn evaluate(secret: &SecretFacts, now: Timestamp) -> Tls {
+pub(crate) fn evaluate(secret: &SecretFacts, now: Timestamp) -> Tls {
     let mut tls = Tls::default();
     if secret.type_ != "kubernetes.io/tls" {
         return tls;
     }
-    let first = |key, label| blocks(secret.value(key)?, label).next()?;
-    let Some(der) = first("tls.crt", CERTIFICATE_LABEL) else { return tls };
+    let Some(der) = first_block(secret, "tls.crt", CERTIFICATE_LABEL) else { return tls };
     let Ok((_, certificate)) = X509Certificate::from_der(&der) else { return tls };
     let end = expiry(&certificate);
     if now > end {
@@ -37,18 +36,39 @@ pub(super) fn evaluate(secret: &SecretFacts, now: Timestamp) -> Tls {
     } else {
         tls.next_change = end.checked_add(SignedDuration::from_nanos(1)).ok();
     }
-    if first("tls.key", "PRIVATE KEY-----").is_some_and(|key| is_mismatched(&key, &certificate)) {
+    if has_mismatched_key(secret) {
         tls.implausible.push(("tls.key", Implausible::Mismatched));
     }
     tls
 }
 
+/// Whether `tls.key` certainly does not belong to the first certificate in `tls.crt`.
+pub(crate) fn has_mismatched_key(secret: &SecretFacts) -> bool {
+    let certificate = first_block(secret, "tls.crt", CERTIFICATE_LABEL);
+    let pair = certificate.zip(first_block(secret, "tls.key", "PRIVATE KEY-----"));
+    pair.is_some_and(|(der, key)| {
+        X509Certificate::from_der(&der).is_ok_and(|(_, certificate)| is_mismatched(&key, &certificate))
+    })
+}
+
+fn first_block(secret: &SecretFacts, key: &str, label: &str) -> Option<Zeroizing<Vec<u8>>> {
+    blocks(secret.value(key)?, label).next()?
+}
+
 /// When the first of the certificates in a PEM text expires. `None` if it has none, or one that cannot be parsed.
-pub(super) fn earliest_expiry(pem: &[u8]) -> Option<Timestamp> {
-    let expiries =
-        blocks(pem, CERTIFICATE_LABEL).map(|der| Some(expiry(&X509Certificate::from_der(&der?).ok()?.1)));
-    // `None` is the smallest.
-    expiries.min()?
+pub(crate) fn earliest_expiry(pem: &[u8]) -> Option<Timestamp> {
+    expiries(pem)?.into_iter().min()
+}
+
+/// The same for the last of them.
+pub(crate) fn latest_expiry(pem: &[u8]) -> Option<Timestamp> {
+    expiries(pem)?.into_iter().max()
+}
+
+fn expiries(pem: &[u8]) -> Option<Vec<Timestamp>> {
+    blocks(pem, CERTIFICATE_LABEL)
+        .map(|der| Some(expiry(&X509Certificate::from_der(&der?).ok()?.1)))
+        .collect()
 }
 
 fn expiry(certificate: &X509Certificate<'_>) -> Timestamp {

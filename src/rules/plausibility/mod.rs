@@ -1,13 +1,23 @@
 //! Values that break no declared rule and are still almost certainly a mistake.
 //!
-//! Each test is narrow on purpose: under `policy.requirePlausibleValues` a false alarm blocks a rotation.
+//! Contracts and `covenant scan` share these checks. Each is narrow on purpose: under `policy.requirePlausibleValues` a false
+//! alarm blocks a rotation.
+
+mod encoding;
+pub(crate) mod tls;
+mod url;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::encoding::{decode_base64, is_encoded_twice};
 use crate::rules::text::listed;
 
 /// What to do about a line break at the end of a value.
-pub(super) const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it, printf does not";
+pub(crate) const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it, printf does not";
+
+/// What to do about a value that is valid once it is decoded again.
+pub(crate) const ENCODE_ONCE: &str =
+    "encode it only once: data takes base64, stringData takes the text itself";
 
 /// How the names of files end that are read line by line or parsed, so that a final line break does no harm.
 const TEXT_FILES: [&str; 18] = [
@@ -33,33 +43,46 @@ const TEXT_FILES: [&str; 18] = [
 
 /// Why a value is implausible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Implausible {
+pub(crate) enum Implausible {
     Encrypted,
     Placeholder,
     LineBreak,
+    BrokenUrl,
     Expired,
     Mismatched,
+    /// Reported by the scan alone.
+    Unparsable,
+    /// Reported by the scan alone.
+    EncodedTwice,
 }
 
 impl Implausible {
     /// What is wrong, as it follows the name of the key.
-    pub(super) const fn error(self) -> &'static str {
+    pub(crate) const fn error(self) -> &'static str {
         match self {
             Self::Encrypted => "is still encrypted by SOPS",
             Self::Placeholder => "is a placeholder or an unexpanded variable",
             Self::LineBreak => "ends in a line break",
+            Self::BrokenUrl => "is a URL whose password is not percent-encoded",
+            Self::Unparsable => "has no certificate in PEM, or one that cannot be parsed",
+            Self::EncodedTwice => "is encoded with base64 twice",
             Self::Expired => "has expired",
             Self::Mismatched => "does not belong to the first certificate in \"tls.crt\"",
         }
     }
 
-    pub(super) const fn remedy(self) -> &'static str {
+    pub(crate) const fn remedy(self) -> &'static str {
         match self {
             Self::Encrypted => {
                 "decrypt it before it is applied; with Flux, set spec.decryption of the Kustomization"
             }
             Self::Placeholder => "set the real value, or check the tool that should have substituted it",
             Self::LineBreak => WITHOUT_LINE_BREAK,
+            Self::BrokenUrl => {
+                "in the password, write # as %23, / as %2F, ? as %3F, @ as %40, % as %25 and a space as %20"
+            }
+            Self::Unparsable => "store the whole certificate, with its line breaks",
+            Self::EncodedTwice => ENCODE_ONCE,
             Self::Expired => "renew the certificate",
             Self::Mismatched => "store the matching key, and put the server's own certificate first",
         }
@@ -68,18 +91,18 @@ impl Implausible {
     fn note(self, keys: &str) -> String {
         let error = self.error();
         match self {
-            Self::Encrypted | Self::Placeholder => format!("the value of {keys} {error}"),
             Self::LineBreak => {
                 format!("a line break ends the value of {keys}; echo adds one, printf does not")
             }
             Self::Expired => format!("the certificate in {keys} {error}"),
             Self::Mismatched => format!("{keys} {error}"),
+            _ => format!("the value of {keys} {error}"),
         }
     }
 }
 
 /// One note for each kind of implausible value, with at most `most` names of keys.
-pub(super) fn notes(found: &BTreeMap<&str, Implausible>, most: usize) -> Vec<String> {
+pub(crate) fn notes(found: &BTreeMap<&str, Implausible>, most: usize) -> Vec<String> {
     let mut keys: BTreeMap<Implausible, Vec<&str>> = BTreeMap::new();
     for (key, implausible) in found {
         keys.entry(*implausible).or_default().push(key);
@@ -88,12 +111,14 @@ pub(super) fn notes(found: &BTreeMap<&str, Implausible>, most: usize) -> Vec<Str
 }
 
 /// Why the value of this key is implausible as a text, if it is.
-pub(super) fn inspect(key: &str, value: &[u8]) -> Option<Implausible> {
+pub(crate) fn inspect(key: &str, value: &[u8]) -> Option<Implausible> {
     let text = std::str::from_utf8(value).ok()?;
     if is_sops_ciphertext(text) {
         Some(Implausible::Encrypted)
     } else if is_placeholder(text.trim()) {
         Some(Implausible::Placeholder)
+    } else if url::has_unescaped_password(text.trim()) {
+        Some(Implausible::BrokenUrl)
     } else {
         let is_one_line = without_line_break(value).is_some_and(|line| !line.contains(&b'\n'));
         let is_text_file = TEXT_FILES.iter().any(|ending| key.ends_with(ending));
@@ -102,7 +127,7 @@ pub(super) fn inspect(key: &str, value: &[u8]) -> Option<Implausible> {
 }
 
 /// A value that ends in a line break, without it.
-pub(super) fn without_line_break(value: &[u8]) -> Option<&[u8]> {
+pub(crate) fn without_line_break(value: &[u8]) -> Option<&[u8]> {
     let line = value.strip_suffix(b"\n")?;
     Some(line.strip_suffix(b"\r").unwrap_or(line))
 }

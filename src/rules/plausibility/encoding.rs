@@ -1,0 +1,29 @@
+//! Values that were encoded with base64 once too often.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde::de::IgnoredAny;
+use zeroize::Zeroizing;
+
+use crate::format::uri;
+
+/// Parts of the names of keys whose programs expect base64: a tunnel's token and a licence are JSON inside, for example.
+const ENCODED_ON_PURPOSE: [&str; 6] = ["base64", "b64", "encoded", "token", "licen", "1password-credentials"];
+
+/// What a value holds if it is base64, in one line or several.
+pub(crate) fn decode_base64(value: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    // Both are allocated once, so that no copy is left behind unwiped.
+    let [mut letters, mut decoded] = [(); 2].map(|()| Zeroizing::new(Vec::with_capacity(value.len() + 3)));
+    letters.extend(value.iter().filter(|byte| !b"\r\n".contains(byte)));
+    STANDARD.decode_vec(&*letters, &mut decoded).ok().map(|()| decoded)
+}
+
+/// Whether the value is base64 of PEM, a JSON object or a URL. Other text does not count: many keys are base64 by design.
+pub(crate) fn is_encoded_twice(key: &str, value: &[u8]) -> bool {
+    let Some(decoded) = decode_base64(value) else { return false };
+    let (key, inner) = (key.to_ascii_lowercase(), decoded.trim_ascii());
+    let is_json = || inner.starts_with(b"{") && serde_json::from_slice::<IgnoredAny>(inner).is_ok();
+    let is_url = || inner.windows(3).any(|window| window == b"://") && uri::is_valid(inner);
+    !ENCODED_ON_PURPOSE.iter().any(|part| key.contains(part))
+        && (inner.starts_with(b"-----BEGIN ") || is_json() || is_url())
+}

@@ -1,0 +1,116 @@
+//! URLs with a password that was pasted in without percent-encoding.
+//!
+//! Such a URL is often valid, with another meaning: `postgresql://app:1234#x@db/app` has the host `app` and the port 1234.
+//! URLs with a port and an `@` in their path or query look much the same, so an unclear case is accepted.
+
+/// Whether the text is one URL whose password has `#`, `/`, `?`, `@`, a space or a stray `%`.
+pub(super) fn has_unescaped_password(text: &str) -> bool {
+    let Some((scheme, rest)) = text.split_once("://") else { return false };
+    let is_template = ["{{", "${", "$(", "%(", ":%s@"].iter().any(|opening| rest.contains(opening));
+    if !is_scheme(scheme) || is_template || rest.contains('\n') || rest.contains("://") {
+        return false;
+    }
+    let (authority, tail) = split_authority(rest);
+    let Some((user, after_user)) = authority.split_once(':') else { return false };
+    if user.starts_with('[') || starts_with_port(after_user) {
+        return false;
+    }
+    // Where the password ends if it has a delimiter in it.
+    let overrun = tail.rsplit_once('@').map(|(before, after)| (before, split_authority(after).0));
+    let overrun = overrun.filter(|(_, host)| is_host(host));
+    match (after_user.rsplit_once('@'), overrun) {
+        // Several hosts, each with its own login.
+        (Some((password, _)), _) if password.contains('@') && password.contains(',') => false,
+        (Some((password, host)), _) if needs_escaping(password) && is_host(host) => true,
+        (Some(_), Some((before, _))) => before.starts_with('#'),
+        (None, Some(_)) if !is_number(after_user) => true,
+        (None, Some((before, host))) => {
+            let has_port = host.rsplit_once(':').is_some_and(|(_, port)| is_number(port));
+            before.starts_with('#') || has_port && !before.contains('=')
+        }
+        (_, None) => false,
+    }
+}
+
+/// `postgresql+asyncpg`, also behind another as in `jdbc:postgresql`.
+fn is_scheme(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_alphabetic())
+        && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "+-.:".contains(letter))
+}
+
+/// Splits where a parser ends the authority.
+fn split_authority(text: &str) -> (&str, &str) {
+    text.split_at(text.find(['/', '?', '#']).unwrap_or(text.len()))
+}
+
+/// A port followed by more hosts, by JDBC properties or by prose.
+fn starts_with_port(text: &str) -> bool {
+    text.split_once([',', ';', ' ']).is_some_and(|(port, _)| is_number(port))
+}
+
+fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// One or more hosts, with or without ports.
+fn is_host(text: &str) -> bool {
+    !text.is_empty()
+        && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._:,[]".contains(letter))
+}
+
+fn needs_escaping(password: &str) -> bool {
+    let is_escape =
+        |rest: &str| rest.get(..2).is_some_and(|pair| pair.bytes().all(|it| it.is_ascii_hexdigit()));
+    password.contains(['@', ' ']) || !password.split('%').skip(1).all(is_escape)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unescaped_passwords_are_found() {
+        for url in [
+            "postgresql://portal:1234#abc@db.example.test:5432/portal",
+            "postgresql://app:pa#ss@db/app",
+            "postgresql+asyncpg://app:Zm9v/YmFy@db/app?ssl=true",
+            "postgresql://app:12/ab@db:5432/app",
+            "mysql://app:why?not@db",
+            "redis://:/abc@cache:6379/0",
+            "amqp://app:p@ss@broker/vhost",
+            "amqp://app:p@ss#word@broker/vhost",
+            "mongodb://app:two words@a:27017,b:27017/app",
+            "smtp://me@example.com:100%sure@mail.example.com:587",
+            "jdbc:postgresql://app:a%@db/app",
+        ] {
+            assert!(has_unescaped_password(url), "{url}");
+        }
+    }
+
+    #[test]
+    fn urls_that_only_resemble_them_are_accepted() {
+        for url in [
+            "postgresql://app:p%40ss%23@db:5432/app",
+            "postgresql://app:secret@db/app?user=me@example.com",
+            "postgresql://me@db:5432/app?application_name=a@b:1",
+            "postgresql://a:5432,b:5432/app?user=me@example.com",
+            "postgresql://[::1]:5432/app?user=me@example.com",
+            "postgresql://app:{{ .password }}@db/app",
+            "postgresql://app:%(password)s@db/app",
+            "smtp://me@example.com:secret@mail.example.com",
+            "https://example.com:8443/hooks?to=me@example.com",
+            "https://example.com:8443/#/users/me@example.com",
+            "https://npm.example.com:4873/@scope/package",
+            "https://example.com/users/me:x@example.com",
+            "oci://images.example.com:5000/app@sha256:0a1b",
+            "rabbit://app:secret@a:5672,app:secret@b:5672/nova",
+            "redis://:secret@a:6379,redis://:secret@b:6379",
+            "jdbc:sqlserver://db:1433;user=app@db;password=p@ss",
+            "mysql://app:pa#ss@tcp(db:3306)/app",
+            "see https://app:a b@db",
+            "a: https://app:a\nb: me@example.com",
+        ] {
+            assert!(!has_unescaped_password(url), "{url}");
+        }
+    }
+}

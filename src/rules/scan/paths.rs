@@ -1,0 +1,142 @@
+//! Variables and arguments that name a file in the mount of a Secret. If the file is not there, the Pod starts and the
+//! program fails.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde_json::Value;
+
+use super::users::User;
+use super::{Estate, Finding, ObjectRef, Row, ScanReason, SecretName, items_at, word_at};
+use crate::format::secret_key;
+use crate::go::quote::quote_bounded;
+use crate::rules::facts::{Container, PodTemplate, SecretSource, VolumeSource, WorkloadFacts};
+use crate::rules::finding::Severity;
+use crate::rules::suggestion::nearest;
+use crate::rules::text::first_of;
+
+/// How many files a message names.
+const NAMED: usize = 6;
+
+/// A file that a container expects in the mount of a Secret.
+#[derive(Debug)]
+pub(super) struct MountedPath {
+    user: ObjectRef,
+    /// The variable or argument, as it follows the user's name in a message.
+    origin: String,
+    pub(super) secret: SecretName,
+    /// The name of the file or folder directly below the mount.
+    file: String,
+    /// The names that the volume's `items` put there; empty if it has all keys of the Secret.
+    listed: BTreeSet<String>,
+}
+
+/// The files that the containers of a user expect in mounts of Secrets.
+pub(super) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
+    let Some(pod) = user.workload.as_ref().map(|workload| &workload.pod) else { return Vec::new() };
+    if !pod.volumes.iter().any(|volume| matches!(volume.source, VolumeSource::Secret(_))) {
+        return Vec::new();
+    }
+    let spec =
+        WorkloadFacts::pod_spec_path(&user.object.kind).iter().try_fold(object, |it, name| it.get(name));
+    let manifests =
+        |list| spec.into_iter().flat_map(move |spec| items_at(spec, list)).filter(|it| it.is_object());
+    let init_containers = manifests("/initContainers").zip(&pod.init_containers);
+    let mut paths = Vec::new();
+    for (manifest, container) in init_containers.chain(manifests("/containers").zip(&pod.containers)) {
+        for (variable, path) in literal_paths(manifest) {
+            let Some((source, file)) = resolve(path, container, pod) else { continue };
+            let origin = variable.map_or_else(
+                || format!("an argument of container {}", quote_bounded(&container.name)),
+                |name| format!("the variable {}", quote_bounded(name)),
+            );
+            let listed = source.items.iter().filter_map(|item| segments(&item.path).next());
+            paths.push(MountedPath {
+                user: user.object.clone(),
+                origin,
+                secret: SecretName::new(&user.object.namespace, &source.name),
+                file: file.to_owned(),
+                listed: listed.map(str::to_owned).collect(),
+            });
+        }
+    }
+    paths
+}
+
+/// The absolute paths that are a whole variable, with its name, or a whole argument or its `--flag=` value.
+fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
+    let variables = items_at(container, "/env");
+    let variables = variables.filter_map(|it| Some((Some(word_at(it, "/name")?), word_at(it, "/value")?)));
+    let arguments =
+        items_at(container, "/command").chain(items_at(container, "/args")).filter_map(Value::as_str);
+    let arguments = arguments.map(|argument| match argument.split_once('=') {
+        Some((flag, value)) if flag.starts_with('-') => (None, value),
+        _ => (None, argument),
+    });
+    variables.chain(arguments).filter(|(_, path)| path.starts_with('/'))
+}
+
+/// The Secret whose mount is the deepest one around the path, and the first name below that mount.
+fn resolve<'a>(
+    path: &'a str,
+    container: &'a Container,
+    pod: &'a PodTemplate,
+) -> Option<(&'a SecretSource, &'a str)> {
+    let path: Vec<&str> = segments(path).collect();
+    // Lists, patterns and variables are no paths. Neither is `..data`, the kubelet's own link.
+    if path.iter().any(|name| !secret_key(name).is_empty()) {
+        return None;
+    }
+    let around = container.volume_mounts.iter().filter_map(|mount| {
+        let mount_path: Vec<&str> = segments(&mount.mount_path).collect();
+        Some((mount, path.strip_prefix(mount_path.as_slice())?))
+    });
+    let (mount, below) = around.min_by_key(|(_, below)| below.len())?;
+    let file = *below.first()?;
+    // Another mount further down creates the folders on its way.
+    let on_the_way = path.get(..=path.len() - below.len())?;
+    let is_folder = container
+        .volume_mounts
+        .iter()
+        .any(|other| segments(&other.mount_path).take(on_the_way.len()).eq(on_the_way.iter().copied()));
+    let is_whole = mount.sub_path.is_none() && mount.sub_path_expr.is_none();
+    match &pod.volume(&mount.name)?.source {
+        VolumeSource::Secret(source) if is_whole && !is_folder && !source.optional => Some((source, file)),
+        _ => None,
+    }
+}
+
+fn segments(path: &str) -> impl Iterator<Item = &str> {
+    path.split('/').filter(|name| !matches!(*name, "" | "."))
+}
+
+impl Estate {
+    /// Warns about each path whose mount is known not to have the file.
+    pub(super) fn missing_files(&self, rows: &[Row<'_>]) -> Vec<Finding> {
+        let keys: HashMap<_, _> =
+            rows.iter().filter_map(|row| Some((row.secret, row.keys.as_ref()?))).collect();
+        let missing = |path: &MountedPath| {
+            let MountedPath { user, origin, secret, file, listed } = path;
+            let files = if listed.is_empty() { *keys.get(secret)? } else { listed };
+            if files.contains(file) {
+                return None;
+            }
+            let present = first_of(files.iter().map(|name| quote_bounded(name)), NAMED);
+            let present =
+                if files.is_empty() { "is empty".to_owned() } else { format!("has only {present}") };
+            let summary = format!(
+                "in {user}, {origin} names the file {} in the mount of {secret}, which {present}",
+                quote_bounded(file)
+            );
+            let remedy = match nearest(file, files.iter().take(256).map(String::as_str)) {
+                Some(meant) => format!("is {} meant?", quote_bounded(meant)),
+                None if listed.is_empty() => {
+                    "correct the path, or add the key where the Secret is made".to_owned()
+                }
+                None => "correct the path, or add the file to the volume's items".to_owned(),
+            };
+            let finding = Finding::error(ScanReason::FileNotMounted, user, summary, &remedy);
+            Some(finding.with_severity(Severity::Warning).about(secret, Some(file)))
+        };
+        self.mounted_paths.values().flatten().filter_map(missing).collect()
+    }
+}

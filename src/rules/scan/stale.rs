@@ -1,0 +1,124 @@
+//! Running Pods whose variables are older than their Secret. The kubelet reads variables only when it starts a container.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::users::{User, Way, controller};
+use super::{Estate, Finding, ObjectRef, ScanReason, SecretName, items_at, keys_at, word_at};
+use crate::format::shell;
+use crate::rules::finding::Severity;
+use crate::rules::text::counted;
+
+/// The running containers that take Secrets as variables.
+#[derive(Debug, Default)]
+pub(super) struct RunningPods {
+    /// The topmost known owner of each workload, by the workload's UID.
+    workloads: HashMap<String, Arc<ObjectRef>>,
+    readers: BTreeMap<SecretName, Vec<Reader>>,
+}
+
+/// One reference of a running container.
+#[derive(Debug)]
+struct Reader {
+    workload: Arc<ObjectRef>,
+    /// The id of the Pod.
+    pod: usize,
+    /// None for `envFrom`.
+    key: Option<String>,
+    started: Timestamp,
+    /// The last write to the key, if it came after the start.
+    outdated_by: Option<Timestamp>,
+}
+
+impl RunningPods {
+    /// Adds a workload or a Pod. Owners must come first.
+    pub(super) fn add(&mut self, object: &Value, user: &User) {
+        let Some(uid) = word_at(object, "/metadata/uid") else { return };
+        if !user.uses.iter().any(|used| used.way == Way::Variable) && user.object.kind == "Pod" {
+            return;
+        }
+        let owner = controller(object).and_then(|owner| self.workloads.get(owner)).cloned();
+        let workload = owner.unwrap_or_else(|| Arc::new(user.object.clone()));
+        if user.object.kind != "Pod" {
+            self.workloads.insert(uid.to_owned(), workload);
+            return;
+        }
+        for used in user.uses.iter().filter(|used| used.way == Way::Variable) {
+            let Some(started) = used.container.as_ref().and_then(|name| started_at(object, name)) else {
+                continue;
+            };
+            let (workload, key) = (Arc::clone(&workload), used.key.clone());
+            let reader = Reader { workload, pod: user.object.id, key, started, outdated_by: None };
+            self.readers.entry(used.secret.clone()).or_default().push(reader);
+        }
+    }
+}
+
+/// When a container of a Pod was started, if it is running.
+fn started_at(pod: &Value, container: &str) -> Option<Timestamp> {
+    let mut statuses =
+        items_at(pod, "/status/containerStatuses").chain(items_at(pod, "/status/initContainerStatuses"));
+    let status = statuses.find(|status| word_at(status, "/name") == Some(container))?;
+    word_at(status, "/state/running/startedAt")?.parse().ok()
+}
+
+/// When a manager of this key, or of any key, last wrote the Secret. The API server keeps one time for each manager, so
+/// that write may have changed something else.
+fn last_write(managed_fields: &[Value], key: Option<&str>) -> Option<Timestamp> {
+    let manages_key = |entry: &&Value| {
+        let fields = keys_at(entry, "/fieldsV1/f:data").chain(keys_at(entry, "/fieldsV1/f:stringData"));
+        fields.filter_map(|field| field.strip_prefix("f:")).any(|field| key.is_none_or(|key| key == field))
+    };
+    managed_fields.iter().filter(manages_key).filter_map(|entry| word_at(entry, "/time")?.parse().ok()).max()
+}
+
+impl Estate {
+    /// Adds `metadata.managedFields` of a Secret of the cluster. Its Pods must have been added before.
+    pub fn add_managed_fields(&mut self, secret: &SecretName, managed_fields: &[Value]) {
+        for reader in self.running.readers.get_mut(secret).into_iter().flatten() {
+            let written = last_write(managed_fields, reader.key.as_deref());
+            reader.outdated_by = written.filter(|written| *written > reader.started);
+        }
+    }
+
+    /// One note for each Secret and workload with stale Pods.
+    pub(super) fn stale_pods(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for (secret, readers) in &self.running.readers {
+            let mut stale: BTreeMap<&ObjectRef, (BTreeSet<usize>, Timestamp)> = BTreeMap::new();
+            for reader in readers {
+                let Some(written) = reader.outdated_by else { continue };
+                let (pods, latest) = stale.entry(&reader.workload).or_insert((BTreeSet::new(), written));
+                pods.insert(reader.pod);
+                *latest = written.max(*latest);
+            }
+            findings.extend(
+                stale.into_iter().map(|(workload, (pods, at))| note(secret, workload, pods.len(), at)),
+            );
+        }
+        findings
+    }
+}
+
+fn note(secret: &SecretName, workload: &ObjectRef, pods: usize, written: Timestamp) -> Finding {
+    let subject = match workload.kind.as_str() {
+        "Pod" => workload.to_string(),
+        _ => format!("{} of {workload}", counted(pods, "running Pod")),
+    };
+    let summary = format!(
+        "{subject} started before the last write to {secret} at {written}, and may have old variables from it"
+    );
+    let remedy = match workload.kind.as_str() {
+        kind @ ("Deployment" | "StatefulSet" | "DaemonSet") if workload.group() == "apps" => format!(
+            "if that write changed a value: kubectl --namespace {} rollout restart {}",
+            shell::quote(&workload.namespace),
+            shell::quote(&format!("{}/{}", kind.to_ascii_lowercase(), workload.name)),
+        ),
+        _ => "if that write changed a value, restart the Pods".to_owned(),
+    };
+    let finding = Finding::error(ScanReason::StalePods, workload, summary, &remedy);
+    finding.with_severity(Severity::Note).about(secret, None)
+}

@@ -1,0 +1,149 @@
+//! What `covenant scan` says about the values of Secrets, and about paths into their mounts.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use covenant::cli::input::yaml;
+use serde_json::{Value, json};
+
+use crate::check::harness::check_input;
+use crate::scan::{external, found, scan, secret, taking, text, web};
+
+const WARNING: &str = "warning ImplausibleValue";
+
+fn mounting(volume: Value, mut container: Value) -> Value {
+    let mounts = container["volumeMounts"].as_array().cloned().unwrap_or_default();
+    container["name"] = json!("app");
+    container["volumeMounts"] =
+        [vec![json!({"name": "keys", "mountPath": "/etc/app/"})], mounts].concat().into();
+    web(
+        json!({"containers": [container], "volumes": [{"name": "keys", "secret": volume}, {"name": "other"}]}),
+    )
+}
+
+fn mounting_whole(name: &str) -> Value {
+    mounting(json!({"secretName": name}), json!({}))
+}
+
+fn taking_whole(name: &str) -> Value {
+    web(json!({"containers": [{"name": "app", "envFrom": [{"secretRef": {"name": name}}]}]}))
+}
+
+/// A self-signed certificate that is valid until the start of `year`, and its key.
+fn certificate(year: i32) -> (String, String) {
+    let key = rcgen::KeyPair::generate().unwrap();
+    let mut parameters = rcgen::CertificateParams::default();
+    parameters.not_after = rcgen::date_time_ymd(year, 1, 1);
+    (parameters.self_signed(&key).unwrap().pem(), key.serialize_pem())
+}
+
+#[test]
+fn final_line_break_matters_only_in_a_variable() {
+    let cache = || secret("cache", json!({"password": "CANARY\n", "user": "app"}));
+    assert_eq!(found(&[], &[cache(), web(taking("cache", &["password"]))]), WARNING);
+    assert_eq!(found(&[], &[cache(), taking_whole("cache")]), WARNING);
+    assert_eq!(found(&[], &[cache(), web(taking("cache", &["user"]))]), "");
+    assert_eq!(found(&[], &[cache(), mounting_whole("cache")]), "");
+}
+
+#[test]
+fn warning_points_at_the_line_of_the_value_and_never_shows_it() {
+    let objects = [secret("db", json!({"a": "fine", "url": "postgresql://CANARY:12#CANARY@db:5432/app"}))];
+    let line = text(&objects).lines().position(|line| line.contains("postgresql:")).unwrap() + 1;
+    assert_eq!(scan(&["-o", "json"], &objects).json()["findings"][0]["line"], line);
+    for format in ["text", "markdown", "sarif", "junit", "github"] {
+        assert!(scan(&["-o", format], &objects).out.contains("percent-encoded"), "{format}");
+    }
+}
+
+#[test]
+fn placeholders_and_double_encoding_are_warnings() {
+    let twice = |text: &str| STANDARD.encode(text);
+    for (key, value, expected) in [
+        ("password", "CHANGE_ME".to_owned(), WARNING),
+        ("password", "${PASSWORD}".to_owned(), WARNING),
+        ("url", twice("postgresql://app:CANARY@db/app"), WARNING),
+        ("account.json", twice(r#"{"key": "CANARY"}"#), WARNING),
+        ("tls.crt", twice(&certificate(4000).0), WARNING),
+        ("fernet-key", twice("CANARY is printable, and meant so"), ""),
+        ("TUNNEL_TOKEN", twice(r#"{"a": "CANARY"}"#), ""),
+    ] {
+        assert_eq!(found(&[], &[secret("a", json!({key: value})), mounting_whole("a")]), expected, "{key}");
+    }
+    let mut filled_in = secret("a", json!({"password": "<password>"}));
+    filled_in["metadata"]["annotations"] = json!({"avp.kubernetes.io/path": "secret/data/a"});
+    assert_eq!(found(&[], &[filled_in, taking_whole("a")]), "");
+}
+
+#[test]
+fn broken_expired_and_mismatched_certificates_are_warnings() {
+    let ((valid, key), (expired, old_key)) = (certificate(4000), certificate(2020));
+    let truncated: String = valid.split_inclusive('\n').take(3).collect();
+    for (data, expected) in [
+        (json!({"tls.crt": valid, "tls.key": key}), None),
+        (json!({"tls.crt": "", "tls.key": ""}), None),
+        (json!({"ca.crt": format!("{expired}{valid}")}), None),
+        (json!({"tls.crt": expired, "tls.key": old_key}), Some("has expired")),
+        (json!({"tls.crt": valid, "tls.key": old_key}), Some("does not belong")),
+        (json!({"ca.crt": truncated}), Some("cannot be parsed")),
+        (json!({"tls.crt": valid.replace('\n', " ")}), Some("cannot be parsed")),
+    ] {
+        let objects = [secret("tls", data), mounting_whole("tls")];
+        assert_eq!(found(&[], &objects), expected.map_or("", |_| WARNING), "{expected:?}");
+        assert!(scan(&[], &objects).out.contains(expected.unwrap_or_default()), "{expected:?}");
+    }
+}
+
+#[test]
+fn path_into_a_mount_must_name_one_of_its_files() {
+    let (whole, missing) = (|| json!({"secretName": "gcp"}), "warning FileNotMounted");
+    let renamed = || json!({"secretName": "gcp", "items": [{"key": "key.json", "path": "a/renamed.json"}]});
+    let variable = |path: &str| json!({"env": [{"name": "CREDENTIALS", "value": path}]});
+    let inner = json!([{"name": "other", "mountPath": "/etc/app/cache/run"}]);
+    for (volume, container, expected) in [
+        (whole(), variable("/etc/app/key.json"), ""),
+        (whole(), variable("/etc/app/keys.json"), missing),
+        (whole(), json!({"args": ["--credentials=/etc/app/account.json"]}), missing),
+        (
+            whole(),
+            json!({"args": ["/etc/app", "/etc/app/*.json", "/etc/app/$(NAME)", "/etc/app/..data/a"]}),
+            "",
+        ),
+        (whole(), variable("/etc/application/account.json"), ""),
+        (whole(), json!({"args": ["/etc/app/cache", "/etc/app/cache/run/a"], "volumeMounts": inner}), ""),
+        (renamed(), variable("/etc/app/a/renamed.json"), ""),
+        (renamed(), variable("/etc/app/key.json"), missing),
+        (json!({"secretName": "gcp", "optional": true}), variable("/etc/app/account.json"), ""),
+    ] {
+        let objects = [external("gcp", "key.json", json!({})), mounting(volume, container.clone())];
+        assert_eq!(found(&[], &objects), expected, "{container}");
+    }
+}
+
+#[test]
+fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_left_out() {
+    let objects = [secret("cache", json!({"password": "CANARY\n", "user": "app"})), taking_whole("cache")];
+    let run = scan(&["--contracts"], &objects);
+    let spec = &yaml::documents(&run.out).next().unwrap().root.ok().unwrap().value["spec"];
+    assert_eq!(spec["requiredKeys"], json!([{"name": "password"}, {"name": "user"}]));
+    assert_eq!(spec["policy"], json!({"requireWorkloadReference": true}));
+    assert!(run.err.contains("no policy.requirePlausibleValues, because \"password\""), "{}", run.err);
+    assert!(check_input(&["-q", "-"], &(text(&objects) + &run.out)).out.contains("1 Ready"));
+
+    let run = scan(&["--contracts"], &[objects[0].clone(), web(taking("cache", &["user"]))]);
+    assert!(run.out.contains("requirePlausibleValues: true") && run.err.is_empty(), "{}", run.err);
+}
+
+#[test]
+fn policy_refuses_a_url_that_its_password_breaks() {
+    let checked = |policy: Value| {
+        let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract", "metadata": {"name": "db"},
+            "spec": {"secretRef": {"name": "db"}, "requiredKeys": [{"name": "url", "format": "URI"}], "policy": policy}});
+        check_input(
+            &["-"],
+            &text(&[contract, secret("db", json!({"url": "postgresql://app:1234#abc@db:5432/app"}))]),
+        )
+    };
+    assert_eq!(checked(json!({})).code, 0);
+    let refused = checked(json!({"requirePlausibleValues": true}));
+    assert!(refused.code == 1 && refused.out.contains("percent-encoded"), "{}", refused.out);
+}
