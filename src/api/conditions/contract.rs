@@ -1,5 +1,6 @@
 //! The words in the status of a `SecretContract`: condition types, their reasons, and the reasons of single findings.
 
+use super::health::ready_reasons;
 use crate::api::words::closed_words;
 
 closed_words! {
@@ -43,102 +44,102 @@ impl ContractCondition {
     ];
 }
 
-closed_words! {
+ready_reasons! {
     /// The reasons of a contract's conditions: a closed list.
     pub enum ContractReason {
         /// Unknown: the check is configured but has not been evaluated for this generation yet; or the ExternalSecret
         /// does not say yet whether it is ready.
-        Pending => "wait a moment; if this stays, check that the controller is running",
+        Pending: Progressing => "wait a moment; if this stays, check that the controller is running",
         /// True: the contract does not configure this optional check, so it cannot fail.
-        NotConfigured,
+        NotConfigured: Healthy,
         /// Ready False, the others Unknown: the stored spec breaks a rule that admission would refuse today. Nothing is
         /// checked until the spec is fixed.
-        InvalidSpec
+        InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// Unknown: the spec asks for something that this version does not know, for example a newer format.
-        NotSupported => "use values that this version supports, or update Covenant",
+        NotSupported: Degraded => "use values that this version supports, or update Covenant",
         /// Unknown: the API server does not let Covenant read the object that is declared. This says nothing about the
         /// object; bind the role that allows the read.
-        AccessDenied
+        AccessDenied: Degraded
             => "an administrator can bind the ClusterRole covenant-controller-secrets in this namespace",
         /// Unknown: the API server could not be reached, or returned an error. The request is retried.
-        APIError => "it is retried; if this persists, see the controller's log",
+        APIError: Progressing => "it is retried; if this persists, see the controller's log",
         /// Unknown, and only in the answer of `covenant check`, never in a cluster: what the contract declares is not
         /// among the files that were given, so nothing is known of it; or it lacks what only a cluster writes.
-        NotInInput => "give it to covenant check too, or let --server look it up in your cluster",
+        NotInInput: Progressing => "give it to covenant check too, or let --server look it up in your cluster",
         /// SecretExists True: the Secret was read.
-        SecretFound,
+        SecretFound: Healthy,
         /// SecretExists True: the Secret was read but is being deleted. Its content is evaluated until it is gone.
-        SecretTerminating => "create it again when it is gone",
+        SecretTerminating: Healthy => "create it again when it is gone",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
-        SecretNotFound => "check spec.secretRef.name and what makes the Secret; if nothing does, create it",
+        SecretNotFound: Progressing => "check spec.secretRef.name and what makes the Secret; if nothing does, create it",
         /// KeysValid True: every declared key rule holds for the Secret that was read.
-        RulesSatisfied,
+        RulesSatisfied: Healthy,
         /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
-        NoRules,
+        NoRules: Healthy,
         /// KeysValid False: required keys are missing, or present keys break a rule. `status.missingKeys` and
         /// `status.violations` name them.
-        KeysInvalid => "correct the Secret where it is made, or the rules",
+        KeysInvalid: Degraded => "correct the Secret where it is made, or the rules",
         /// KeysValid Unknown: a pattern or format had to read more than the limits allow, and nothing else of the
         /// contract is definitely broken. WorkloadsConfigured Unknown: a pod template has so many entries that evaluating it
         /// would delay other contracts.
-        EvaluationLimitExceeded => "simplify the patterns or shorten the values",
+        EvaluationLimitExceeded: Degraded => "simplify the patterns or shorten the values",
         /// KeysValid Unknown: the Secret has a type that this installation does not evaluate, for example a service
         /// account token.
-        TypeNotPermitted => "name a Secret of another type",
+        TypeNotPermitted: Degraded => "name a Secret of another type",
         /// KeysValid False: the Secret does not have the type in `spec.secretRef.type`. Kubernetes does not let the type
         /// of an existing Secret change.
-        TypeMismatch => "delete the Secret and create it with that type, or correct spec.secretRef.type",
+        TypeMismatch: Degraded => "delete the Secret and create it with that type, or correct spec.secretRef.type",
         /// ExternalSecretReady True: the ExternalSecret reports Ready for its current generation and produces this
         /// Secret.
-        ExternalSecretReady,
+        ExternalSecretReady: Healthy,
         /// ExternalSecretReady False: the ExternalSecret reports that it is not ready.
-        ExternalSecretNotReady => "its own conditions and Events say why",
+        ExternalSecretNotReady: Progressing => "its own conditions and Events say why",
         /// ExternalSecretReady False: there is no ExternalSecret of that name in the contract's namespace.
-        ExternalSecretNotFound => "create it or correct spec.externalSecretRef.name",
+        ExternalSecretNotFound: Progressing => "create it or correct spec.externalSecretRef.name",
         /// ExternalSecretReady False: the ExternalSecret is being deleted.
-        ExternalSecretTerminating
+        ExternalSecretTerminating: Progressing
             => "create it again when it is gone, or correct spec.externalSecretRef.name",
         /// ExternalSecretReady Unknown: its status is for an older generation, is overdue, or cannot be parsed.
-        ExternalSecretStale => "check that the External Secrets Operator is running and supported",
+        ExternalSecretStale: Progressing => "check that the External Secrets Operator is running and supported",
         /// ExternalSecretReady False: the ExternalSecret is set to produce another Secret, or none.
-        TargetMismatch
+        TargetMismatch: Degraded
             => "correct its spec.target, or the names in spec.secretRef and spec.externalSecretRef of the contract",
         /// ExternalSecretReady False: the ExternalSecret reports success, but the Secret is not there.
-        TargetMissing => "its own conditions and Events say why",
+        TargetMissing: Progressing => "its own conditions and Events say why",
         /// ExternalSecretReady False: the Secret is not owned by the ExternalSecret that claims to have made it.
-        NotOwned => "let the ExternalSecret produce it, or set its creationPolicy to Merge or Orphan",
+        NotOwned: Degraded => "let the ExternalSecret produce it, or set its creationPolicy to Merge or Orphan",
         /// ExternalSecretReady Unknown: the API server does not serve the ExternalSecret kind. It is found without a
         /// restart once it does.
-        APINotServed => "install the External Secrets Operator, or remove spec.externalSecretRef",
+        APINotServed: Progressing => "install the External Secrets Operator, or remove spec.externalSecretRef",
         /// WorkloadsConfigured True: every selected container of every declared workload references the required keys.
-        WorkloadsReferenceSecret,
+        WorkloadsReferenceSecret: Healthy,
         /// WorkloadsConfigured False: a declared workload does not exist.
-        WorkloadNotFound => "create it or correct spec.workloadRefs",
+        WorkloadNotFound: Progressing => "create it or correct spec.workloadRefs",
         /// WorkloadsConfigured False: a declared workload is being deleted.
-        WorkloadTerminating => "create it again when it is gone, or correct spec.workloadRefs",
+        WorkloadTerminating: Progressing => "create it again when it is gone, or correct spec.workloadRefs",
         /// WorkloadsConfigured False: at least one selected container does not receive what the contract requires, or a
         /// container cannot start. `status.workloadFindings` says which.
-        ReferenceMissing
+        ReferenceMissing: Degraded
             => "reference the keys in the pod template, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",
         /// RotationPolicySatisfied True: the declared rotation time is no older than `rotation.maxAge`.
-        WithinMaxAge,
+        WithinMaxAge: Healthy,
         /// RotationPolicySatisfied False: the declared rotation time is older than `rotation.maxAge`.
-        MaxAgeExceeded => "rotate it and declare the new time",
+        MaxAgeExceeded: Degraded => "rotate it and declare the new time",
         /// RotationPolicySatisfied False: the Secret does not carry the rotation annotation.
-        RotationTimeMissing
+        RotationTimeMissing: Degraded
             => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
         /// RotationPolicySatisfied False: the rotation annotation is not an RFC 3339 time.
-        RotationTimeInvalid
+        RotationTimeInvalid: Degraded
             => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
         /// RotationPolicySatisfied False: the declared rotation time lies in the future, beyond the clock skew that the
         /// installation allows.
-        RotationTimeInFuture
+        RotationTimeInFuture: Degraded
             => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
         /// Ready True: everything that counts is satisfied.
-        ContractSatisfied,
+        ContractSatisfied: Healthy,
     }
 }
 

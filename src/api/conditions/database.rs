@@ -1,5 +1,6 @@
 //! The condition types and reasons of the three PostgreSQL kinds.
 
+use super::health::ready_reasons;
 use crate::api::words::closed_words;
 
 closed_words! {
@@ -36,166 +37,168 @@ closed_words! {
     }
 }
 
-closed_words! {
+ready_reasons! {
     /// The reasons of an Instance's Ready: a closed list.
     pub enum InstanceReason {
         /// False: the controller has not inspected the server yet.
-        ServerNotObserved => "wait a moment; if this stays, check that the controller is running",
+        ServerNotObserved: Progressing => "wait a moment; if this stays, check that the controller is running",
         /// True: the server was reached, identified, and grants the required privileges.
-        Ready,
+        Ready: Healthy,
         /// False: the Secret with the administrator's credential does not exist, or lacks a key that the Instance names.
-        CredentialNotFound
+        CredentialNotFound: Progressing
             => "create the Secret, or correct spec.adminCredentialRef, as the message says",
         /// False: the server does not accept the administrator's name and password.
-        CredentialRefused
+        CredentialRefused: Degraded
             => "correct the administrator's name and password in the Secret; the controller retries at once",
         /// False: no usable server answers at the endpoint: the address or port is wrong, or the server is down, starting,
         /// full, or too slow.
-        ServerUnreachable
+        ServerUnreachable: Progressing
             => "check that the server runs at spec.endpoint and the controller may reach it; the controller retries automatically",
         /// False: the server offers no TLS, its certificate cannot be verified, or it asks for the password in clear text.
-        ConnectionNotSecure
+        ConnectionNotSecure: Degraded
             => "correct the server's certificate or the CA in the Secret, as the message says",
         /// False: the administrator lacks required privileges; the message prints the statement that grants them.
-        RightsMissing => "run the statement in the message as the server's superuser",
+        RightsMissing: Degraded => "run the statement in the message as the server's superuser",
         /// False: the server accepts no writes: it is a standby, or was made read-only.
-        ServerReadOnly => "point spec.endpoint at the primary server",
+        ServerReadOnly: Degraded => "point spec.endpoint at the primary server",
         /// False: the server is older than PostgreSQL 14.
-        VersionNotSupported => "use a server of PostgreSQL 14 or newer",
+        VersionNotSupported: Degraded => "use a server of PostgreSQL 14 or newer",
         /// False: a different server than the recorded one answers at the endpoint. Nothing on it is trusted until an
         /// administrator confirms it; the message prints the command.
-        InstanceIdentityChanged
+        InstanceIdentityChanged: Degraded
             => "find out which server answers at the endpoint; if it is the right one, run the command in the message",
         /// False: the Instance is being deleted but is still in use; the message lists by what.
-        DeletionBlocked => "delete what the message lists first",
+        DeletionBlocked: Degraded => "delete what the message lists first",
         /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
         /// fixed.
-        InvalidSpec
+        InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
     }
 }
 
-closed_words! {
+ready_reasons! {
     /// The reasons of a Database's Ready: a closed list.
     pub enum DatabaseReason {
         /// False: the controller has not verified the database on the server yet.
-        ServerNotObserved => "wait a moment; if this stays, check its Instance",
+        ServerNotObserved: Progressing => "wait a moment; if this stays, check its Instance",
         /// True: the database was verified and is free to be bound by a tenant.
-        Available,
+        Available: Healthy,
         /// True: the database is bound to the tenant in `spec.tenantRef` and was verified.
-        Bound,
+        Bound: Healthy,
         /// False: the database, its role and its credential are being created or verified.
-        Provisioning => "wait a moment; provisioning continues automatically",
+        Provisioning: Progressing => "wait a moment; provisioning continues automatically",
         /// False: the server cannot be used now; the Instance says why. The controller retries automatically.
-        ServerUnreachable => "check its Instance, which says what is wrong with the server",
+        ServerUnreachable: Progressing => "check its Instance, which says what is wrong with the server",
         /// False: the database or its role, which existed before, is gone from the server. It is not recreated.
-        DatabaseLost => "restore the database on the server, or give it up as the message says",
+        DatabaseLost: Degraded => "restore the database on the server, or give it up as the message says",
         /// False: the stored credential of the role is gone. It is never replaced automatically; the message prints the
         /// command.
-        CredentialLost
+        CredentialLost: Degraded
             => "restore the credential, or ask for a new password with the command in the message",
         /// False: the role does not accept the stored password: it was changed on the server, or the role may not log in.
         /// The password is never reset automatically; the message prints the command.
-        CredentialRefused
+        CredentialRefused: Degraded
             => "restore the credential, or ask for a new password with the command in the message",
         /// False: the credential cannot be read or written in its store: OpenBao is sealed or down, or a permission is
         /// missing. A Secret that was delivered keeps working.
-        CredentialStoreFailed => "correct what the message names; the controller retries automatically",
+        CredentialStoreFailed: Degraded => "correct what the message names; the controller retries automatically",
         /// False: the database, role or credential to import does not meet the requirements; the message lists every
         /// problem.
-        ImportRefused => "correct what the message lists; the controller checks again automatically",
+        ImportRefused: Degraded => "correct what the message lists; the controller checks again automatically",
         /// False: its tenant is being deleted; the release is recorded but not complete.
-        Releasing => "wait until its Tenant is gone",
+        Releasing: Progressing => "wait until its Tenant is gone",
         /// False: the tenant is gone and the database was retained. It is not bound again until an administrator hands it
         /// back to a new tenant of the same name, or re-opens it; the message prints the command.
-        Released
+        Released: Degraded
             => "hand it back or re-open it with the command in the message (needs the verb reopen), or delete it; with \
                 reclaimPolicy Retain, its data and names stay on the server",
         /// False: another owner has the same database or role, or the binding was changed while bypassing admission. An
         /// administrator must decide; the message says what is known.
-        Conflict
+        Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
         /// False: the Database is being deleted, but the server does not match the recorded identity. Nothing is dropped.
-        ConflictOnDelete
+        ConflictOnDelete: Degraded
             => "compare what the message says with the server, and correct the record; nothing is dropped until then",
         /// False: the Database is being deleted but is in use; the message says by what.
-        DeletionBlocked => "delete what the message names first",
+        DeletionBlocked: Degraded => "delete what the message names first",
         /// False: the Instance that `spec.instanceRef` names does not exist.
-        InstanceNotFound => "create the Instance that spec.instanceRef names, or correct the name",
+        InstanceNotFound: Progressing => "create the Instance that spec.instanceRef names, or correct the name",
         /// False: the Instance of that name is not the one that was observed before. Nothing is trusted until an
         /// administrator confirms it.
-        InstanceIdentityChanged
+        InstanceIdentityChanged: Degraded
             => "find out which server this is; the message, or that of the Instance, says how to confirm it",
         /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
         /// fixed.
-        InvalidSpec
+        InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
     }
 }
 
-closed_words! {
+ready_reasons! {
     /// The reasons of a Tenant's Ready: a closed list.
     pub enum TenantReason {
         /// True: the credential was tried and is delivered in the Secret that `status.secretName` names.
-        Ready,
+        Ready: Healthy,
         /// False: both sides have recorded the binding; the database is being created or verified, and delivery is still to
         /// come.
-        BindingComplete
+        BindingComplete: Progressing
             => "wait a moment; if this stays, ask the platform team to check the Database",
         /// False: the binding has begun and is not recorded on both sides yet.
-        Binding => "wait a moment; binding continues automatically",
+        Binding: Progressing => "wait a moment; binding continues automatically",
         /// False: the Instance that the tenant asks for does not exist.
-        InstanceNotFound
+        InstanceNotFound: Progressing
             => "correct the name of the Instance in spec, or ask the platform team to create it",
         /// False: the Instance that the tenant asks for is being deleted.
-        InstanceDeleting => "choose another Instance, or ask the platform team",
+        InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
         /// False: the Database that the tenant asks for is bound to another tenant; or the name of the database or role
         /// that it asks for is taken, perhaps by a Database that was retained when its tenant was deleted; or the records
         /// contradict each other.
-        Conflict
+        Conflict: Degraded
             => "choose another database, or ask the platform team to settle it; the message says what is known",
         /// False: the Database that the tenant asks for cannot be bound now: it does not exist, is not verified, or is
         /// not free.
-        NotAvailable => "choose another Database, or ask the platform team to make this one available",
+        NotAvailable: Progressing => "choose another Database, or ask the platform team to make this one available",
         /// False: the Database that the tenant is bound to is being deleted.
-        DatabaseDeleting
+        DatabaseDeleting: Degraded
             => "save what you need: the Database is being deleted; then delete this Tenant",
         /// False: the database that the tenant was bound to is gone. A new one of the same name is not adopted.
-        DatabaseLost
+        DatabaseLost: Degraded
             => "ask the platform team to restore the database, or give it up as the message says",
         /// False: the database could not be created or verified; the message says why.
-        ProvisioningFailed
+        ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",
         /// False: the database does not accept the delivered login any more: it was changed or closed on the server.
-        CredentialRefused
+        CredentialRefused: Degraded
             => "do what the message says; a new value of the annotation database.ayatori.ddupan.top/revoke on the Tenant sets a \
                 new password",
         /// False: the server's certificate cannot be verified with the delivered host and CA, for example because one of them
         /// has expired.
-        ConnectionNotSecure => "ask the platform team to correct the certificate or the CA of the Instance",
+        ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",
+        /// False: the Secret is delivered, and the controller has yet to install an extension of `spec.extensions`.
+        ExtensionPending: Progressing => "wait a moment; if this stays, ask the platform team to check the Database",
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
-        ExtensionNotAvailable
+        ExtensionNotAvailable: Degraded
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
         /// False: a Secret of the name to deliver exists and was not created for this tenant. It is not modified.
-        SecretNameTaken => "delete or rename the Secret that is in the way, if nobody needs it",
+        SecretNameTaken: Degraded => "delete or rename the Secret that is in the way, if nobody needs it",
         /// False: the External Secrets Operator has not written the current credential into the Secret yet.
-        DeliveryPending => "wait a moment; if this stays, ask the platform team whether the operator runs",
+        DeliveryPending: Progressing => "wait a moment; if this stays, ask the platform team whether the operator runs",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.
-        DeliveryFailed
+        DeliveryFailed: Degraded
             => "correct what the message names, such as a quota; the controller retries automatically",
         /// False: the Instance behind the bound Database is not the one that was observed before.
-        InstanceIdentityChanged => "ask the platform team to confirm the Instance",
+        InstanceIdentityChanged: Degraded => "ask the platform team to confirm the Instance",
         /// False: a quota, a policy or the webhook definitely refused the binding. The tenant can be edited again.
-        AdmissionDenied => "change what the message names; the spec can be edited again",
+        AdmissionDenied: Degraded => "change what the message names; the spec can be edited again",
         /// False: the binding could not be admitted for now, because an admission webhook did not answer. The controller
         /// retries.
-        AdmissionUnavailable
+        AdmissionUnavailable: Progressing
             => "the controller retries automatically; if this stays, ask the platform team to check the webhook",
         /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
         /// fixed.
-        InvalidSpec
+        InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// False: the tenant is being deleted; its delivery is removed and its database released first.
-        Releasing => "wait until its database is released; then it is gone",
+        Releasing: Progressing => "wait until its database is released; then it is gone",
     }
 }

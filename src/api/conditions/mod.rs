@@ -6,6 +6,7 @@
 
 mod contract;
 mod database;
+mod health;
 mod pods;
 
 use std::fmt;
@@ -17,6 +18,7 @@ pub use contract::{
     ContractCondition, ContractReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };
 pub use database::{DatabaseCondition, DatabaseReason, InstanceReason, RotationReason, TenantReason};
+pub use health::Health;
 pub use pods::{PodsCondition, PodsReason};
 
 /// The type of the aggregate condition that every kind has.

@@ -131,7 +131,7 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     let is_missing = |wanted: &&String| !extensions.contains(wanted);
     let mut ready = match (missing, planner.tenant.extensions.iter().find(is_missing)) {
         (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
-        (None, Some(name)) => Ready::no(TenantReason::ExtensionNotAvailable, texts::extension_to_come(name)),
+        (None, Some(name)) => Ready::no(TenantReason::ExtensionPending, texts::extension_to_come(name)),
         (None, None) => {
             Ready::yes(TenantReason::Ready, context.observation.with_note(&texts::delivered(secret)))
         }
