@@ -209,6 +209,22 @@ fn the_patch_adds_references_once_and_follows_the_contract() {
 
 #[test]
 #[ignore = "slow"]
+fn a_pod_that_velero_restores_is_admitted_unchanged_before_its_contract_exists() {
+    let covenant = shared();
+    let (source, target) = (&namespace(covenant, "backup"), &namespace(covenant, "restore"));
+    covenant.apply(&contract(source, "db", "URL", "api", "app"));
+    let backup = eventually("the Pod is admitted", || create(covenant, &pod(source, "db")).ok());
+    // Velero keeps only this much of the metadata, and drops the status.
+    let Value::Object(metadata) = &backup["metadata"] else { panic!("{backup}") };
+    let mut restored = json!({"apiVersion": "v1", "kind": "Pod", "spec": backup["spec"], "metadata": {"namespace": target,
+        "name": metadata["name"], "labels": metadata["labels"], "annotations": metadata["annotations"]}});
+    assert!(create(covenant, &restored).unwrap_err().contains("which does not exist"));
+    restored["metadata"]["labels"]["velero.io/restore-name"] = json!("nightly");
+    assert_eq!(create(covenant, &restored).unwrap()["spec"], backup["spec"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     let covenant = shared();
     let namespace = &namespace(covenant, "order");

@@ -59,7 +59,7 @@ fn pods_that_would_be_refused_or_get_nothing_are_found() {
         (
             "secrets.codepop.tech/contracts",
             "secrets.codepop.tech/contract",
-            "does not name SecretContract \"payments\"",
+            "\"payments\" in the annotation secrets.codepop.tech/contracts, so its Pods are refused",
         ),
         (
             "containers: [api]",
@@ -111,4 +111,20 @@ fn a_contract_without_injection_counts_the_variables_of_another() {
 fn a_variable_that_the_container_sets_itself_is_reported() {
     let input = PAYMENTS.replace("{name: api,", "{name: api, env: [{name: PAYMENTS_TOKEN, value: none}],");
     assert!(covenant(&["check"], &[&input]).contains("which wins over injection"));
+}
+
+#[test]
+fn scan_accepts_a_pod_without_an_owner_only_if_velero_has_restored_it() {
+    let restored = "apiVersion: v1
+kind: Pod
+metadata:
+  name: payments-5d8f-x7k2p
+  labels: {velero.io/restore-name: nightly, secrets.codepop.tech/inject: 'true'}
+  annotations: {secrets.codepop.tech/contracts: payments}
+spec: {containers: [{name: api}]}
+";
+    both_find_nothing(&[PAYMENTS, restored]);
+    assert!(covenant(&["scan", "--complete"], &[restored]).contains("0 errors"));
+    let bare = restored.replace("velero.io/restore-name: nightly, ", "");
+    assert!(covenant(&["scan"], &[PAYMENTS, &bare]).contains("has no owner"));
 }

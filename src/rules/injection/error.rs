@@ -17,8 +17,10 @@ pub enum Error {
     NoLabel(String),
     /// The label is neither `"true"` nor `"false"`.
     LabelValue,
-    /// A contract lists the workload, but the annotation does not name it.
+    /// A contract lists the workload, but the annotation does not name it. The Pods are admitted without its variables.
     NotNamed(String),
+    /// A contract lists the labelled workload, but the annotation names no contract at all. The Pods are refused.
+    NoAnnotation(String),
     /// The annotation names no contract, and none lists the workload.
     NoContracts,
     /// The annotation names too many contracts.
@@ -82,7 +84,7 @@ impl Error {
                 "set that label to \"true\" in the pod template, not on the workload itself; or turn injection off in the contract"
             }
             Self::LabelValue => "set that label to \"true\", in quotes, in the pod template",
-            Self::NotNamed(_) => {
+            Self::NotNamed(_) | Self::NoAnnotation(_) => {
                 "add the name to that annotation of the pod template, where commas separate names"
             }
             Self::NoContracts => {
@@ -145,7 +147,7 @@ impl fmt::Display for Error {
             Self::LabelValue => {
                 write!(out, "has a label {INJECT_LABEL} that is neither \"true\" nor \"false\"")
             }
-            Self::NotNamed(name) => {
+            Self::NotNamed(name) | Self::NoAnnotation(name) => {
                 write!(out, "does not name {} in the annotation {CONTRACTS_ANNOTATION}", named(name))
             }
             Self::NoContracts => write!(

@@ -76,7 +76,7 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
     if named.is_empty() {
         let listing =
             contracts.iter().filter(|(_, it)| owner.is_some_and(|owner| it.target(owner).is_some()));
-        let mut errors: Vec<_> = listing.map(|(name, _)| Error::NotNamed(name.clone())).collect();
+        let mut errors: Vec<_> = listing.map(|(name, _)| Error::NoAnnotation(name.clone())).collect();
         errors.extend(errors.is_empty().then_some(Error::NoContracts));
         plan.errors.extend(errors);
     }
@@ -117,6 +117,9 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
 
 /// What a pod template lacks to get the variables of a contract that lists its workload.
 pub fn missing_opt_in(request: &InjectionRequest, contract: &str) -> Vec<Error> {
+    if request.is_labelled() && request.contracts.is_empty() {
+        return vec![Error::NoAnnotation(contract.to_owned())];
+    }
     let is_named = request.contracts.iter().any(|name| name == contract);
     let label = (!request.is_labelled()).then(|| Error::NoLabel(contract.to_owned()));
     label.into_iter().chain((!is_named).then(|| Error::NotNamed(contract.to_owned()))).collect()

@@ -120,7 +120,7 @@ fn the_annotation_may_have_spaces_line_breaks_and_repetitions() {
 #[test]
 fn a_missing_annotation_is_refused_with_the_contracts_that_list_the_workload() {
     let other = contract(json!([{"name": "A"}]), &[("Deployment", "web", &["app"])]);
-    assert_eq!(injected(&pod(""), &[other.clone(), payments()]), Err(vec![Error::NotNamed("b".into())]));
+    assert_eq!(injected(&pod(""), &[other.clone(), payments()]), Err(vec![Error::NoAnnotation("b".into())]));
     assert_eq!(injected(&pod(" , "), &[other]), Err(vec![Error::NoContracts]));
 }
 
@@ -195,6 +195,17 @@ fn the_workload_is_found_from_the_owner() {
     }
     let no_controller = with(pod("a"), "/metadata/ownerReferences/0/controller", json!(false));
     assert_eq!(injected(&no_controller, &contracts), Err(vec![Error::NoOwner("a".into())]));
+}
+
+#[test]
+fn the_label_of_velero_exempts_only_a_pod_without_an_owner() {
+    let mut restored = pod("a");
+    restored["metadata"]["labels"]["velero.io/restore-name"] = json!("nightly");
+    assert_eq!(injected(&restored, &[payments()]).unwrap(), INJECTED);
+    let restored = with(restored, "/metadata/ownerReferences", json!(null));
+    assert_eq!(injected(&restored, &[]).unwrap(), "app:OWN");
+    let deployment = json!({"kind": "Deployment", "spec": {"template": restored}});
+    assert!(WorkloadFacts::of_object(&deployment).pod.injection.is_labelled());
 }
 
 #[test]

@@ -68,7 +68,7 @@ impl Injection {
         let finding = |error: &Error| match error {
             Error::UnknownContract(name) if !is_known(name) => Some(unknown_contract(reference, name)),
             // `injection_errors` reports it.
-            Error::NotNamed(_) => None,
+            Error::NoAnnotation(_) => None,
             _ => Some(not_injected(reference, error)),
         };
         plan.errors.iter().filter_map(finding).collect()

@@ -5,6 +5,9 @@ use serde_json::Value;
 use crate::api::secret_contract::limits;
 use crate::api::{names, raw};
 
+/// The label that Velero adds to every object that it restores.
+const RESTORED_LABEL: &str = "velero.io/restore-name";
+
 /// What a pod template asks of injection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InjectionRequest {
@@ -18,7 +21,7 @@ pub struct InjectionRequest {
 /// overlooked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectLabel {
-    /// There is no label, or it is `"false"`.
+    /// There is no label, or it is `"false"`, or Velero has restored the Pod with its variables.
     #[default]
     Off,
     /// It is `"true"`.
@@ -28,7 +31,11 @@ pub enum InjectLabel {
 }
 
 impl InjectionRequest {
-    pub(super) fn of_metadata(metadata: Option<&Value>) -> Self {
+    /// The request in the `metadata` of a Pod, or of the pod template of another `kind`.
+    pub(super) fn of_metadata(kind: &str, metadata: Option<&Value>) -> Self {
+        if kind == "Pod" && is_restored(metadata) {
+            return Self::default();
+        }
         let label = match raw::field(raw::object(metadata, "labels"), names::INJECT_LABEL).map(Value::as_str)
         {
             None | Some(Some("false")) => InjectLabel::Off,
@@ -45,8 +52,15 @@ impl InjectionRequest {
         Self { label, contracts }
     }
 
-    /// Whether API servers send its Pods to the webhook.
+    /// Whether the webhook injects into its Pods, or refuses them.
     pub fn is_labelled(&self) -> bool {
         self.label != InjectLabel::Off
     }
+}
+
+/// Velero restores Pods without their owners and before the contracts, and needs them to restore their volumes. Such a Pod has
+/// its variables already. Forging the label gains nothing: the Pod is admitted as its author wrote it.
+fn is_restored(metadata: Option<&Value>) -> bool {
+    raw::text(raw::object(metadata, "labels"), RESTORED_LABEL).is_some()
+        && raw::items(metadata, "ownerReferences").next().is_none()
 }

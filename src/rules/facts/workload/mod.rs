@@ -63,11 +63,12 @@ impl WorkloadFacts {
     pub fn of_object(object: &Value) -> Self {
         let metadata = raw::object(Some(object), "metadata");
         let spec = raw::object(Some(object), "spec");
-        let path = Self::pod_spec_path(raw::text(Some(object), "kind").unwrap_or_default());
+        let kind = raw::text(Some(object), "kind").unwrap_or_default();
+        let path = Self::pod_spec_path(kind);
         let above = path.split_last().map_or(path, |(_, above)| above);
         let template = above.iter().try_fold(object, |parent, name| raw::object(Some(parent), name));
         let pod = raw::object(template, "spec");
-        let injection = InjectionRequest::of_metadata(raw::object(template, "metadata"));
+        let injection = InjectionRequest::of_metadata(kind, raw::object(template, "metadata"));
         let is_labelled = injection.is_labelled();
         // A claim of a StatefulSet takes the place of a volume of its name.
         let claims: HashSet<&str> = objects(spec, "volumeClaimTemplates")
