@@ -122,6 +122,27 @@ pub async fn replace(
     request(client, Method::PUT, &with_query(&target, dry_run), OBJECT, Some(object)).await
 }
 
+/// Replaces the status of exactly the version that was `read`, and returns what was stored.
+///
+/// The whole object is sent. The API server stores only the status, but it would take any label, annotation or finalizer that
+/// the body lacks away from its field manager, and server-side apply could never remove it again.
+pub async fn replace_status(
+    client: &Client,
+    path: &str,
+    read: &Value,
+    status: Value,
+    dry_run: bool,
+) -> Result<Value, RequestError> {
+    let mut body = read.as_object().cloned().unwrap_or_default();
+    body.insert("status".to_owned(), status);
+    if let Some(Value::Object(metadata)) = body.get_mut("metadata") {
+        // The API server ignores them in a write to a subresource.
+        metadata.remove("managedFields");
+    }
+    let name = raw::text(read.get("metadata"), "name").unwrap_or_default();
+    replace(client, path, name, Some("status"), &body.into(), dry_run).await
+}
+
 /// Puts the fields in `fields` in place of those of the object `name` below `path`: lists whole, a null takes a field out.
 /// UID and resourceVersion in `fields` are preconditions.
 pub async fn merge(client: &Client, path: &str, name: &str, fields: &Value) -> Result<Value, RequestError> {

@@ -15,9 +15,9 @@ use super::last_secret::LastSecret;
 use super::references::{References, Referent};
 use super::restart::execute::{Counts, Observation, Pods, Waker};
 use super::watches::{Metadata, Version, key, version};
+use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
-use crate::api::{Kind, raw};
 use crate::cluster::events::{Events, Importance};
 use crate::cluster::request::{FailureClass, RequestError};
 use crate::cluster::{contract_facts, objects};
@@ -232,21 +232,9 @@ impl Contracts {
         contract: &Value,
         status: &SecretContractStatus,
     ) -> Result<(), RequestError> {
-        let (kind, ObjectName { namespace, name }) = (Kind::SecretContract, key);
-        let metadata = raw::object(Some(contract), "metadata");
-        let body = json!({
-            "apiVersion": kind.api_version(),
-            "kind": kind.as_str(),
-            "metadata": {
-                "namespace": namespace,
-                "name": name,
-                "uid": raw::text(metadata, "uid"),
-                "resourceVersion": raw::text(metadata, "resourceVersion"),
-            },
-            "status": status,
-        });
-        let path = objects::collection(kind, Some(namespace));
-        objects::replace(&self.client, &path, name, Some("status"), &body, false).await?;
+        let kind = Kind::SecretContract;
+        let path = objects::collection(kind, Some(&key.namespace));
+        objects::replace_status(&self.client, &path, contract, json!(status), false).await?;
         self.with_cached(key, |cached| cached.written = Some(Instant::now()));
         self.metrics.wrote(kind);
         Ok(())

@@ -104,15 +104,9 @@ impl<'a> Api<'a> {
                 (object.resource, objects::replace(client, &path, &object.name, None, &body, dry_run).await?)
             }
             Operation::ReplaceStatus { object, status } => {
-                let Metadata { resource, namespace, name, uid, resource_version, .. } = object;
-                let body = json!({
-                    "apiVersion": resource.kind().map(Kind::api_version),
-                    "kind": resource.kind().map(Kind::as_str),
-                    "metadata": {"namespace": namespace, "name": name, "uid": uid, "resourceVersion": resource_version},
-                    "status": status,
-                });
-                let path = self.path(*resource, namespace);
-                (*resource, objects::replace(client, &path, name, Some("status"), &body, dry_run).await?)
+                let read = planned_version(self.raw.get(&object.key()), object)?;
+                let path = self.path(object.resource, &object.namespace);
+                (object.resource, objects::replace_status(client, &path, read, json!(status), dry_run).await?)
             }
             Operation::Create { resource, body } => {
                 (*resource, objects::create(client, &self.path(*resource, ""), body, dry_run).await?)
@@ -183,20 +177,24 @@ fn remove_field(object: &mut Value, parent: &str, field: &str) {
     }
 }
 
-/// The object as it was `read`, with these changes, if it is the version that the plan was made from.
+/// The object as it was `read`, if the plan was made from that version. Otherwise a conflict, so that it is read again.
+fn planned_version<'a>(read: Option<&'a Value>, planned: &Metadata) -> Result<&'a Value, RequestError> {
+    let read = read.filter(|read| {
+        let text = |pointer| read.pointer(pointer).and_then(Value::as_str);
+        text("/metadata/uid") == Some(&planned.uid)
+            && text("/metadata/resourceVersion") == Some(&planned.resource_version)
+    });
+    read.ok_or_else(|| RequestError::new(ReadFailure::Status(409), "it was read again meanwhile"))
+}
+
+/// The planned version of the object, with these changes.
 fn updated(
     read: Option<&Value>,
     planned: &Metadata,
     finalizers: &[String],
     tenant_ref: Option<&TenantRef>,
 ) -> Result<Value, RequestError> {
-    let read = read.filter(|read| {
-        let text = |pointer| read.pointer(pointer).and_then(Value::as_str);
-        text("/metadata/uid") == Some(&planned.uid)
-            && text("/metadata/resourceVersion") == Some(&planned.resource_version)
-    });
-    let conflict = || RequestError::new(ReadFailure::Status(409), "it was read again meanwhile");
-    let mut body = read.cloned().ok_or_else(conflict)?;
+    let mut body = planned_version(read, planned)?.clone();
     if let Some(Value::Object(metadata)) = body.get_mut("metadata") {
         // Left out, they stay as they are.
         metadata.remove("managedFields");

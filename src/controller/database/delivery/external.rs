@@ -10,7 +10,7 @@ use super::guard::check_policy;
 use super::secret::{Step, TYPE, is_owned};
 use super::write::{read_secret, to_error};
 use super::{Delivery, DeliveryError};
-use crate::api::{names, raw};
+use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::credentials::{Entry, StoreError};
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
@@ -215,7 +215,7 @@ fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
     raw::text(object.get("metadata"), field).unwrap_or_default()
 }
 
-/// What is `wanted`, with the labels, annotations and finalizers that others have added. Nothing of the spec that was found
+/// What is `wanted`, with the labels, annotations, finalizers and owners that others have added. Nothing of the spec that was found
 /// stays: a team may have written it, and its references would now be read from our store.
 fn updated(found: &Value, wanted: &Value) -> Value {
     let fields = |pointer| -> Map<_, _> {
@@ -227,6 +227,11 @@ fn updated(found: &Value, wanted: &Value) -> Value {
     };
     let (mut object, mut metadata) = (fields(""), fields("/metadata"));
     metadata.insert("labels".to_owned(), fields("/metadata/labels").into());
+    let owners =
+        |object| raw::items(Value::get(object, "metadata"), "ownerReferences").map(|item| item.value);
+    let is_foreign = |owner: &&Value| raw::text(Some(owner), "kind") != Some(Kind::PostgreSQLTenant.as_str());
+    let owners = owners(wanted).chain(owners(found).filter(is_foreign));
+    metadata.insert("ownerReferences".to_owned(), owners.cloned().collect());
     object.insert("metadata".to_owned(), metadata.into());
     object.into()
 }
@@ -234,7 +239,8 @@ fn updated(found: &Value, wanted: &Value) -> Value {
 fn is_current(found: &Value, wanted: &Value) -> bool {
     let exact =
         ["data", "metadata/labels", "metadata/annotations"].map(|map| format!("/spec/target/template/{map}"));
-    contains(found, wanted) && exact.iter().all(|map| found.pointer(map) == wanted.pointer(map))
+    contains(found, &updated(found, wanted))
+        && exact.iter().all(|map| found.pointer(map) == wanted.pointer(map))
 }
 
 /// Whether `found` has all that is `wanted`. It has more, because the API server fills in defaults.
