@@ -1,6 +1,6 @@
 //! Reads everything that a contract refers to. What it means is the rules' to say.
 
-use futures::future::join3;
+use futures::future::join;
 use futures::stream::{self, StreamExt as _};
 use kube::Client;
 use serde_json::Value;
@@ -16,24 +16,26 @@ use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, ReadFailur
 /// How many workloads are read at the same time: each may be as large as an object can be, and only its facts are kept.
 const WORKLOADS: usize = 4;
 
-/// Reads the Secret, the ExternalSecret and the workloads of a contract, each once and beside each other.
+/// Reads the Secret, the ExternalSecret and the workloads of a contract, each once.
 pub async fn read(
     client: &Client,
     namespace: &str,
     contract: &EffectiveContract<'_>,
     installation: &Installation,
 ) -> ContractFacts {
-    let producer = async {
-        match &contract.external_secret {
+    // The operator writes the Secret before its own status. Reading them in the opposite order means that an ExternalSecret that
+    // has synced is never seen together with the Secret from before the sync.
+    let secrets = async {
+        let producer = match &contract.external_secret {
             Some(reference) => Some(external_secret(client, namespace, reference, installation).await),
             None => None,
-        }
+        };
+        (producer, stored_secret::read(client, namespace, contract.secret_name.unwrap_or_default()).await)
     };
     let workloads: Vec<_> =
         contract.workloads.iter().map(|reference| workload(client, namespace, reference)).collect();
     let workloads = stream::iter(workloads).buffered(WORKLOADS).collect::<Vec<_>>();
-    let secret = stored_secret::read(client, namespace, contract.secret_name.unwrap_or_default());
-    let (secret, external_secret, workloads) = join3(secret, producer, workloads).await;
+    let ((external_secret, secret), workloads) = join(secrets, workloads).await;
     let secret_written = if let Lookup::Found(secret) = &secret { secret.last_write() } else { None };
     let secret = secret.map(StoredSecret::into_facts);
     ContractFacts { secret_written, external_secret, workloads, ..ContractFacts::of_secret(secret) }

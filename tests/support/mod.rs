@@ -14,6 +14,7 @@ pub mod audit;
 pub mod certificates;
 pub mod claims;
 pub mod fault;
+pub mod go;
 pub mod health;
 pub mod installation;
 pub mod pool;

@@ -1,0 +1,152 @@
+//! The health checks of the recipes for Argo CD and Flux, run: what each tool would say of an object in every state. The Go
+//! program under `tests/health` holds the evaluators that the tools have.
+
+mod generate;
+#[path = "../../support/go.rs"]
+mod go;
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::LazyLock;
+
+use covenant::api::Kind;
+use covenant::api::conditions::Health::{self, Degraded, Healthy, Progressing};
+use covenant::cli::input::yaml;
+use serde_json::{Value, json};
+
+fn recipe(name: &str) -> Value {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes").join(name);
+    let text = std::fs::read_to_string(path).unwrap();
+    let document = yaml::documents(&text).next().unwrap();
+    document.root.unwrap_or_else(|error| panic!("{name}: {error:?}")).value
+}
+
+/// The answers to questions, in their order.
+fn ask(questions: &[Value]) -> Vec<Value> {
+    static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("health"));
+    let mut child = Command::new(&*PROGRAM).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut input = child.stdin.take().unwrap();
+    let text = questions.iter().fold(String::new(), |text, question| text + &question.to_string() + "\n");
+    let writer = std::thread::spawn(move || input.write_all(text.as_bytes()));
+    let output = child.wait_with_output().unwrap();
+    writer.join().unwrap().unwrap();
+    assert!(output.status.success());
+    let answers: Vec<Value> = output
+        .stdout
+        .split(|byte| *byte == b'\n')
+        .filter_map(|line| serde_json::from_slice(line).ok())
+        .collect();
+    assert_eq!(answers.len(), questions.len());
+    answers
+}
+
+/// An object of generation 2, and the health that both tools should find.
+struct Case {
+    kind: Kind,
+    status: Value,
+    health: Health,
+}
+
+impl Case {
+    fn object(&self) -> Value {
+        json!({"apiVersion": self.kind.api_version(), "kind": self.kind.as_str(),
+            "metadata": {"name": "web", "generation": 2}, "spec": {}, "status": self.status})
+    }
+}
+
+/// A status for generation 2 with these conditions: type, status and reason.
+fn status(conditions: &[[&str; 3]]) -> Value {
+    let condition = |[type_, status, reason]: &[&str; 3]| {
+        json!({"type": type_, "status": status, "reason": reason, "message": "a sentence.",
+            "observedGeneration": 2, "lastTransitionTime": "2026-10-10T08:30:00Z"})
+    };
+    json!({"observedGeneration": 2, "conditions": conditions.iter().map(condition).collect::<Vec<_>>()})
+}
+
+fn cases() -> Vec<Case> {
+    let mut cases = Vec::new();
+    let mut add = |kind, status, health| cases.push(Case { kind, status, health });
+    let not_ready = |reason| status(&[["Ready", "False", reason]]);
+    for kind in Kind::ALL {
+        for (reason, health) in generate::reasons(kind) {
+            let mut status = status(&[["Ready", if health == Healthy { "True" } else { "False" }, reason]]);
+            add(kind, status.clone(), health);
+            status["conditions"][0]["observedGeneration"] = json!(1);
+            add(kind, status, Progressing);
+        }
+        add(kind, json!({"observedGeneration": 0}), Progressing);
+        add(kind, json!({}), Progressing);
+        add(kind, not_ready("OfALaterRelease"), Progressing);
+    }
+    // These do not come from the declarations, so that a wrong declaration is noticed.
+    for (kind, reason, health) in [
+        (Kind::SecretContract, "SecretNotFound", Progressing),
+        (Kind::SecretContract, "WorkloadNotFound", Progressing),
+        (Kind::PostgreSQLInstance, "CredentialNotFound", Progressing),
+        (Kind::PostgreSQLInstance, "CredentialRefused", Degraded),
+        (Kind::PostgreSQLDatabase, "ImportRefused", Degraded),
+        (Kind::PostgreSQLTenant, "InstanceNotFound", Progressing),
+        (Kind::PostgreSQLTenant, "ExtensionPending", Progressing),
+        (Kind::PostgreSQLTenant, "ExtensionNotAvailable", Degraded),
+        (Kind::PostgreSQLTenant, "SecretNameTaken", Degraded),
+    ] {
+        add(kind, not_ready(reason), health);
+    }
+    // One commit has added a key to an ExternalSecret and to its contract.
+    let (invalid, satisfied) = (["Ready", "False", "KeysInvalid"], ["Ready", "True", "ContractSatisfied"]);
+    let stale = ["ExternalSecretReady", "Unknown", "ExternalSecretStale"];
+    for (conditions, health) in [
+        ([stale, invalid], Progressing),
+        ([invalid, stale], Progressing),
+        ([["ExternalSecretReady", "Unknown", "Pending"], invalid], Progressing),
+        ([["ExternalSecretReady", "True", "ExternalSecretReady"], invalid], Degraded),
+        ([stale, satisfied], Healthy),
+    ] {
+        add(Kind::SecretContract, status(&conditions), health);
+    }
+    cases
+}
+
+/// Asks one tool about every case. `words` are its terms for healthy, progressing and degraded.
+fn assert_health(words: [&str; 3], question: impl Fn(&Case) -> Value) {
+    let cases = cases();
+    let answers = ask(&cases.iter().map(question).collect::<Vec<_>>());
+    for (Case { kind, status, health }, answer) in cases.iter().zip(&answers) {
+        let expected = match health {
+            Healthy => words[0],
+            Progressing => words[1],
+            Degraded => words[2],
+        };
+        assert_eq!((&answer["error"], &answer["status"]), (&json!(""), &json!(expected)), "{kind} {status}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn argo_cd_shows_the_health_of_every_reason() {
+    let recipe = recipe("argo-cd.yaml");
+    let question = |case: &Case| {
+        let key = format!("resource.customizations.health.{}_{}", case.kind.group(), case.kind);
+        json!({"object": case.object(), "lua": recipe["data"][key]})
+    };
+    assert_health(["Healthy", "Progressing", "Degraded"], question);
+
+    let tenant = |status| question(&Case { kind: Kind::PostgreSQLTenant, status, health: Progressing });
+    let answers = ask(&[tenant(status(&[["Ready", "False", "Binding"]])), tenant(Value::Null)]);
+    assert_eq!(answers[0]["message"], "Binding: a sentence.");
+    assert_eq!(answers[1]["message"], "Waiting for Covenant's controller");
+}
+
+#[test]
+#[ignore = "slow"]
+fn flux_waits_or_fails_for_every_reason() {
+    let recipe = recipe("flux.yaml");
+    assert_health(["Current", "InProgress", "Failed"], |case| {
+        let mut checks = recipe["spec"]["healthCheckExprs"].as_array().unwrap().iter();
+        let check = checks.find(|check| {
+            check["apiVersion"] == case.kind.api_version() && check["kind"] == case.kind.as_str()
+        });
+        json!({"object": case.object(), "flux": check.unwrap()})
+    });
+}

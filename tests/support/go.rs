@@ -1,0 +1,23 @@
+//! Builds the Go programs under `tests/`, which run the libraries of other tools.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Builds the module `tests/NAME`, and returns the program.
+pub fn build(name: &str) -> PathBuf {
+    // The test runner captures print macros.
+    let _ = writeln!(std::io::stderr(), "building tests/{name}; only the first time takes minutes");
+    let program = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    let built = Command::new("go")
+        // Optimizing would take longer than the program ever runs.
+        .args(["build", "-mod=readonly", "-trimpath", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"])
+        .arg(&program)
+        .arg(".")
+        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(name))
+        .env("GOWORK", "off")
+        .output()
+        .expect("go is installed (1.26 or newer)");
+    assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
+    program
+}
