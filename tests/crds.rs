@@ -129,11 +129,9 @@ fn every_text_and_list_is_bounded() {
 }
 
 #[test]
-fn a_contract_has_no_rules_and_no_defaults() {
+fn a_contract_has_no_validation_rules() {
     each_node(Kind::SecretContract, |path, node| {
-        for keyword in ["x-kubernetes-validations", "default"] {
-            assert!(node[keyword].is_null(), "{path} has {keyword}");
-        }
+        assert!(node["x-kubernetes-validations"].is_null(), "{path}");
     });
 }
 
@@ -154,7 +152,7 @@ fn the_words_of_a_contract_stand_in_their_order() {
 }
 
 #[test]
-fn the_defaults_of_the_database_kinds_are_the_fixed_ones() {
+fn the_defaults_are_the_fixed_ones() {
     let mut found = Vec::new();
     for kind in Kind::ALL {
         each_node(kind, |path, node| {
@@ -166,12 +164,16 @@ fn the_defaults_of_the_database_kinds_are_the_fixed_ones() {
     assert_eq!(
         found,
         [
+            "SecretContract.status = {\"observedGeneration\":0}",
             "PostgreSQLInstance.spec.adminCredentialRef.passwordKey = \"password\"",
             "PostgreSQLInstance.spec.adminCredentialRef.usernameKey = \"username\"",
             "PostgreSQLInstance.spec.endpoint.database = \"postgres\"",
             "PostgreSQLInstance.spec.endpoint.port = 5432",
             "PostgreSQLInstance.spec.endpoint.sslMode = \"verify-full\"",
+            "PostgreSQLInstance.status = {\"observedGeneration\":0}",
             "PostgreSQLDatabase.spec.reclaimPolicy = \"Retain\"",
+            "PostgreSQLDatabase.status = {\"observedGeneration\":0}",
+            "PostgreSQLTenant.status = {\"observedGeneration\":0}",
         ]
     );
 }

@@ -501,6 +501,8 @@ crds/postgresqldatabases.yaml: |
                   !has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef ==
                   oldSelf.tenantRef
             status:
+              default:
+                observedGeneration: 0
               description: Observed state of the database and its binding. Only Covenant writes it.
               properties:
                 attempt:
@@ -1027,6 +1029,8 @@ crds/postgresqlinstances.yaml: |
               - endpoint
               type: object
             status:
+              default:
+                observedGeneration: 0
               description: Observed state of the server. Only Covenant writes it.
               properties:
                 availableExtensions:
@@ -1468,6 +1472,8 @@ crds/postgresqltenants.yaml: |
                   has(self.provision) || has(self.databaseRef) || (oldSelf.hasValue() &&
                   !has(oldSelf.value().provision) && !has(oldSelf.value().databaseRef))
             status:
+              default:
+                observedGeneration: 0
               description: Observed state of the binding and the delivered Secret. Only Covenant writes it.
               properties:
                 binding:
@@ -2103,6 +2109,8 @@ crds/secretcontracts.yaml: |
               - secretRef
               type: object
             status:
+              default:
+                observedGeneration: 0
               description: The last evaluation of the contract, written only by Covenant.
               properties:
                 conditions:
@@ -2690,7 +2698,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: Another client keeps overwriting the webhook configuration.
-              description: Most likely a GitOps tool that does not ignore caBundle and failurePolicy.
+              description: Most likely a GitOps tool that applies an overlay without the component manifests/gitops.
               runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
           - alert: CovenantReconcileFailing
@@ -3714,11 +3722,11 @@ rbac/controller-namespace.yaml: |
     - apiGroups: [""]
       resources: [secrets]
       verbs: [get]
-    # To store the key of the fingerprints, once.
+    # To store the key of the fingerprints, and to store it again when the Secret is emptied.
     - apiGroups: [""]
       resources: [secrets]
       resourceNames: [covenant-fingerprint]
-      verbs: [update]
+      verbs: [list, watch, update]
   ---
   apiVersion: rbac.authorization.k8s.io/v1
   kind: RoleBinding

@@ -359,6 +359,8 @@ spec:
                 !has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef ==
                 oldSelf.tenantRef
           status:
+            default:
+              observedGeneration: 0
             description: Observed state of the database and its binding. Only Covenant writes it.
             properties:
               attempt:

@@ -226,6 +226,8 @@ spec:
             - endpoint
             type: object
           status:
+            default:
+              observedGeneration: 0
             description: Observed state of the server. Only Covenant writes it.
             properties:
               availableExtensions:

@@ -331,6 +331,8 @@ spec:
                 has(self.provision) || has(self.databaseRef) || (oldSelf.hasValue() &&
                 !has(oldSelf.value().provision) && !has(oldSelf.value().databaseRef))
           status:
+            default:
+              observedGeneration: 0
             description: Observed state of the binding and the delivered Secret. Only Covenant writes it.
             properties:
               binding:

@@ -364,6 +364,8 @@ spec:
             - secretRef
             type: object
           status:
+            default:
+              observedGeneration: 0
             description: The last evaluation of the contract, written only by Covenant.
             properties:
               conditions:

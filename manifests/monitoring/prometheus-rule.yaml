@@ -172,7 +172,7 @@ spec:
             severity: warning
           annotations:
             summary: Another client keeps overwriting the webhook configuration.
-            description: Most likely a GitOps tool that does not ignore caBundle and failurePolicy.
+            description: Most likely a GitOps tool that applies an overlay without the component manifests/gitops.
             runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
         - alert: CovenantReconcileFailing

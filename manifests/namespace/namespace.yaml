@@ -3,6 +3,10 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: covenant-system
+  # It holds the administrators' Secrets, the CA and the fingerprint key, so GitOps tools must not prune it.
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     app.kubernetes.io/name: covenant
     app.kubernetes.io/part-of: covenant

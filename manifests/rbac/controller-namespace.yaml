@@ -22,11 +22,11 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get]
-  # To store the key of the fingerprints, once.
+  # To store the key of the fingerprints, and to store it again when the Secret is emptied.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [covenant-fingerprint]
-    verbs: [update]
+    verbs: [list, watch, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,9 +1,9 @@
 //! The definitions of the kinds as plain data: brought into the form that the API server stores, ready to be printed.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray,
+    CustomResourceDefinition, JSON, JSONSchemaProps, JSONSchemaPropsOrArray,
 };
-use serde_json::{Number, Value};
+use serde_json::{Number, Value, json};
 
 use super::Kind;
 
@@ -20,11 +20,19 @@ pub fn to_value(kind: Kind) -> Result<Value, serde_json::Error> {
     Ok(value)
 }
 
+/// The status of an object until the controller has reported. It records nothing.
+///
+/// Tools that use kstatus, such as Helm and Flux, take an object without a status for healthy. They wait while
+/// `observedGeneration` differs from `metadata.generation`, which starts at 1.
+pub(crate) fn default_status() -> Value {
+    json!({"observedGeneration": 0})
+}
+
 /// Brings a derived definition into the shape we ship.
 ///
 /// Nothing may be null: an optional field is one that may be left out. The derive would also let it be null, which
-/// means the same to a person but not to a tool that compares what was applied with what is stored. `status` has no
-/// defaults, because nobody but the controller writes it. A description is one line for each paragraph. The title is
+/// means the same to a person but not to a tool that compares what was applied with what is stored. No field of `status` has a
+/// default, because only the controller writes it. A description is one line for each paragraph. The title is
 /// dropped: it says the kind a second time.
 pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
     let schemas = crd.spec.versions.iter_mut().filter_map(|version| version.schema.as_mut());
@@ -45,6 +53,7 @@ pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
         let properties = root.properties.get_or_insert_default();
         if let Some(status) = properties.get_mut("status") {
             visit(status, &mut |node| node.default = None);
+            status.default = Some(JSON(default_status()));
         }
         if judges_name {
             // Without a bound the API server takes a rule on the name for too costly.

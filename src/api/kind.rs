@@ -9,7 +9,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use kube::CustomResourceExt;
 
 use super::crd::normalise;
-use super::names::{DATABASE_GROUP, SECRETS_GROUP, VERSION};
+use super::names::{DATABASE_GROUP, NO_PRUNE_ANNOTATIONS, SECRETS_GROUP, VERSION};
 use super::{PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant, SecretContract};
 
 /// One of the kinds that users write.
@@ -130,12 +130,8 @@ impl Kind {
             crd.metadata.labels = Some([label].into());
         }
         // Deleting a CRD deletes all its objects, so GitOps tools must not prune it.
-        let annotations = [
-            ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
-            ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
-        ];
         crd.metadata.annotations =
-            Some(annotations.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
+            Some(NO_PRUNE_ANNOTATIONS.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
         normalise(&mut crd);
         crd
     }

@@ -77,6 +77,11 @@ pub const CREDENTIALS_NAMESPACE: &str = "covenant-credentials";
 pub const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
 /// Value of [`MANAGED_BY_LABEL`].
 pub const MANAGED_BY: &str = "covenant";
+/// The annotations that keep Argo CD and Flux from deleting an object.
+pub(crate) const NO_PRUNE_ANNOTATIONS: [(&str, &str); 2] = [
+    ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
+];
 /// Label on a database made for a tenant, and on what is delivered to it: the tenant's UID.
 pub const TENANT_UID_LABEL: &str = "database.ayatori.ddupan.top/tenant-uid";
 /// Label on what is delivered to a tenant: the UID of its `PostgreSQLDatabase`.

@@ -141,6 +141,8 @@ impl Controller {
         for scope in &scopes {
             tasks.spawn(self.contracts(scope.as_ref(), &installation, &evaluator, &pods, &events, ending));
         }
+        let restore_key = async move { pods.fingerprint_key.restore_when_emptied().await };
+        tasks.spawn(ending.clone().run_until_cancelled_owned(restore_key));
         let backend = PostgresBackend::new(
             self.client.clone(),
             &self.flags.shared.namespace,

@@ -134,6 +134,14 @@ fn the_status_of_the_former_version_freezes_the_target() {
 }
 
 #[test]
+fn a_default_status_in_a_file_does_not_hide_the_recorded_one() {
+    let old = with(&tenant("shop", "orders"), "/status", json!({"phase": "Bound"}));
+    let exported = with(&old, "/status", json!({"observedGeneration": 0}));
+    let (code, results) = check(&[with(&exported, "/spec/provision/database", json!("other"))], Some(&[old]));
+    assert_eq!((code, results[0].1.as_str()), (1, "Invalid"), "{results:?}");
+}
+
+#[test]
 fn the_status_of_the_former_version_freezes_the_policy_and_what_the_database_is() {
     let known = database("legacy", "orders", "owner");
     let old = with(&known, "/status", json!({"instanceUID": "i", "release": {"policy": "Retain"}}));

@@ -6,7 +6,8 @@ use std::path::Path;
 use crate::support::{files_below, installed, kustomization, manifests, strings};
 
 /// Folders that are kustomizations of their own and not part of their parent's.
-const APART: [&str; 12] = [
+const APART: [&str; 13] = [
+    "gitops",
     "injection",
     "monitoring",
     "openbao",

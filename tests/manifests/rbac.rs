@@ -210,7 +210,7 @@ fn the_processes_hold_these_rights_and_no_others() {
         "ClusterRole covenant-webhook validatingwebhookconfigurations covenant: get",
         "Role covenant-controller leases covenant-controller: update",
         "Role covenant-controller leases: get list watch create delete",
-        "Role covenant-controller secrets covenant-fingerprint: update",
+        "Role covenant-controller secrets covenant-fingerprint: list watch update",
         "Role covenant-controller secrets: get",
     ];
     assert_eq!(rights, expected.into_iter().map(str::to_owned).collect());

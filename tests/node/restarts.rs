@@ -113,7 +113,9 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
         // Under another key the same content has another fingerprint, and that is no change.
         let fingerprint = "kubectl get sctr/web -o jsonpath={.status.content.fingerprint} | cut -d: -f2";
         let before = sh(fingerprint);
-        eventually(&format!("kubectl replace -f manifests/rbac/fingerprint.yaml; {KILL_CONTROLLER}"));
+        let key = serde_json::json!({"stringData": {"key": "k".repeat(32)}});
+        sh(&format!("kubectl -n covenant-system patch secret covenant-fingerprint -p '{key}'"));
+        eventually(KILL_CONTROLLER);
         eventually(&format!("{fingerprint} | grep -vFe {before}"));
         assert_eq!(passwords_after_wait(), ["canary-3"; 4]);
         assert_eq!(generations(), "3 3 3");

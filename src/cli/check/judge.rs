@@ -12,7 +12,7 @@ use super::inventory::Inventory;
 use super::report::{CheckReason, Entry, Finding, Report, Verdict};
 use super::{affected, describe, lookup, stored, undeclared};
 use crate::api::secret_contract::EffectiveContract;
-use crate::api::{Kind, raw};
+use crate::api::{Kind, crd, raw};
 use crate::cli::input::object::Object;
 use crate::cli::secret;
 use crate::cli::server::Server;
@@ -228,7 +228,8 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
 /// A manifest as a cluster would store it: in its namespace, and with the UID and the status of its former version.
 fn as_stored(kind: Kind, manifest: &Value, former: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
-    if let Some(status) = raw::field(Some(manifest), "status").or(raw::field(former, "status")) {
+    let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());
+    if let Some(status) = recorded.or(raw::field(former, "status")) {
         object.insert("status".to_owned(), status.clone());
     }
     if let Some(Value::Object(metadata)) = object.get_mut("metadata") {

@@ -105,7 +105,10 @@ fn a_namespace_is_gone_before_its_tenants() {
     eventually("it is asked whether the namespace goes", || (lab.rig.hits(asked) > 0).then_some(()));
     let new = lab.get(TENANT, "d21-going/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");
-    assert!(new["status"].is_null() && new["metadata"]["finalizers"].is_null(), "nothing is begun: {new:#}");
+    assert!(
+        new["status"]["phase"].is_null() && new["metadata"]["finalizers"].is_null(),
+        "nothing is begun: {new:#}"
+    );
     assert_eq!(ready(&lab.get(TENANT, "d21-going/bound")).unwrap().1, "BindingComplete");
     lab.until_namespace_gone("d21-going");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");

@@ -3,7 +3,7 @@
 //! Nothing there has an owner, because the password of a retained database must outlive everything else.
 
 use kube::Client;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::store::Origin;
 use super::{Credential, Owner, StoreError, Stored, record};
@@ -77,14 +77,17 @@ pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecr
 }
 
 async fn make_namespace(client: &Client) -> Result<(), StoreError> {
+    let description =
+        "Logins of the databases that Covenant manages. Deleting it loses the passwords of all of them.";
+    let annotations: Value =
+        names::NO_PRUNE_ANNOTATIONS.into_iter().chain([("kubernetes.io/description", description)]).collect();
     let namespace = json!({
         "apiVersion": "v1",
         "kind": "Namespace",
         "metadata": {
             "name": names::CREDENTIALS_NAMESPACE,
             "labels": {"app.kubernetes.io/name": "covenant", names::MANAGED_BY_LABEL: names::MANAGED_BY},
-            "annotations": {"kubernetes.io/description":
-                "Logins of the databases that Covenant manages. Deleting it loses the passwords of all of them."},
+            "annotations": annotations,
         },
     });
     match objects::create(client, "/api/v1/namespaces", &namespace, false).await {

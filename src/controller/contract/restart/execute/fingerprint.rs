@@ -1,59 +1,118 @@
 //! The key of the fingerprints in contracts. It is random, and kept in a Secret of the controller's namespace.
 
+use std::time::Duration;
+
 use aws_lc_rs::{hmac, rand};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use kube::Client;
+use futures::StreamExt as _;
+use k8s_openapi::api::core::v1::Secret;
+use kube::core::ApiResource;
+use kube::{Api, Client};
+use tokio::sync::{Notify, OnceCell};
 use zeroize::Zeroizing;
 
 use crate::api::names::FINGERPRINT_SECRET;
-use crate::cluster::stored_secret;
+use crate::cluster::{stored_secret, watch};
 use crate::controller::contract::restart::content::Mac;
 use crate::rules::facts::{Lookup, ReadFailure};
 
 const ENTRY: &str = "key";
 const KEY_BYTES: usize = 32;
 const CODE_BYTES: usize = 16;
+/// The pause after a failed attempt to restore the key.
+const RETRY: Duration = Duration::from_secs(10);
 
-pub(super) struct FingerprintKey(hmac::Key);
+/// The key, loaded when the first contract needs it.
+pub(crate) struct KeyStore {
+    client: Client,
+    /// The controller's own namespace.
+    namespace: String,
+    key: OnceCell<FingerprintKey>,
+    loaded: Notify,
+}
 
-impl FingerprintKey {
-    /// Reads the key, or stores a new one if the Secret has none.
-    pub(super) async fn load(client: &Client, namespace: &str) -> Result<Self, ReadFailure> {
-        match Self::try_load(client, namespace).await {
-            // A controller for other namespaces was faster.
-            Err(ReadFailure::Status(409)) => Self::try_load(client, namespace).await,
-            loaded => loaded,
+impl KeyStore {
+    pub(super) fn new(client: Client, namespace: String) -> Self {
+        Self { client, namespace, key: OnceCell::new(), loaded: Notify::new() }
+    }
+
+    /// The key. The first call reads it, or stores a new one if the Secret has none.
+    pub(super) async fn get(&self) -> Result<&FingerprintKey, ReadFailure> {
+        let load = async || {
+            let mut random = Zeroizing::new([0; KEY_BYTES]);
+            rand::fill(random.as_mut_slice()).map_err(|_| ReadFailure::Internal)?;
+            self.read_or_store(random.as_slice()).await
+        };
+        let key = self.key.get_or_try_init(load).await?;
+        self.loaded.notify_one();
+        Ok(key)
+    }
+
+    /// Writes the key back whenever the Secret loses it, as it does under `kubectl replace` or Argo CD's `Replace=true`. With a
+    /// new key, the next controller would miss the changes of Secrets that happen while none runs. Never returns.
+    pub(crate) async fn restore_when_emptied(&self) {
+        self.loaded.notified().await;
+        let secrets = ApiResource::erase::<Secret>(&());
+        let api = Api::namespaced_with(self.client.clone(), &self.namespace, &secrets);
+        let mut changes = watch::changes_of(api, FINGERPRINT_SECRET, "the fingerprint key");
+        while let (Some(()), Some(key)) = (changes.next().await, self.key.get()) {
+            loop {
+                match self.read_or_store(&key.bytes).await {
+                    // The watch reports when a deleted Secret is back.
+                    Ok(_) | Err(ReadFailure::Status(404)) => break,
+                    Err(failure) => {
+                        tracing::warn!(
+                            "cannot check or restore the key in Secret {FINGERPRINT_SECRET}: {failure}"
+                        );
+                        tokio::time::sleep(RETRY).await;
+                    }
+                }
+            }
         }
     }
 
-    async fn try_load(client: &Client, namespace: &str) -> Result<Self, ReadFailure> {
-        let secret = match stored_secret::read(client, namespace, FINGERPRINT_SECRET).await {
+    /// The key in the Secret. If it has none, `fallback` is stored there.
+    async fn read_or_store(&self, fallback: &[u8]) -> Result<FingerprintKey, ReadFailure> {
+        match self.try_read_or_store(fallback).await {
+            // A controller for other namespaces was faster.
+            Err(ReadFailure::Status(409)) => self.try_read_or_store(fallback).await,
+            result => result,
+        }
+    }
+
+    async fn try_read_or_store(&self, fallback: &[u8]) -> Result<FingerprintKey, ReadFailure> {
+        let secret = match stored_secret::read(&self.client, &self.namespace, FINGERPRINT_SECRET).await {
             Lookup::Found(secret) => secret,
             Lookup::Failed(failure) => return Err(failure),
             Lookup::Forbidden => return Err(ReadFailure::Status(403)),
             _ => return Err(ReadFailure::Status(404)),
         };
         if let Some(key) = secret.value(ENTRY).filter(|key| key.len() >= KEY_BYTES) {
-            return Ok(Self::new(key));
+            return Ok(FingerprintKey::new(key));
         }
-        let mut key = Zeroizing::new([0; KEY_BYTES]);
-        rand::fill(key.as_mut_slice()).map_err(|_| ReadFailure::Internal)?;
         // The text of a refusal could quote the key.
-        stored_secret::replace(client, &secret, &[(ENTRY, Some(key.as_slice()))])
+        stored_secret::replace(&self.client, &secret, &[(ENTRY, Some(fallback))])
             .await
             .map_err(|error| error.failure)?;
-        Ok(Self::new(key.as_slice()))
+        Ok(FingerprintKey::new(fallback))
     }
+}
 
+pub(super) struct FingerprintKey {
+    hmac: hmac::Key,
+    bytes: Zeroizing<Vec<u8>>,
+}
+
+impl FingerprintKey {
     fn new(key: &[u8]) -> Self {
-        Self(hmac::Key::new(hmac::HMAC_SHA256, key))
+        Self { hmac: hmac::Key::new(hmac::HMAC_SHA256, key), bytes: Zeroizing::new(key.to_vec()) }
     }
 }
 
 impl Mac for FingerprintKey {
     fn of(&self, parts: &[&[u8]]) -> String {
-        let mut context = hmac::Context::with_key(&self.0);
+        let mut context = hmac::Context::with_key(&self.hmac);
         for part in parts {
             context.update(&(part.len() as u64).to_be_bytes());
             context.update(part);

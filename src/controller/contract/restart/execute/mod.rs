@@ -10,10 +10,9 @@ mod slots;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use serde_json::Value;
-use tokio::sync::OnceCell;
 
 pub(crate) use self::counts::Counts;
-use self::fingerprint::FingerprintKey;
+use self::fingerprint::KeyStore;
 use self::slots::Slots;
 pub(crate) use self::slots::Waker;
 use crate::api::conditions::{ConditionStatus, ContractCondition, PodsReason, WorkloadFindingReason};
@@ -40,12 +39,10 @@ const FAILED: SignedDuration = SignedDuration::from_secs(10);
 /// What the reconciles of all contracts share.
 pub(crate) struct Pods {
     client: Client,
-    /// The controller's own namespace.
-    namespace: String,
     settings: Settings,
     events: Events,
     metrics: Metrics,
-    fingerprint_key: OnceCell<FingerprintKey>,
+    pub(crate) fingerprint_key: KeyStore,
     pub(crate) slots: Slots,
 }
 
@@ -84,7 +81,8 @@ impl Pods {
         metrics: Metrics,
     ) -> Self {
         let slots = Slots::new(settings.at_once, lists);
-        Self { client, namespace, settings, events, metrics, fingerprint_key: OnceCell::new(), slots }
+        let fingerprint_key = KeyStore::new(client.clone(), namespace);
+        Self { client, settings, events, metrics, fingerprint_key, slots }
     }
 
     /// Decides. What fails here is reported in `PodsCurrent`, and does not hold up the other conditions.
@@ -135,11 +133,7 @@ impl Pods {
         let (Some(facts), Some(secret)) = (observed.facts, observed.secret) else {
             return Err((PodsReason::NotEvaluated, "the Secret was not evaluated".to_owned()));
         };
-        let key = self
-            .fingerprint_key
-            .get_or_try_init(|| FingerprintKey::load(&self.client, &self.namespace))
-            .await;
-        let key = key.map_err(|failure| {
+        let key = self.fingerprint_key.get().await.map_err(|failure| {
             prepared.failed(
                 PodsReason::FingerprintKeyUnavailable,
                 "the controller has no key for fingerprints",
