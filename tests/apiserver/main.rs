@@ -20,6 +20,7 @@ mod crds;
 mod dataplane;
 mod delivery;
 mod faults;
+mod gitops;
 mod injection;
 mod openbao;
 mod policies;

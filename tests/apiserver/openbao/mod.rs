@@ -1,12 +1,12 @@
 //! Credentials in a real Vault, delivered through ExternalSecrets.
 
 mod crashes;
-mod operator;
+pub mod operator;
 mod proxy;
 mod replies;
 mod rotation;
 mod tenants;
-mod vault;
+pub mod vault;
 
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use covenant::cluster::objects;
-use covenant::controlplane::Processes;
+use covenant::controlplane::{ControlPlane, Processes};
 use covenant::format::uri::escape;
 use kube::Client;
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ use super::vault::Vault;
 use crate::binding::lab::Lab;
 use crate::controller::external_secrets::definition;
 use crate::installation::shipped;
-use crate::support::{admin_client, eventually, wait_for_definitions};
+use crate::support::{admin_client, eventually, kubectl_on, wait_for_definitions};
 
 fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
@@ -25,19 +25,7 @@ fn real() -> Option<PathBuf> {
 /// Installs the definitions, and the store: for the real operator the shipped one, else one that says that it is Ready.
 pub fn install(lab: &Lab, vault: &Vault) {
     let Some(folder) = real() else {
-        lab.kubectl(&["apply", "-f", "-"], Some(&definition([true, true])));
-        let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-            "metadata": {"name": "clustersecretstores.external-secrets.io"},
-            "spec": {"group": "external-secrets.io", "scope": "Cluster",
-                "names": {"kind": "ClusterSecretStore", "plural": "clustersecretstores"},
-                "versions": [{"name": "v1", "served": true, "storage": true,
-                    "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}});
-        lab.kubectl(&["apply", "-f", "-"], Some(&stores.to_string()));
-        wait_for_definitions(lab.plane());
-        let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
-            "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
-        let apply = || lab.plane().kubectl(&["apply", "-f", "-"], Some(&store.to_string())).unwrap();
-        eventually("stores are served", || apply().is_success().then_some(()));
+        install_stand_in(lab.plane());
         return;
     };
     lab.kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()], None);
@@ -48,6 +36,23 @@ pub fn install(lab: &Lab, vault: &Vault) {
         serde_saphyr::from_str(&std::fs::read_to_string(shipped("openbao/store.yaml")).unwrap()).unwrap();
     store["spec"]["provider"]["vault"]["server"] = json!(vault.address);
     lab.kubectl(&["apply", "-f", "-"], Some(&format!("{server}\n{store}")));
+}
+
+/// Installs stand-ins for the definitions, and a store that says that it is Ready.
+pub fn install_stand_in(plane: &ControlPlane) {
+    kubectl_on(plane, &["apply", "-f", "-"], Some(&definition([true, true])));
+    let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+        "metadata": {"name": "clustersecretstores.external-secrets.io"},
+        "spec": {"group": "external-secrets.io", "scope": "Cluster",
+            "names": {"kind": "ClusterSecretStore", "plural": "clustersecretstores"},
+            "versions": [{"name": "v1", "served": true, "storage": true,
+                "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}});
+    kubectl_on(plane, &["apply", "-f", "-"], Some(&stores.to_string()));
+    wait_for_definitions(plane);
+    let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
+        "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+    let apply = || plane.kubectl(&["apply", "-f", "-"], Some(&store.to_string())).unwrap();
+    eventually("stores are served", || apply().is_success().then_some(()));
 }
 
 /// Makes the store not Ready, until it is installed again.

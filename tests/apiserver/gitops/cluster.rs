@@ -1,0 +1,175 @@
+//! A control plane without Covenant, a PostgreSQL server, and the shipped manifests for a test to install. There is no node, so
+//! the webhook and the controller run as processes, under their service accounts.
+
+use std::process::Command;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use covenant::controlplane::postgresql::PostgreSql;
+use covenant::controlplane::{ControlPlane, Output, Processes, Signal};
+use serde_json::{Value, json};
+
+use super::{DATABASE_API, SYSTEM};
+use crate::dataplane::world::{instance_spec, majors, server};
+use crate::support::health::free_port;
+use crate::support::installation::shipped;
+use crate::support::{Finished as _, eventually, eventually_or, kubectl_on, start_control_plane};
+
+pub struct Cluster {
+    pub plane: ControlPlane,
+    server: PostgreSql,
+    webhook_port: u16,
+}
+
+impl Cluster {
+    pub fn start() -> Self {
+        let (plane, server) = (start_control_plane().unwrap(), server(*majors().last().unwrap()));
+        Self { plane, server, webhook_port: free_port() }
+    }
+
+    /// The objects of the chart, with its default values.
+    pub fn chart(&self) -> Vec<Value> {
+        let chart = shipped("chart");
+        self.localized(&self.helm(&["template", "covenant", &chart, "-n", SYSTEM, "--skip-tests"]).success())
+    }
+
+    /// The objects of a kustomization with these folders of `manifests/`.
+    pub fn kustomize(&self, resources: &[&str], components: &[&str]) -> Vec<Value> {
+        let folder = self.plane.folder().canonicalize().unwrap().join("overlay");
+        // kustomize refuses absolute paths.
+        let root = "../".repeat(folder.components().count() - 1);
+        let paths =
+            |names: &[&str]| names.iter().map(|name| root.clone() + &shipped(name)).collect::<Vec<_>>();
+        let kustomization = json!({"resources": paths(resources), "components": paths(components)});
+        std::fs::create_dir_all(&folder).unwrap();
+        std::fs::write(folder.join("kustomization.yaml"), kustomization.to_string()).unwrap();
+        self.localized(&self.kubectl(&format!("kustomize {}", folder.display())))
+    }
+
+    /// Parses manifests, and points the webhook's Service at the local process.
+    fn localized(&self, yaml: &str) -> Vec<Value> {
+        let mut objects: Vec<Value> = serde_saphyr::from_multiple(yaml).unwrap();
+        for object in &mut objects {
+            if object["kind"] == "Service" {
+                object["spec"] = json!({"type": "ExternalName", "externalName": "localhost"});
+            }
+            for webhook in object.get_mut("webhooks").and_then(Value::as_array_mut).into_iter().flatten() {
+                webhook["clientConfig"]["service"]["port"] = json!(self.webhook_port);
+            }
+        }
+        objects
+    }
+
+    /// The administrator's Secret and the Instance `main`.
+    pub fn instance(&self) -> [Value; 2] {
+        let PostgreSql { administrator, administrator_password, authority, port, .. } = &self.server;
+        [
+            json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": SYSTEM, "name": "main"},
+                "stringData": {"username": administrator, "password": administrator_password, "ca.crt": authority}}),
+            json!({"apiVersion": DATABASE_API, "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
+                "spec": instance_spec("main", *port)}),
+        ]
+    }
+
+    pub fn start_webhook(&self) {
+        let listen = format!("--listen=127.0.0.1:{}", self.webhook_port);
+        let secret = format!("--tls-secret={SYSTEM}/covenant-webhook-tls");
+        self.start_program("webhook", env!("CARGO_BIN_EXE_covenant-webhook"), &[listen, secret]);
+    }
+
+    /// Without leader election, unless `flags` turn it on: a killed leader would hold up its successor.
+    pub fn start_controller(&self, flags: &[String]) {
+        let mut all = vec!["--certificates=self-managed".to_owned()];
+        if !flags.iter().any(|flag| flag.starts_with("--leader-elect")) {
+            all.push("--leader-elect=false".to_owned());
+        }
+        self.start_program("controller", env!("CARGO_BIN_EXE_covenant-controller"), &[&all, flags].concat());
+    }
+
+    fn start_program(&self, name: &str, program: &str, flags: &[String]) {
+        let kubeconfig =
+            self.plane.kubeconfig_for_service_account(SYSTEM, &format!("covenant-{name}")).unwrap();
+        let mut command = Command::new(program);
+        command.arg("--kubeconfig").arg(kubeconfig).arg("--metrics-listen=127.0.0.1:0").args(flags);
+        self.plane.processes().start(name, command).unwrap();
+    }
+
+    pub fn stop_controller(&self) {
+        self.plane.processes().stop("controller", Signal::KILL, Duration::from_secs(10)).unwrap();
+    }
+
+    /// Waits until the API server gets the webhook's answer about an invalid contract.
+    pub fn wait_for_webhook(&self) {
+        let invalid = shipped("samples/refused/contract-five-faults.yaml");
+        let create =
+            || self.plane.kubectl(&["create", "--dry-run=server", "-f", &invalid], None).unwrap().stderr;
+        let is_answered = || create().contains("spec.requiredKeys[0].envName").then_some(());
+        eventually_or("the webhook answers", is_answered, create);
+    }
+
+    /// Runs `kubectl` with the words of `line`. It must succeed.
+    #[track_caller]
+    pub fn kubectl(&self, line: &str) -> String {
+        kubectl_on(&self.plane, &line.split(' ').collect::<Vec<_>>(), None)
+    }
+
+    /// The same with these objects as `-f`.
+    #[track_caller]
+    pub fn kubectl_with(&self, line: &str, objects: &[Value]) -> String {
+        let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
+        kubectl_on(&self.plane, &line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), Some(&list.to_string()))
+    }
+
+    /// The object that `kubectl get` finds with these words, or null.
+    #[track_caller]
+    pub fn get(&self, words: &str) -> Value {
+        serde_json::from_str(&self.kubectl(&format!("get {words} --ignore-not-found -o=json")))
+            .unwrap_or_default()
+    }
+
+    /// Waits until `check` accepts the object, and returns it.
+    #[track_caller]
+    pub fn wait_for(&self, words: &str, check: impl Fn(&Value) -> bool) -> Value {
+        eventually_or(words, || Some(self.get(words)).filter(&check), || format!(": {:#}", self.get(words)))
+    }
+
+    /// Runs Helm 4, whose `--wait` uses kstatus.
+    pub fn helm(&self, arguments: &[&str]) -> Output {
+        static FOLDER: LazyLock<String> = LazyLock::new(|| {
+            let mut fetch = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fetch"));
+            fetch.arg("kubernetes-helm=4");
+            Processes::new().unwrap().output(fetch, "").unwrap().success()
+        });
+        let mut helm = Command::new(format!("{}/helm", FOLDER.trim()));
+        helm.args(arguments);
+        self.run(helm, "")
+    }
+
+    /// Runs a client as the cluster's administrator.
+    pub fn run(&self, mut client: Command, input: &str) -> Output {
+        client.env("KUBECONFIG", self.plane.kubeconfig());
+        client.env("KUBECACHEDIR", self.plane.folder().join("kubectl-cache"));
+        self.plane.processes().output(client, input).unwrap()
+    }
+
+    /// Whether PostgreSQL accepts the login in a delivered Secret.
+    #[track_caller]
+    pub fn logs_in(&self, secret: &Value) -> bool {
+        let [user, password, database] = ["username", "password", "database"].map(|key| {
+            let encoded = secret["data"][key].as_str().expect("a delivered Secret");
+            String::from_utf8(STANDARD.decode(encoded).unwrap()).unwrap()
+        });
+        self.server.psql_as(&user, &password, &database, "SELECT 1").is_success()
+    }
+
+    /// Reports the pending Pod of a namespace as running since long ago.
+    pub fn fake_kubelet(&self, namespace: &str) {
+        let pods = || self.kubectl(&format!("get pods -n {namespace} -o=name"));
+        let pod = eventually("a Pod", || pods().lines().next().map(str::to_owned));
+        let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
+            "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}}]}});
+        self.kubectl(&format!("patch {pod} -n {namespace} --subresource=status -p {status}"));
+    }
+}

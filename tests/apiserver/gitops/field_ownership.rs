@@ -1,0 +1,196 @@
+//! No write of the controller takes a field from another field manager. Server-side apply could never remove such a field.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use super::{Cluster, DATABASE_API, REVOKE, SYSTEM, contract, deployment, namespace};
+use crate::openbao::operator::install_stand_in;
+use crate::openbao::vault::{IN_MEMORY, Vault};
+use crate::support::audit::audit;
+use crate::support::wait_for_definitions;
+
+const MANAGER: &str = "neighbour";
+const FINALIZER: &str = "example.com/hold";
+const DELIVERED: &str = "main-orders-postgresql";
+
+/// Another field manager, which remembers what it has applied.
+struct Neighbour<'a> {
+    cluster: &'a Cluster,
+    applied: Vec<Value>,
+}
+
+impl Neighbour<'_> {
+    /// Applies each object with a label and an annotation.
+    fn apply(&mut self, mut objects: Vec<Value>) {
+        for object in &mut objects {
+            object["metadata"]["labels"]["example.com/team"] = json!("shop");
+            object["metadata"]["annotations"]["example.com/note"] = json!("mine");
+        }
+        let apply = format!("apply --server-side --field-manager={MANAGER}");
+        self.applied.extend(self.stored(&apply, &objects));
+    }
+
+    /// Adds metadata to an object that the controller has created.
+    fn adopt(&mut self, words: &str) {
+        let found = self.cluster.wait_for(words, Value::is_object);
+        let owner = json!({"apiVersion": "v1", "kind": "Namespace", "name": "default",
+            "uid": self.cluster.get("namespace/default")["metadata"]["uid"]});
+        self.apply(vec![json!({"apiVersion": found["apiVersion"], "kind": found["kind"], "metadata": {
+            "namespace": found["metadata"]["namespace"], "name": found["metadata"]["name"], "ownerReferences": [owner]}})]);
+    }
+
+    fn stored(&self, command: &str, objects: &[Value]) -> Vec<Value> {
+        let output = self.cluster.kubectl_with(&format!("{command} -o=json --show-managed-fields"), objects);
+        let output: Value = serde_json::from_str(&output).unwrap();
+        output["items"].as_array().cloned().unwrap_or_else(|| vec![output])
+    }
+
+    /// The fields that it has lost since it applied them. It forgets the objects, so that they may go afterwards.
+    fn take_lost_fields(&mut self) -> Vec<String> {
+        let applied = std::mem::take(&mut self.applied);
+        let now = owned_fields(&self.stored("get", &applied));
+        owned_fields(&applied).difference(&now).cloned().collect()
+    }
+}
+
+/// The paths of all fields that the neighbour owns.
+fn owned_fields(objects: &[Value]) -> BTreeSet<String> {
+    fn collect(path: String, fields: &Value, paths: &mut BTreeSet<String>) {
+        for (name, below) in fields.as_object().unwrap() {
+            collect(format!("{path} {name}"), below, paths);
+        }
+        paths.insert(path);
+    }
+    let mut paths = BTreeSet::new();
+    for object in objects {
+        let entries = object["metadata"]["managedFields"].as_array().unwrap();
+        for entry in entries.iter().filter(|entry| entry["manager"] == MANAGER) {
+            collect(
+                format!("{}/{}", text(&object["kind"]), text(&object["metadata"]["name"])),
+                &entry["fieldsV1"],
+                &mut paths,
+            );
+        }
+    }
+    paths
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap()
+}
+
+/// The updates and patches that the controller's roles allow, such as `patch secrets`.
+fn permitted_writes(installation: &[Value]) -> BTreeSet<String> {
+    let roles = installation
+        .iter()
+        .filter(|object| text(&object["metadata"]["name"]).starts_with("covenant-controller"));
+    let mut writes = BTreeSet::new();
+    for rule in roles.filter_map(|role| role["rules"].as_array()).flatten() {
+        for verb in
+            rule["verbs"].as_array().unwrap().iter().filter(|verb| *verb == "update" || *verb == "patch")
+        {
+            let resources = rule["resources"].as_array().unwrap();
+            writes.extend(resources.iter().map(|resource| format!("{} {}", text(verb), text(resource))));
+        }
+    }
+    writes
+}
+
+/// The same for the writes that the controller has made.
+fn audited_writes(cluster: &Cluster) -> BTreeSet<String> {
+    let events = audit(&cluster.plane).into_iter();
+    let writes =
+        events.filter(|event| event.is_write() && event.user.username.ends_with(":covenant-controller"));
+    let describe = |verb, resource, subresource| {
+        format!("{verb} {resource}/{subresource}").trim_end_matches('/').to_owned()
+    };
+    writes
+        .filter_map(|event| event.object_ref.map(|it| describe(event.verb, it.resource, it.subresource)))
+        .collect()
+}
+
+fn team(cluster: &Cluster) -> Vec<Value> {
+    let mut contract = contract("shop", DELIVERED);
+    contract["spec"]["rotation"] = json!({"restartOnChange": true});
+    let mut objects = vec![
+        namespace("shop"),
+        json!({"apiVersion": DATABASE_API, "kind": "PostgreSQLDatabase", "metadata": {"name": "orders"},
+            "spec": {"instanceRef": {"name": "main"}, "source": "Provision", "database": "orders", "loginRole": "orders"}}),
+        json!({"apiVersion": DATABASE_API, "kind": "PostgreSQLTenant", "metadata": {"namespace": "shop", "name": "orders"},
+            "spec": {"databaseRef": {"name": "orders"}}}),
+        contract,
+        deployment("shop", DELIVERED, 1),
+        json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+            "metadata": {"namespace": SYSTEM, "name": "covenant-controller"}}),
+    ];
+    objects.extend(cluster.instance());
+    for object in &mut objects {
+        object["metadata"]["finalizers"] = json!([FINALIZER]);
+    }
+    objects
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_kind_of_write_leaves_other_managers_their_fields() {
+    let cluster = Cluster::start();
+    let mut neighbour = Neighbour { cluster: &cluster, applied: Vec::new() };
+    install_stand_in(&cluster.plane);
+    let mut installation = cluster.kustomize(&["overlays/openbao", "injection", "restarts"], &[]);
+    installation.retain(|object| object["kind"] != "ClusterSecretStore");
+    neighbour.apply(installation.clone());
+    wait_for_definitions(&cluster.plane);
+    neighbour.apply(team(&cluster));
+
+    // Certificates, the Lease, finalizers, the binding and every status.
+    cluster.start_webhook();
+    cluster.start_controller(&["--leader-elect=true".to_owned()]);
+    cluster.fake_kubelet("shop");
+    cluster.kubectl("wait pgt/orders sctr/web -n shop --for=condition=Ready --timeout=2m");
+    cluster.wait_for("validatingwebhookconfiguration/covenant", |it| {
+        it["webhooks"][0]["failurePolicy"] == "Fail"
+    });
+
+    // The stored and the delivered Secret, and a restart.
+    let uid = cluster.get("pgdb/orders")["metadata"]["uid"].take();
+    neighbour.adopt(&format!("secret/{} -n covenant-credentials", text(&uid)));
+    neighbour.adopt(&format!("secret/{DELIVERED} -n shop"));
+    let generation = cluster.get("deployment/web -n shop")["metadata"]["generation"].take();
+    cluster.kubectl(&format!("annotate pgt/orders -n shop {REVOKE}=1"));
+    cluster.wait_for("deployment/web -n shop", |it| it["metadata"]["generation"] != generation);
+    assert_eq!(
+        neighbour.take_lost_fields(),
+        ["claim.database.ayatori.ddupan.top", "contract.secrets.codepop.tech"].map(|webhook| format!(
+            r#"ValidatingWebhookConfiguration/covenant f:webhooks k:{{"name":"{webhook}"}} f:failurePolicy"#
+        )),
+        "only a value that the controller must set changes its owner"
+    );
+
+    // An ExternalSecret. No operator needs to sync it.
+    let vault = Vault::start(&cluster.plane, IN_MEMORY);
+    cluster.stop_controller();
+    cluster.start_controller(&vault.flags(&[]));
+    let mut tenant = super::tenant("shop", "vault", "main");
+    tenant["metadata"]["finalizers"] = json!([FINALIZER]);
+    neighbour.apply(vec![tenant]);
+    let external = "externalsecret/main-vault-postgresql -n shop";
+    neighbour.adopt(external);
+    cluster
+        .kubectl(r#"patch pgt/vault -n shop --type=merge -p {"spec":{"delivery":{"labels":{"new":"yes"}}}}"#);
+    cluster.wait_for(external, |it| it["spec"]["target"]["template"]["metadata"]["labels"]["new"] == "yes");
+    let tenant = neighbour.applied[0].clone();
+    assert_eq!(neighbour.take_lost_fields(), [""; 0]);
+
+    // The removal of a finalizer.
+    neighbour.applied.push(tenant);
+    cluster.kubectl("delete pgt/vault -n shop --wait=false");
+    cluster.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
+    assert_eq!(neighbour.take_lost_fields(), [""; 0]);
+
+    // A new permission to write fails here until the steps above use it. The controller patches only its own Events, sends
+    // every workload the same patch, and never calls the subresource `finalizers`.
+    let untested = &permitted_writes(&installation) - &audited_writes(&cluster);
+    let exempt = ["events", "statefulsets", "daemonsets", "/finalizers"];
+    assert!(untested.iter().all(|write| exempt.iter().any(|end| write.ends_with(end))), "{untested:?}");
+}
