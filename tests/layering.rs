@@ -42,9 +42,10 @@ const PURE: &[&str] = &[
     "controller/contract/restart",
     "controller/database/binding",
     "controller/database/provision",
+    "controller/database/rotation",
 ];
 /// What carries out a plan, inside the planner's folder.
-const EXECUTORS: &[&str] = &["controller/contract/restart/execute"];
+const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
 
 /// What a pure module must not name, and why.
 const BANNED_IN_PURE: &[(&str, &str)] = &[
@@ -182,7 +183,7 @@ fn pure_modules_have_no_clock_no_io_and_no_log() {
 
 #[test]
 fn provisioning_and_delivery_do_not_know_the_reconciler() {
-    let outside = ["backend", "provision", "postgres", "credentials", "delivery"]
+    let outside = ["backend", "provision", "rotation", "postgres", "credentials", "delivery"]
         .map(|folder| Path::new("controller/database").join(folder));
     for source in
         sources().iter().filter(|source| outside.iter().any(|folder| source.path.starts_with(folder)))

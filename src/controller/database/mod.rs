@@ -4,7 +4,7 @@
 //! either writes an object through `api` or runs an action on the [`backend`]. `watches` keep the store up to date.
 //!
 //! The backend works outside these objects: [`provision`] decides the next statement, [`postgres`] runs it, [`credentials`]
-//! stores passwords, and [`delivery`] writes the Tenant's Secret. None of them knows the store or the queue.
+//! stores passwords, [`rotation`] replaces them, and [`delivery`] writes the Tenant's Secret. None of them knows the store or the queue.
 
 #[cfg(feature = "controller")]
 mod api;
@@ -22,6 +22,7 @@ pub mod postgres;
 pub mod provision;
 #[cfg(feature = "controller")]
 mod reconcile;
+pub mod rotation;
 #[cfg(feature = "controller")]
 mod store;
 #[cfg(feature = "controller")]

@@ -15,7 +15,7 @@ use covenant::cluster::client;
 use covenant::controller::database::credentials::{Credential, CredentialStore, Password};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
 use covenant::controller::database::provision::Endpoint;
-use covenant::controller::database::provision::Rotation;
+use covenant::controller::database::rotation::Rotation;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;

@@ -3,7 +3,7 @@
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, Owner, Password, StoreError};
-use covenant::controller::database::provision::Rotation;
+use covenant::controller::database::rotation::Rotation;
 
 use super::{Team, credential};
 use crate::support::{Finished as _, kubectl};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, CredentialStore, Owner, Password, StoreError};
-use covenant::controller::database::provision::Rotation;
+use covenant::controller::database::rotation::Rotation;
 use serde_json::json;
 use tokio::runtime::Runtime;
 

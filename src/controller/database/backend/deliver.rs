@@ -10,7 +10,7 @@ use crate::cluster::stored_secret;
 use crate::controller::database::binding::{Database, Delivery, Instance, Tenant};
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
-use crate::controller::database::provision::Method;
+use crate::controller::database::rotation::Method;
 use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
 
@@ -105,7 +105,7 @@ impl PostgresBackend {
     }
 
     /// Fails unless the admission policy was seen to restrict this controller to its own Secrets.
-    pub(super) async fn check_guard(&self) -> Result<(), DeliveryError> {
+    pub(crate) async fn check_guard(&self) -> Result<(), DeliveryError> {
         self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await.copied()
     }
 

@@ -7,9 +7,8 @@ use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::provision::{
-    DropAction, Found, drop_name, marker, next_drop_action, twin_name,
-};
+use crate::controller::database::provision::{DropAction, Found, drop_name, marker, next_drop_action};
+use crate::controller::database::rotation::twin_name;
 
 /// The most steps: a drop takes four, and two more with a twin.
 const MAX_STEPS: usize = 8;

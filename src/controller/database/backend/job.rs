@@ -9,14 +9,15 @@ use super::stop::Stop;
 use super::{Change, ChangeKind, Job, PostgresBackend, Report};
 use crate::controller::database::binding::{Database, Instance, Observation, Tenant};
 use crate::controller::database::credentials::{Credential, Owner, Stored};
-use crate::controller::database::provision::{Found, Rotation, RotationPlanner};
+use crate::controller::database::provision::Found;
+use crate::controller::database::rotation::{Rotation, RotationPlanner};
 
 /// Carries out one [`Job`].
-pub(super) struct Worker<'a> {
-    pub(super) backend: &'a PostgresBackend,
-    pub(super) database: &'a Database,
+pub(crate) struct Worker<'a> {
+    pub(crate) backend: &'a PostgresBackend,
+    pub(crate) database: &'a Database,
     pub(super) instance: &'a Instance,
-    pub(super) tenant: Option<&'a Tenant>,
+    pub(crate) tenant: Option<&'a Tenant>,
     /// The requests that the statuses show as answered. They count if the credential is lost.
     reported: Rotation,
     pool: Arc<Pool>,
@@ -42,25 +43,25 @@ impl<'a> Worker<'a> {
         }
     }
 
-    pub(super) fn uid(&self) -> &str {
+    pub(crate) fn uid(&self) -> &str {
         &self.database.metadata.uid
     }
 
-    pub(super) fn owner(&self) -> Owner<'_> {
+    pub(crate) fn owner(&self) -> Owner<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
     /// Stores `credential` in place of exactly the one that was read.
-    pub(super) async fn store(&self, read: &Stored, credential: Credential) -> Result<Stored, Stop> {
+    pub(crate) async fn store(&self, read: &Stored, credential: Credential) -> Result<Stored, Stop> {
         Ok(self.backend.credentials.replace(&self.owner(), read, &credential).await?)
     }
 
-    pub(super) fn uses_twin(&self, credential: &Credential) -> bool {
+    pub(crate) fn uses_twin(&self, credential: &Credential) -> bool {
         credential.username != self.database.login_role
     }
 
     /// What decides about the rotation of the stored credential. Without one, the statuses say what was answered.
-    pub(super) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
+    pub(crate) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
         RotationPlanner {
             database: &self.database.requests,
             tenant: self.tenant.map(|tenant| &tenant.requests),
@@ -73,7 +74,7 @@ impl<'a> Worker<'a> {
     }
 
     /// Waits for a connection, and calls [`Self::find`].
-    pub(super) async fn inspect(&self) -> Result<(Connection<'_>, Found), Stop> {
+    pub(crate) async fn inspect(&self) -> Result<(Connection<'_>, Found), Stop> {
         let connection = self.pool.connection(self.instance, self.database.tenant_namespace()).await;
         let mut connection = connection.map_err(Stop::Unreachable)?;
         let found = self.find(&mut connection).await?;
@@ -82,7 +83,7 @@ impl<'a> Worker<'a> {
 
     /// Finds out what the server has under the database's names. The server must be the one that the Instance has recorded, or
     /// that an administrator has confirmed.
-    pub(super) async fn find(&self, connection: &mut Connection<'_>) -> Result<Found, Stop> {
+    pub(crate) async fn find(&self, connection: &mut Connection<'_>) -> Result<Found, Stop> {
         let Database { database, login_role, .. } = self.database;
         let found = connection.administrator().await?.inspect(database, login_role, self.uid()).await?;
         let recorded = self.instance.status.system_identifier.as_deref().unwrap_or_default();
@@ -94,7 +95,7 @@ impl<'a> Worker<'a> {
     }
 
     /// Fails if another process may be the leader by now.
-    pub(super) fn check_leadership(&self) -> Result<(), Stop> {
+    pub(crate) fn check_leadership(&self) -> Result<(), Stop> {
         if self.backend.fence.is_open() {
             return Ok(());
         }
@@ -102,7 +103,7 @@ impl<'a> Worker<'a> {
     }
 
     /// Notes a change on the server. `what` is a sentence without the place.
-    pub(super) fn changed(&self, kind: ChangeKind, what: String) {
+    pub(crate) fn changed(&self, kind: ChangeKind, what: String) {
         let message = format!("{what} on PostgreSQLInstance {:?}.", self.instance.metadata.name);
         self.changes.lock().push(Change { kind, message });
     }

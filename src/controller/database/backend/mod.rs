@@ -11,10 +11,8 @@ mod import;
 mod inspect;
 mod job;
 mod namespace;
-mod overlap;
 mod pool;
 mod provision;
-mod reset;
 mod settings;
 mod stop;
 mod verify;
@@ -28,8 +26,10 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 pub use self::change::{Change, ChangeKind, Report};
-use self::job::Worker;
+pub(crate) use self::job::Worker;
+pub(crate) use self::pool::Connection;
 use self::pool::Pool;
+pub(crate) use self::stop::Stop;
 use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
@@ -111,7 +111,7 @@ pub struct PostgresBackend {
     namespace: String,
     /// Closed once this process has lost its Lease.
     fence: Fence,
-    credentials: CredentialStore,
+    pub(super) credentials: CredentialStore,
     installation: Arc<Installation>,
     /// By the name of the Instance.
     pools: Mutex<HashMap<String, Arc<Pool>>>,

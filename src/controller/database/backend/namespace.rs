@@ -10,26 +10,26 @@ use crate::api::conditions::DatabaseReason;
 use crate::cluster::{stored_secret, workloads};
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::postgres::{Login, PgErrorKind};
-use crate::controller::database::provision::{Consumer, twin_name};
+use crate::controller::database::rotation::{Consumer, twin_name};
 use crate::rules::facts::{Lookup, ReadFailure};
 
 /// The login in the Tenant's Secret.
-pub(super) struct DeliveredLogin {
+pub(crate) struct DeliveredLogin {
     username: String,
     password: Password,
     /// When the Secret was last written, by the API server's clock.
-    pub(super) written_at: Option<Timestamp>,
+    pub(crate) written_at: Option<Timestamp>,
 }
 
 impl DeliveredLogin {
-    pub(super) fn is(&self, credential: &Credential) -> bool {
+    pub(crate) fn is(&self, credential: &Credential) -> bool {
         self.username == credential.username && self.password == credential.password
     }
 }
 
 impl Worker<'_> {
     /// The login that the application gets, if the Secret can be read.
-    pub(super) async fn delivered_login(&self) -> Option<DeliveredLogin> {
+    pub(crate) async fn delivered_login(&self) -> Option<DeliveredLogin> {
         let tenant = self.tenant?;
         let name = secret_name(tenant, self.instance);
         let read = stored_secret::read(&self.backend.client, &tenant.metadata.namespace, &name).await;
@@ -43,7 +43,7 @@ impl Worker<'_> {
     }
 
     /// The Pods that take something from the Secret. They are listed when needed: most never matter.
-    pub(super) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
+    pub(crate) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
         let Some(tenant) = self.tenant else { return Ok(Vec::new()) };
         let (namespace, secret) = (&tenant.metadata.namespace, secret_name(tenant, self.instance));
         let (all, mut consumers) = (json!({}), Vec::new());

@@ -38,9 +38,9 @@ struct AdminSession {
 }
 
 /// The permit for one connection, with the session that uses it.
-pub(super) struct Connection<'a> {
+pub(crate) struct Connection<'a> {
     pool: &'a Pool,
-    pub(super) access: Arc<Access>,
+    pub(crate) access: Arc<Access>,
     administrator: Option<AdminSession>,
     other: Option<Session>,
     // Last, so that it is released after the sessions are dropped.
@@ -97,7 +97,7 @@ impl Pool {
 
 impl Connection<'_> {
     /// The administrator's session, which is opened if there is no usable one.
-    pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
+    pub(crate) async fn administrator(&mut self) -> Result<&Session, PgError> {
         let admin = match self.administrator.take() {
             Some(admin) if !admin.session.is_closed() && admin.access == self.access => admin,
             outdated => {
@@ -126,7 +126,7 @@ impl Connection<'_> {
     }
 
     /// Opens another session in place of the administrator's.
-    pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
+    pub(crate) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
         self.close().await;
         Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
     }

@@ -10,7 +10,8 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker, twin_name};
+use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker};
+use crate::controller::database::rotation::twin_name;
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
@@ -37,7 +38,8 @@ impl Worker<'_> {
             let action = Wanted { former_uid, ..wanted }.next(&state, &found);
             let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
             self.check_locale(&mut connection, &found).await?;
-            if action != Action::LogIn && state.evidence.is_none() && database.status.attempt.is_none() {
+            let is_complete = matches!(action, Action::LogIn | Action::RotateLogin);
+            if !is_complete && state.evidence.is_none() && database.status.attempt.is_none() {
                 return Ok(Observation::Clear);
             }
             self.check_leadership()?;
@@ -46,7 +48,7 @@ impl Worker<'_> {
                     drop(connection);
                     stored = Some(self.store_first(&self.new_credential(None)?).await?);
                 }
-                (Action::StoreNext, before) => {
+                (Action::BeginReset, before) => {
                     drop(connection);
                     stored = Some(self.begin_reset(before.as_ref(), &found).await?);
                 }
@@ -82,20 +84,27 @@ impl Worker<'_> {
                         format!("Opened database {name:?} to its owner"),
                     );
                 }
-                (Action::Rotate, Some(before)) => {
+                (Action::FinishReset, Some(before)) => {
                     stored = Some(self.reset(&mut connection, before, &found).await?);
                 }
-                (Action::LogIn, Some(stored)) => {
+                (Action::LogIn | Action::RotateLogin, Some(stored)) => {
                     let is_new = stored.credential.evidence.is_none();
-                    let verified = self.verify(&mut connection, stored, &found, former_uid).await;
+                    let verified = match self.verify(&mut connection, stored, &found, former_uid).await {
+                        Ok(verification) if action == Action::RotateLogin => {
+                            self.rotate_login(&mut connection, stored, &found, verification).await
+                        }
+                        verified => verified,
+                    };
                     drop(connection);
                     // Another leader deleted the Database while it was being created here, so nothing else would drop it.
                     if is_new && verified.is_err() && store.read(self.uid()).await?.is_none() {
                         return self.drop_provisioned().await;
                     }
-                    return verified;
+                    return verified.map(|verification| self.verified(verification));
                 }
-                (Action::CreateRole | Action::Rotate | Action::LogIn, None) => break,
+                (Action::CreateRole | Action::FinishReset | Action::LogIn | Action::RotateLogin, None) => {
+                    break;
+                }
             }
         }
         Err(Stop::Failed(
@@ -106,7 +115,7 @@ impl Worker<'_> {
 
     /// Stores the first credential, unless the Database is being deleted: the deletion has already looked for a credential, so
     /// this one would never be removed.
-    pub(super) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
+    pub(crate) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
         let (store, client) = (&self.backend.credentials, &self.backend.client);
         let stored = store.create(&self.owner(), credential).await?;
         let databases = objects::collection(Kind::PostgreSQLDatabase, None);
@@ -162,6 +171,7 @@ impl Worker<'_> {
         StoredState {
             has_credential: credential.is_some(),
             reset: self.planner(credential).reset(),
+            is_rotating: self.planner(credential).is_rotating(),
             // The identity in the status outlives the loss of the credential.
             evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(self
                 .database
@@ -172,7 +182,7 @@ impl Worker<'_> {
     }
 
     /// A credential with a new password, which answers every request.
-    pub(super) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
+    pub(crate) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
         Ok(Credential {
             username: self.database.login_role.clone(),
             password: Password::random()?,

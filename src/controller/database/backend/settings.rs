@@ -6,7 +6,8 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::postgres::PgErrorKind;
-use crate::controller::database::provision::{Found, needs_connection_limit, twin_name};
+use crate::controller::database::provision::{Found, needs_connection_limit};
+use crate::controller::database::rotation::twin_name;
 
 impl Worker<'_> {
     /// Fails before the role is created if the database could not be created after it.

@@ -9,7 +9,7 @@ use crate::controller::database::provision::Blocker;
 
 /// Why work ended early.
 #[derive(Debug)]
-pub(super) enum Stop {
+pub(crate) enum Stop {
     /// The server cannot be used now. What is known of the database stays.
     Unreachable(String),
     /// The database is not as it should be, or could not be made so.

@@ -10,14 +10,14 @@ use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::controller::database::provision::Found;
 
 impl Worker<'_> {
-    /// Logs in, adds what extensions are missing, records what identifies the database, and goes on with a rotation.
+    /// Logs in, adds what extensions are missing, and records what identifies the database.
     pub(super) async fn verify(
         &self,
         connection: &mut Connection<'_>,
         stored: &mut Stored,
         found: &Found,
         former_uid: Option<&str>,
-    ) -> Result<Observation, Stop> {
+    ) -> Result<Verification, Stop> {
         self.apply_connection_limit(connection, found).await?;
         self.restore_twin_membership(connection, found).await?;
         let mut verification = self.log_in(connection, &stored.credential, true).await?;
@@ -35,18 +35,13 @@ impl Worker<'_> {
             // What cannot be removed now is removed at the next verification.
             let _ = self.backend.credentials.forget_former(former, &stored.credential).await;
         }
-        let rotation_waits = self.advance_rotation(connection, stored, found).await?;
-        let credential = &stored.credential;
-        let due = || self.planner(Some(credential)).due_time(credential.changed_at);
-        Ok(self.verified(Verification {
+        Ok(Verification {
             identity,
-            answered: credential.rotation.database.clone(),
-            recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
-            rotation_waits,
+            answered: stored.credential.rotation.database.clone(),
             credential_url: stored.url(),
             connection_limit: self.database.connection_limit,
             ..verification
-        }))
+        })
     }
 
     pub(super) fn verified(&self, verification: Verification) -> Observation {

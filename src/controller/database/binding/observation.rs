@@ -8,7 +8,7 @@ use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
-use crate::controller::database::provision::Waiting;
+use crate::controller::database::rotation::Waiting;
 
 /// What is known of a database on its server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 
 use super::StoreError;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::provision::Rotation;
+use crate::controller::database::rotation::Rotation;
 
 /// What a random password is made of: nothing that a shell, a URI or a configuration file would have to escape.
 const LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";

@@ -8,7 +8,7 @@ use super::{Credential, Password};
 use crate::api::names;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::cluster::stored_secret::StoredSecret;
-use crate::controller::database::provision::Rotation;
+use crate::controller::database::rotation::Rotation;
 use crate::format::rfc3339;
 
 /// The type of a Secret with a user name and a password.

@@ -10,8 +10,9 @@ use super::session::{SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_instance::AvailableExtension;
 use crate::controller::database::provision::{
-    Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marker, twin_name,
+    Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marker,
 };
+use crate::controller::database::rotation::twin_name;
 
 impl Session {
     /// Inspects the whole server, as the administrator.

@@ -6,7 +6,8 @@ use tokio_postgres::types::{ToSql, Type};
 use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
-use crate::controller::database::provision::{marker, twin_name};
+use crate::controller::database::provision::marker;
+use crate::controller::database::rotation::twin_name;
 
 /// How often the sessions of a closed role are ended. One that was logging in is missed by the first round.
 const MAX_ROUNDS: usize = 10;

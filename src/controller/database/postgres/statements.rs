@@ -4,7 +4,8 @@
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
-use crate::controller::database::provision::{Locale, drop_name, twin_name};
+use crate::controller::database::provision::{Locale, drop_name};
+use crate::controller::database::rotation::twin_name;
 
 /// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
 /// statement timeout is for a statement that can no longer be cancelled. The lock timeout keeps one team's open transaction from

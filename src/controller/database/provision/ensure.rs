@@ -1,7 +1,8 @@
 //! The next thing to do for a database that Covenant makes.
 
-use super::{Found, FoundDatabase, FoundRole, Reset, marked_uid, marker};
+use super::{Found, FoundDatabase, FoundRole, marked_uid, marker};
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::rotation::Reset;
 
 /// What a PostgreSQLDatabase asks for.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,6 +24,8 @@ pub struct StoredState<'a> {
     pub has_credential: bool,
     /// Whether the owner is to get a new password at once.
     pub reset: Reset,
+    /// Whether rotation with overlap applies.
+    pub is_rotating: bool,
     /// What identifies the database, once it was seen whole.
     pub evidence: Option<&'a ServerIdentity>,
 }
@@ -49,11 +52,21 @@ pub enum Action {
     /// Open the database to its owner alone.
     Open,
     /// Store a next password beside the current one.
-    StoreNext,
+    BeginReset,
     /// Give the owner the next password, and store it as the current one.
-    Rotate,
+    FinishReset,
     /// Verify the credential.
     LogIn,
+    /// Verify the credential, and then take the steps of a rotation with overlap that are due.
+    RotateLogin,
+}
+
+/// The names of earlier releases.
+#[doc(hidden)]
+#[expect(non_upper_case_globals, reason = "they were variants")]
+impl Action {
+    pub const StoreNext: Self = Self::BeginReset;
+    pub const Rotate: Self = Self::FinishReset;
 }
 
 /// What stands in the way. Nothing is changed then.
@@ -95,15 +108,16 @@ impl Wanted<'_> {
         if database.is_some_and(|database| database.is_half_dropped) {
             return Err(lost("database", self.database));
         }
-        let wants_rotation = stored.reset == Reset::Requested;
+        let wants_reset = stored.reset == Reset::Requested;
         match database {
             _ if !is_marked(self.uid) => Ok(Action::TakeOver),
-            _ if stored.reset == Reset::Begun => Ok(Action::Rotate),
-            _ if !stored.has_credential && wants_rotation => Ok(Action::StoreNext),
+            _ if stored.reset == Reset::Begun => Ok(Action::FinishReset),
+            _ if !stored.has_credential && wants_reset => Ok(Action::BeginReset),
             _ if !stored.has_credential => Err(Blocker::CredentialLost),
             None => Ok(Action::CreateDatabase),
             Some(database) if stored.is_new(database) && !database.is_open_to_its_owner() => Ok(Action::Open),
-            Some(_) if wants_rotation => Ok(Action::StoreNext),
+            Some(_) if wants_reset => Ok(Action::BeginReset),
+            Some(_) if stored.is_rotating => Ok(Action::RotateLogin),
             Some(_) => Ok(Action::LogIn),
         }
     }

@@ -4,28 +4,28 @@
 //! Ownership decides, not what the server would permit: a role is ours if its comment is our [`marker`], a database if
 //! such a role owns it. Anything else of that name is not ours and is never changed.
 
-mod consumers;
 mod drop;
 mod endpoint;
 mod ensure;
 mod facts;
 mod import;
 mod notes;
-mod overlap;
-mod rotation;
 mod server;
 mod settings;
 #[cfg(test)]
 mod tests;
 
-pub use consumers::Consumer;
 pub use drop::{DropAction, next_drop_action};
 pub use endpoint::Endpoint;
 pub use ensure::{Action, Blocker, StoredState, Wanted};
 pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marked_uid, marker};
 pub use import::{import_faults, import_note, is_still_imported};
 pub use notes::setup_notes;
-pub use overlap::{Retirement, Waiting, name_blocker, switch_blockers};
-pub use rotation::{Method, Overlap, OverlapStep, Reset, Rotation, RotationPlanner, twin_name};
 pub use server::{server_faults, server_notes};
 pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};
+
+#[doc(hidden)]
+pub use super::rotation::{
+    Consumer, Method, Overlap, OverlapStep, Reset, Retirement, Rotation, RotationPlanner, Waiting,
+    name_blocker, switch_blockers, twin_name,
+};

@@ -127,10 +127,12 @@ fn a_password_changes_only_where_that_is_asked_for() {
     let lost = StoredState { has_credential: false, ..kept };
     for (kept, next) in [
         (kept, Ok(Action::LogIn)),
-        (StoredState { reset: Reset::Requested, ..kept }, Ok(Action::StoreNext)),
-        (StoredState { reset: Reset::Begun, ..kept }, Ok(Action::Rotate)),
+        (StoredState { reset: Reset::Requested, ..kept }, Ok(Action::BeginReset)),
+        (StoredState { reset: Reset::Begun, ..kept }, Ok(Action::FinishReset)),
+        (StoredState { is_rotating: true, ..kept }, Ok(Action::RotateLogin)),
+        (StoredState { is_rotating: true, reset: Reset::Requested, ..kept }, Ok(Action::BeginReset)),
         (lost, Err(Blocker::CredentialLost)),
-        (StoredState { reset: Reset::Requested, ..lost }, Ok(Action::StoreNext)),
+        (StoredState { reset: Reset::Requested, ..lost }, Ok(Action::BeginReset)),
     ] {
         assert_eq!(wanted().next(&kept, &whole()), next, "{kept:?}");
     }

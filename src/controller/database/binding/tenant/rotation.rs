@@ -7,7 +7,7 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::texts;
-use crate::controller::database::provision::Waiting;
+use crate::controller::database::rotation::Waiting;
 use crate::rules::conditions::{Wanted, merged};
 
 const TYPE: &str = DatabaseCondition::RotationComplete.as_str();

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::credentials::{Credential, Owner, Password};
-use crate::controller::database::provision::Rotation;
+use crate::controller::database::rotation::Rotation;
 
 pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'static str, String> {
     let mut data = BTreeMap::from([

@@ -1,95 +1,13 @@
-//! What keeps a rotation with overlap from beginning, and what keeps the old login open.
+//! Decides when the old login of an overlap can be closed.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
-use super::{Consumer, twin_name};
+use super::waiting::{after, next_check};
+use super::{Consumer, MAX_LISTED, Waiting};
 use crate::api::conditions::RotationReason;
 use crate::api::postgresql_tenant::rotation::OverlapLimits;
 use crate::rules::conditions::time;
 use crate::rules::text::listed;
-
-/// The longest name of a role, in bytes.
-const LONGEST_NAME: usize = 63;
-/// How many Pods or addresses a message lists.
-const NAMES: usize = 5;
-/// The pauses between two checks of a rotation that waits. They grow with its age.
-const SHORTEST_PAUSE: SignedDuration = SignedDuration::from_secs(1);
-const LONGEST_PAUSE: SignedDuration = SignedDuration::from_secs(45);
-
-/// Why a rotation is not complete.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Waiting {
-    /// The reason of the condition RotationComplete.
-    pub reason: RotationReason,
-    /// What it waits for, and what to do.
-    pub message: String,
-    /// When to check again.
-    pub until: Timestamp,
-}
-
-impl Waiting {
-    /// The message of the reason DeliveryPending.
-    pub const UNDELIVERED: &str = "The new login is not in the Secret yet. The old one stays open.";
-
-    /// A rotation that cannot go on. Each cause is a sentence with its remedy.
-    pub fn blocked(causes: &[String], now: Timestamp) -> Self {
-        let message =
-            format!("The rotation waits, and the delivered login goes on working. {}", causes.join(" "));
-        Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
-    }
-
-    /// The login that came into use at `changed_at` is not in the Tenant's Secret.
-    pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
-        let message = Self::UNDELIVERED.to_owned();
-        Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }
-    }
-}
-
-fn after(time: Timestamp, duration: SignedDuration) -> Timestamp {
-    time.saturating_add(duration).unwrap_or(time)
-}
-
-fn next_check(since: Timestamp, now: Timestamp) -> Timestamp {
-    after(now, (now.duration_since(since) / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE))
-}
-
-/// Why `owner` can never have a twin.
-pub fn name_blocker(owner: &str) -> Option<String> {
-    (twin_name(owner).len() > LONGEST_NAME).then(|| {
-        format!(
-            "The name of the role {owner:?} has {LONGEST_NAME} bytes, which leaves no room for that of a second login: remove \
-             spec.rotation, or move to a Tenant with a shorter loginRole."
-        )
-    })
-}
-
-/// What would make logins fail or behave differently after a switch. `differences` are the settings in which the roles differ.
-pub fn switch_blockers(
-    owner: &str,
-    database: &str,
-    differences: &[String],
-    pods: &[Consumer],
-) -> Vec<String> {
-    let mut blockers = Vec::new();
-    let lacking: Vec<&str> =
-        pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
-    if !lacking.is_empty() {
-        blockers.push(format!(
-            "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
-             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, also those that have finished.",
-            listed(lacking.into_iter(), NAMES)
-        ));
-    }
-    if !differences.is_empty() {
-        blockers.push(format!(
-            "The roles {owner:?} and {:?} differ in {}. Have an administrator of the server set both roles alike. A parameter \
-             you can move to the database yourself: ALTER ROLE {owner:?} RESET …; ALTER DATABASE {database:?} SET ….",
-            twin_name(owner),
-            differences.join(", ")
-        ));
-    }
-    blockers
-}
 
 /// An overlap whose new login was delivered.
 #[derive(Clone, Copy, Debug)]
@@ -130,7 +48,7 @@ impl Retirement<'_> {
             let message = format!(
                 "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, unless a \
                  SecretContract with restartOnChange is about to. {limit}",
-                listed(outdated.into_iter(), NAMES)
+                listed(outdated.into_iter(), MAX_LISTED)
             );
             (RotationReason::PodsOutdated, message, polled)
         } else if now < earliest {
@@ -142,7 +60,7 @@ impl Retirement<'_> {
         } else if !clients.is_empty() {
             let message = format!(
                 "The old login {previous:?} has sessions from {}. Give these clients the new login. {limit}",
-                listed(clients.iter().map(String::as_str), NAMES)
+                listed(clients.iter().map(String::as_str), MAX_LISTED)
             );
             (RotationReason::SessionsOpen, message, polled)
         } else {
@@ -158,6 +76,7 @@ impl Retirement<'_> {
 
 #[cfg(test)]
 mod tests {
+    use jiff::SignedDuration;
     use serde_json::json;
 
     use super::*;
@@ -199,10 +118,5 @@ mod tests {
         let retirement = Retirement { previous: "shop", delivered_at: minute(10), limits, now };
         assert_eq!(retirement.waiting(&[pod(minute(9))], &[]).unwrap().until, minute(70));
         assert!(!retirement.is_overdue() && Retirement { now: minute(70), ..retirement }.is_overdue());
-    }
-
-    #[test]
-    fn a_twin_needs_one_byte() {
-        assert_eq!([62, 63].map(|bytes| name_blocker(&"a".repeat(bytes)).is_some()), [false, true]);
     }
 }

@@ -1,18 +1,16 @@
 //! Replaces the owner's password at once: for `rotate` on a Database, and for `revoke`.
 
-use super::ChangeKind;
-use super::job::Worker;
-use super::pool::Connection;
-use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
+use crate::controller::database::backend::{ChangeKind, Connection, Stop, Worker};
 use crate::controller::database::credentials::{Credential, Password, StoreError, StoreKind, Stored};
 use crate::controller::database::postgres::{LoginChange, PgErrorKind};
-use crate::controller::database::provision::{Found, Method, twin_name};
+use crate::controller::database::provision::Found;
+use crate::controller::database::rotation::{Method, twin_name};
 use crate::process::clock;
 
 impl Worker<'_> {
     /// Stores the password of a reset before the server gets it, so that it is never lost.
-    pub(super) async fn begin_reset(&self, stored: Option<&Stored>, found: &Found) -> Result<Stored, Stop> {
+    pub(crate) async fn begin_reset(&self, stored: Option<&Stored>, found: &Found) -> Result<Stored, Stop> {
         let before = stored.map(|stored| &stored.credential);
         let is_open = found.is_open(before.is_some_and(|credential| self.uses_twin(credential)));
         let (rotation, next) = (self.planner(before).begin_reset(is_open), Some(Password::random()?));
@@ -47,7 +45,7 @@ impl Worker<'_> {
     }
 
     /// Gives the owner the stored next password, and closes the twin.
-    pub(super) async fn reset(
+    pub(crate) async fn reset(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,

@@ -3,15 +3,13 @@
 
 use jiff::Timestamp;
 
-use super::ChangeKind;
-use super::job::Worker;
-use super::pool::Connection;
-use super::stop::Stop;
+use crate::controller::database::backend::{ChangeKind, Connection, Stop, Worker};
+use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::provision::{
-    Found, Method, Overlap, OverlapStep, Retirement, Rotation, Waiting, marker, name_blocker,
-    switch_blockers, twin_name,
+use crate::controller::database::provision::{Found, marker};
+use crate::controller::database::rotation::{
+    Method, Overlap, OverlapStep, Retirement, Rotation, Waiting, name_blocker, switch_blockers, twin_name,
 };
 use crate::process::clock;
 
@@ -22,8 +20,27 @@ const MAX_STEPS: usize = 6;
 type Outcome = Result<Stored, Waiting>;
 
 impl Worker<'_> {
+    /// Advances the rotation of a verified login, and adds its progress to the verification.
+    pub(crate) async fn rotate_login(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &mut Stored,
+        found: &Found,
+        verification: Verification,
+    ) -> Result<Verification, Stop> {
+        let rotation_waits = self.advance_rotation(connection, stored, found).await?;
+        let credential = &stored.credential;
+        let due = || self.planner(Some(credential)).due_time(credential.changed_at);
+        Ok(Verification {
+            recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
+            rotation_waits,
+            credential_url: stored.url(),
+            ..verification
+        })
+    }
+
     /// Takes the steps that are possible now, and returns what the next one waits for. `stored` follows them.
-    pub(super) async fn advance_rotation(
+    async fn advance_rotation(
         &self,
         connection: &mut Connection<'_>,
         stored: &mut Stored,

@@ -1,67 +1,9 @@
-//! The state of a database's password rotations, and what is due next.
-//!
-//! There are two ways to a new password. A *reset* replaces the owner's password at once. A rotation with *overlap* opens the
-//! other of two logins, the owner or its [twin](twin_name), and closes the old one when nothing uses it.
+//! Decides from the requests and the stored state whether a password changes, and how.
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 
+use super::{Method, Overlap, Rotation};
 use crate::api::postgresql_tenant::rotation::{OverlapLimits, Requests, RotationPolicy};
-
-/// The name of the second login of `owner`. No Tenant can ask for a name that begins with `_`, so it needs no claim.
-pub fn twin_name(owner: &str) -> String {
-    format!("_{owner}")
-}
-
-/// What is stored with a credential about its rotations. It holds no password.
-#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(default, rename_all = "camelCase")]
-pub struct Rotation {
-    /// The Database's requests that were answered last, or that a reset is answering.
-    pub database: Requests,
-    /// The same for its Tenant.
-    pub tenant: Requests,
-    /// How the next password comes into use, if there is one.
-    pub method: Method,
-    /// The old login, as long as it is open.
-    pub overlap: Option<Overlap>,
-    /// The limits at the last switch of logins. They still apply after `spec.rotation` was removed.
-    pub limits: OverlapLimits,
-    /// Whether the current password came from a reset, so that the one before it stopped working at once.
-    pub is_reset: bool,
-}
-
-/// How a next password comes into use.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
-pub enum Method {
-    /// It replaces the owner's password, and the twin is closed.
-    Reset {
-        /// Whether all sessions are ended first.
-        ends_sessions: bool,
-        /// Whether the owner gets LOGIN. It does not if an administrator of the server had closed the logins.
-        opens_owner: bool,
-    },
-    /// It is for the login that is not in use.
-    Overlap,
-}
-
-impl Default for Method {
-    /// What a next password means that was stored without a method.
-    fn default() -> Self {
-        Self::Reset { ends_sessions: false, opens_owner: false }
-    }
-}
-
-/// The time in which both logins are open.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Overlap {
-    /// The old login.
-    pub previous: String,
-    /// When the Tenant's Secret got the new one, by the API server's clock.
-    pub delivered_at: Option<Timestamp>,
-}
 
 /// How far a reset is.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -132,13 +74,12 @@ impl RotationPlanner<'_> {
 
     /// Whether a reset is asked for or under way. It goes before a rotation with overlap.
     pub fn reset(&self) -> Reset {
-        // The next Tenant may not be able to take a second user name.
-        let has_two_logins = self.uses_twin || self.stored.overlap.is_some() || self.has_next;
         match self.pending() {
             // A session with the leaked password may be what holds up the reset that has begun.
             _ if self.wants_revocation() => Reset::Requested,
             Some(Method::Reset { .. }) => Reset::Begun,
-            _ if self.wants_reset() || (!self.is_taken && has_two_logins) => Reset::Requested,
+            // The next Tenant may not be able to take a second user name.
+            _ if self.wants_reset() || (!self.is_taken && self.has_two_logins()) => Reset::Requested,
             _ => Reset::NotRequested,
         }
     }
@@ -161,6 +102,15 @@ impl RotationPlanner<'_> {
             opens_owner: is_open || matches!(self.pending(), Some(Method::Reset { opens_owner: true, .. })),
         };
         Rotation { method, ..self.answered() }
+    }
+
+    /// Whether rotation with overlap applies: the Tenant has opted in, or a second login is still in use.
+    pub const fn is_rotating(&self) -> bool {
+        self.policy.is_some() || self.has_two_logins()
+    }
+
+    const fn has_two_logins(&self) -> bool {
+        self.uses_twin || self.stored.overlap.is_some() || self.has_next
     }
 
     /// The overlap limits that apply.
@@ -207,22 +157,6 @@ impl RotationPlanner<'_> {
             is_reset: false,
             ..self.stored.clone()
         }
-    }
-}
-
-impl Rotation {
-    /// The state once the password of a reset is in use.
-    #[must_use]
-    pub fn after_reset(&self) -> Self {
-        Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }
-    }
-
-    /// The state after a switch to the login `unused` was given up. It may be open, and is closed like an old login. It was
-    /// never delivered, so no Pod is old enough to have it.
-    #[must_use]
-    pub fn abandoned(&self, unused: &str) -> Self {
-        let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };
-        Self { method: Method::default(), overlap: Some(overlap), ..self.clone() }
     }
 }
 

@@ -1,0 +1,72 @@
+//! The state of a database's rotations. It is stored with the credential, so its serialized form must stay readable.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::api::postgresql_tenant::rotation::{OverlapLimits, Requests};
+
+/// What is stored with a credential about its rotations. It holds no password.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Rotation {
+    /// The Database's requests that were answered last, or that a reset is answering.
+    pub database: Requests,
+    /// The same for its Tenant.
+    pub tenant: Requests,
+    /// How the next password comes into use, if there is one.
+    pub method: Method,
+    /// The old login, as long as it is open.
+    pub overlap: Option<Overlap>,
+    /// The limits at the last switch of logins. They still apply after `spec.rotation` was removed.
+    pub limits: OverlapLimits,
+    /// Whether the current password came from a reset, so that the one before it stopped working at once.
+    pub is_reset: bool,
+}
+
+/// How a next password comes into use.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
+pub enum Method {
+    /// It replaces the owner's password, and the twin is closed.
+    Reset {
+        /// Whether all sessions are ended first.
+        ends_sessions: bool,
+        /// Whether the owner gets LOGIN. It does not if an administrator of the server had closed the logins.
+        opens_owner: bool,
+    },
+    /// It is for the login that is not in use.
+    Overlap,
+}
+
+impl Default for Method {
+    /// What a next password means that was stored without a method.
+    fn default() -> Self {
+        Self::Reset { ends_sessions: false, opens_owner: false }
+    }
+}
+
+/// The time in which both logins are open.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Overlap {
+    /// The old login.
+    pub previous: String,
+    /// When the Tenant's Secret got the new one, by the API server's clock.
+    pub delivered_at: Option<Timestamp>,
+}
+
+impl Rotation {
+    /// The state once the password of a reset is in use.
+    #[must_use]
+    pub fn after_reset(&self) -> Self {
+        Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }
+    }
+
+    /// The state after a switch to the login `unused` was given up. It may be open, and is closed like an old login. It was
+    /// never delivered, so no Pod is old enough to have it.
+    #[must_use]
+    pub fn abandoned(&self, unused: &str) -> Self {
+        let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };
+        Self { method: Method::default(), overlap: Some(overlap), ..self.clone() }
+    }
+}

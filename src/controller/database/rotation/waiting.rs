@@ -1,0 +1,46 @@
+//! Why a rotation is not complete, and when to check again.
+
+use jiff::{SignedDuration, Timestamp};
+
+use crate::api::conditions::RotationReason;
+
+/// The pauses between two checks of a rotation that waits. They grow with its age.
+const SHORTEST_PAUSE: SignedDuration = SignedDuration::from_secs(1);
+const LONGEST_PAUSE: SignedDuration = SignedDuration::from_secs(45);
+
+/// Why a rotation is not complete.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Waiting {
+    /// The reason of the condition RotationComplete.
+    pub reason: RotationReason,
+    /// What it waits for, and what to do.
+    pub message: String,
+    /// When to check again.
+    pub until: Timestamp,
+}
+
+impl Waiting {
+    /// The message of the reason DeliveryPending.
+    pub const UNDELIVERED: &str = "The new login is not in the Secret yet. The old one stays open.";
+
+    /// A rotation that cannot go on. Each cause is a sentence with its remedy.
+    pub fn blocked(causes: &[String], now: Timestamp) -> Self {
+        let message =
+            format!("The rotation waits, and the delivered login goes on working. {}", causes.join(" "));
+        Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
+    }
+
+    /// The login that came into use at `changed_at` is not in the Tenant's Secret.
+    pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
+        let message = Self::UNDELIVERED.to_owned();
+        Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }
+    }
+}
+
+pub(super) fn after(time: Timestamp, duration: SignedDuration) -> Timestamp {
+    time.saturating_add(duration).unwrap_or(time)
+}
+
+pub(super) fn next_check(since: Timestamp, now: Timestamp) -> Timestamp {
+    after(now, (now.duration_since(since) / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE))
+}
