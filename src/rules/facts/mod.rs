@@ -18,6 +18,7 @@ pub use workload::{
     PodTemplate, ProjectedSource, Reference, Rollout, SecretSource, Volume, VolumeMount, VolumeSource,
     WorkloadFacts, references,
 };
+pub(crate) use workload::{Part, Taken, Via, components, same_path};
 
 use std::collections::BTreeSet;
 

@@ -6,10 +6,7 @@ use serde_json::Value;
 
 use super::makers::tls_secrets;
 use super::{ObjectRef, SecretName, items_at, word_at};
-use crate::rules::facts::{
-    Container, EnvFromSource, EnvSource, InjectionRequest, PodTemplate, SecretSource, VolumeSource,
-    WorkloadFacts,
-};
+use crate::rules::facts::{InjectionRequest, Part, PodTemplate, Taken, Via, WorkloadFacts};
 
 /// An object that uses Secrets.
 #[derive(Clone, Debug)]
@@ -163,71 +160,32 @@ fn of_tls(object: &Value, own: &str) -> Vec<Use> {
 }
 
 fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
-    let mut uses = Uses { namespace, all: Vec::new() };
-    let volumes: HashMap<&str, _> = pod.volumes.iter().map(|it| (it.name.as_str(), &it.source)).collect();
-    let mut mounted = BTreeSet::new();
-    for container in pod.init_containers.iter().chain(&pod.containers) {
-        uses.variables(container);
-        for mount in &container.volume_mounts {
-            mounted.insert(mount.name.as_str());
-            let Some(volume) = volumes.get(mount.name.as_str()) else { continue };
-            for source in volume.secrets() {
-                // In a projected volume, another source may have the file.
-                let is_alone = matches!(volume, VolumeSource::Secret(_));
-                uses.files(source, container, mount.sub_path.as_deref(), is_alone);
-            }
+    let whole = |name: &str, way, optional| Use {
+        secret: SecretName::new(namespace, name),
+        key: None,
+        way,
+        optional,
+        container: None,
+    };
+    let (mut uses, mut mounted) = (Vec::new(), BTreeSet::new());
+    for (container, taken) in pod.taken() {
+        mounted.extend(container.volume_mounts.iter().map(|mount| mount.name.as_str()));
+        for Taken { secret, part, via, optional } in taken {
+            let way = if via == Via::Variable { Way::Variable } else { Way::Volume };
+            let container = (!matches!(part, Part::Hidden(_))).then(|| container.name.clone());
+            let (key, way) = match part {
+                Part::All | Part::File { is_certain: false, .. } => (None, way),
+                Part::Key(key) | Part::Hidden(key) => (Some(key.to_owned()), way),
+                Part::File { key, is_certain: true } => (Some(key), Way::SubPath),
+            };
+            uses.push(Use { key, container, ..whole(secret, way, optional) });
         }
     }
     // The kubelet does not make a volume that no container mounts.
     for volume in pod.volumes.iter().filter(|volume| !mounted.contains(volume.name.as_str())) {
-        for source in volume.source.secrets() {
-            uses.add(&source.name, None, Way::Volume, true, None);
-        }
+        uses.extend(volume.source.secrets().map(|source| whole(&source.name, Way::Volume, true)));
     }
-    for name in &pod.image_pull_secrets {
-        uses.add(name, None, Way::ImagePull, false, None);
-    }
-    uses.all
-}
-
-struct Uses<'a> {
-    namespace: &'a str,
-    all: Vec<Use>,
-}
-
-impl Uses<'_> {
-    fn add(&mut self, name: &str, key: Option<&str>, way: Way, optional: bool, to: Option<&Container>) {
-        if !name.is_empty() {
-            let (secret, key) = (SecretName::new(self.namespace, name), key.map(str::to_owned));
-            self.all.push(Use { secret, key, way, optional, container: to.map(|to| to.name.clone()) });
-        }
-    }
-
-    fn variables(&mut self, container: &Container) {
-        for source in &container.env_from {
-            if let EnvFromSource::Secret(name) = &source.source {
-                self.add(name, None, Way::Variable, source.optional, Some(container));
-            }
-        }
-        for variable in &container.env {
-            if let EnvSource::SecretKey { name, key, optional } = &variable.source {
-                self.add(name, Some(key), Way::Variable, *optional, Some(container));
-            }
-        }
-    }
-
-    fn files(&mut self, source: &SecretSource, container: &Container, part: Option<&str>, is_alone: bool) {
-        let SecretSource { name, items, optional, .. } = source;
-        if items.is_empty() {
-            let key = part.filter(|part| is_alone && !part.contains('/') && *part != ".");
-            let way = if key.is_some() { Way::SubPath } else { Way::Volume };
-            self.add(name, key, way, *optional, Some(container));
-        }
-        for item in items {
-            // The Pod needs every item, also those that the container does not see.
-            let rest = item.path.strip_prefix(part.unwrap_or_default());
-            let is_seen = part.is_none() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
-            self.add(name, Some(&item.key), Way::Volume, *optional, is_seen.then_some(container));
-        }
-    }
+    uses.extend(pod.image_pull_secrets.iter().map(|name| whole(name, Way::ImagePull, false)));
+    uses.retain(|used| !used.secret.name.is_empty());
+    uses
 }

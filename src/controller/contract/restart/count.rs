@@ -1,5 +1,7 @@
 //! Which Pods of a workload started before the Secret changed.
 
+use std::collections::HashMap;
+
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerState, EnvVarSource, PodStatus};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -8,7 +10,7 @@ use serde::Deserialize;
 use super::after;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::api::secret_contract::{Content, EffectiveContract};
-use crate::rules::facts::{Container, EnvFromSource, EnvSource, PodTemplate, ProjectedSource, VolumeSource};
+use crate::rules::facts::{Container, EnvSource, PodTemplate, Taken, Via};
 use crate::rules::secret_contract::state::selected_containers;
 
 /// The time between two counts of Pods that are changing.
@@ -94,39 +96,24 @@ pub fn holders<'a>(
         // A misspelt name must not make every Pod current.
         selected.extend(&template.containers);
     }
-    // Where no container refers to the Secret, the contract's word counts: they may read it from the API.
-    if selected.iter().any(|container| holds(contract, template, container).is_some()) {
-        selected.retain(|container| holds(contract, template, container) == Some(true));
+    let holding: HashMap<&str, bool> = template
+        .taken()
+        .filter_map(|(container, taken)| Some((container.name.as_str(), holds(contract, &taken)?)))
+        .collect();
+    let mut names: Vec<&str> = selected.into_iter().map(|container| container.name.as_str()).collect();
+    // If none of them refers to the Secret, trust the contract: they may read it from the API.
+    if names.iter().any(|name| holding.contains_key(name)) {
+        names.retain(|name| holding.get(name) == Some(&true));
     }
-    selected.into_iter().map(|container| container.name.as_str()).collect()
+    names
 }
 
-/// `None` if the container does not refer to the Secret. The kubelet refreshes a mounted file unless it has a `subPath`;
+/// `None` if the container takes nothing from the Secret. The kubelet refreshes a mounted file unless it has a `subPath`;
 /// `restartOnChange` says that the program does not read it again.
-fn holds(contract: &EffectiveContract<'_>, template: &PodTemplate, container: &Container) -> Option<bool> {
-    let is_ours = |name: &str| Some(name) == contract.secret_name;
-    if container
-        .env
-        .iter()
-        .any(|env| matches!(&env.source, EnvSource::SecretKey { name, .. } if is_ours(name)))
-        || container
-            .env_from
-            .iter()
-            .any(|env| matches!(&env.source, EnvFromSource::Secret(name) if is_ours(name)))
-    {
-        return Some(true);
-    }
-    let has_secret = |volume: &str| match template.volume(volume).map(|volume| &volume.source) {
-        Some(VolumeSource::Secret(secret)) => is_ours(&secret.name),
-        Some(VolumeSource::Projected(sources)) => sources
-            .iter()
-            .any(|source| matches!(source, ProjectedSource::Secret(secret) if is_ours(&secret.name))),
-        _ => false,
-    };
-    let mounts = container.volume_mounts.iter().filter(|mount| has_secret(&mount.name));
-    mounts
-        .map(|mount| contract.restart_on_change || mount.sub_path.is_some() || mount.sub_path_expr.is_some())
-        .max()
+fn holds(contract: &EffectiveContract<'_>, taken: &[Taken<'_>]) -> Option<bool> {
+    let secret = contract.secret_name?;
+    let seen = taken.iter().filter(|taken| taken.shows(secret));
+    seen.map(|taken| contract.restart_on_change || taken.via != Via::Mount).max()
 }
 
 impl Pod {

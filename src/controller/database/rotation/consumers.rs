@@ -7,9 +7,7 @@ use crate::api::postgresql_tenant::delivery::{
     DeliverySpec, ENCODED_PASSWORD, ENCODED_USERNAME, Segment, segments,
 };
 use crate::api::{names, raw};
-use crate::rules::facts::{
-    Container, EnvFromSource, EnvSource, PodTemplate, ProjectedSource, VolumeSource, WorkloadFacts,
-};
+use crate::rules::facts::{Part, Taken, WorkloadFacts};
 
 const USERNAME: [&str; 3] = ["username", ENCODED_USERNAME, "uri"];
 const PASSWORD: [&str; 3] = ["password", ENCODED_PASSWORD, "uri"];
@@ -24,15 +22,8 @@ pub struct Consumer {
     restarted_for: Option<Timestamp>,
     is_finished: bool,
     /// Whether a container takes the password and not the user name, and the Pod is not being deleted. A finished Pod counts:
-    /// it stands for the next one of its Job.
+    /// the next Pod of its Job will be the same.
     pub lacks_username: bool,
-}
-
-/// What a container takes from the Secret.
-#[derive(Clone, Copy)]
-enum Taken<'a> {
-    Key(&'a str),
-    All,
 }
 
 impl Consumer {
@@ -41,9 +32,10 @@ impl Consumer {
         // The items of a list have no kind.
         pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
         let WorkloadFacts { pod: spec, terminating, .. } = WorkloadFacts::of_object(&pod);
-        let containers = spec.containers.iter().chain(&spec.init_containers);
-        let taken: Vec<Vec<Taken<'_>>> =
-            containers.map(|container| taken(container, &spec, secret)).collect();
+        let mut taken: Vec<Vec<Taken<'_>>> = spec.taken().map(|(_, taken)| taken).collect();
+        for taken in &mut taken {
+            taken.retain(|taken| taken.shows(secret));
+        }
         let metadata = pod.get("metadata");
         let time = |parent, name| raw::text(parent, name)?.parse().ok();
         taken.iter().any(|keys| !keys.is_empty()).then(|| Self {
@@ -64,41 +56,7 @@ impl Consumer {
     }
 }
 
-fn taken<'a>(container: &'a Container, pod: &'a PodTemplate, secret: &str) -> Vec<Taken<'a>> {
-    let mut taken = Vec::new();
-    for variable in &container.env {
-        if let EnvSource::SecretKey { name, key, .. } = &variable.source
-            && name == secret
-        {
-            taken.push(Taken::Key(key));
-        }
-    }
-    if container
-        .env_from
-        .iter()
-        .any(|from| matches!(&from.source, EnvFromSource::Secret(name) if name == secret))
-    {
-        taken.push(Taken::All);
-    }
-    let volumes = container.volume_mounts.iter().filter_map(|mount| pod.volume(&mount.name));
-    let sources = volumes.flat_map(|volume| match &volume.source {
-        VolumeSource::Secret(source) => vec![source],
-        VolumeSource::Projected(sources) => sources
-            .iter()
-            .filter_map(
-                |source| if let ProjectedSource::Secret(source) = source { Some(source) } else { None },
-            )
-            .collect(),
-        VolumeSource::Other => Vec::new(),
-    });
-    for source in sources.filter(|source| source.name == secret) {
-        taken.extend(source.items.is_empty().then_some(Taken::All));
-        taken.extend(source.items.iter().map(|item| Taken::Key(&item.key)));
-    }
-    taken
-}
-
-/// A container that takes the whole Secret is taken to read the keys that its team has added for it.
+/// For `envFrom` and whole mounts, assumes that the application reads the keys of `delivery.keys`.
 fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
     let has = |placeholders: [&str; 3]| {
         let uses = |value: &String| {
@@ -106,9 +64,12 @@ fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
             segments
                 .any(|segment| matches!(segment, Segment::Placeholder(name) if placeholders.contains(&name)))
         };
-        taken.iter().any(|taken| match taken {
-            Taken::Key(key) => delivery.keys.get(*key).map_or_else(|| placeholders.contains(key), uses),
-            Taken::All => delivery.keys.values().any(uses),
+        let key_has = |key: &str| delivery.keys.get(key).map_or_else(|| placeholders.contains(&key), uses);
+        taken.iter().any(|taken| match &taken.part {
+            Part::Key(key) => key_has(key),
+            Part::File { key, .. } => key_has(key),
+            Part::All => delivery.keys.values().any(uses),
+            Part::Hidden(_) => false,
         })
     };
     has(PASSWORD) && !has(USERNAME)
@@ -161,6 +122,20 @@ mod tests {
             consumer(json!({"containers": [{"envFrom": [{"secretRef": {"name": "x"}}]}]}), json!({})),
             None
         );
+    }
+
+    #[test]
+    fn a_sub_path_can_leave_out_the_user_name() {
+        let both = json!([{"key": "username", "path": "username"}, {"key": "password", "path": "password"}]);
+        for items in [json!([]), both] {
+            for (files, expected) in [(&["password"][..], true), (&["password", "username"], false)] {
+                let mounts: Vec<Value> =
+                    files.iter().map(|file| json!({"name": "v", "subPath": file})).collect();
+                let spec = json!({"containers": [{"volumeMounts": mounts}],
+                    "volumes": [{"name": "v", "secret": {"secretName": "db", "items": items}}]});
+                assert_eq!(consumer(spec.clone(), json!({})).unwrap().lacks_username, expected, "{spec}");
+            }
+        }
     }
 
     #[test]

@@ -5,8 +5,10 @@
 
 mod container;
 mod injection;
+mod path;
 mod reference;
 mod rollout;
+mod taken;
 mod volume;
 
 use std::collections::HashSet;
@@ -15,8 +17,10 @@ use serde_json::Value;
 
 pub use container::{Container, EnvFrom, EnvFromSource, EnvSource, EnvVar, VolumeMount};
 pub use injection::{InjectLabel, InjectionRequest};
+pub(crate) use path::{components, same_path};
 pub use reference::{Reference, references};
 pub use rollout::{Obstacle, Rollout};
+pub(crate) use taken::{Part, Taken, Via};
 pub use volume::{KeyToPath, ProjectedSource, SecretSource, Volume, VolumeSource};
 
 use crate::api::raw;

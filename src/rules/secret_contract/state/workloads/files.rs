@@ -3,7 +3,9 @@
 use std::collections::HashSet;
 
 use super::{Arrival, Declared};
-use crate::rules::facts::{Container, PodTemplate, ProjectedSource, SecretSource, VolumeMount, VolumeSource};
+use crate::rules::facts::{
+    Container, PodTemplate, ProjectedSource, SecretSource, VolumeMount, VolumeSource, components, same_path,
+};
 
 /// The mounts of one container whose volume names the Secret.
 pub(super) struct Files<'a> {
@@ -82,7 +84,7 @@ impl<'a> Files<'a> {
 
     /// Whether a mount shows a part of a volume only; such files stay as they are while the container runs.
     pub(super) fn has_sub_path(&self) -> bool {
-        self.mounts.iter().any(|(mount, _)| mount.sub_path.is_some() || mount.sub_path_expr.is_some())
+        self.mounts.iter().any(|(mount, _)| mount.has_sub_path())
     }
 
     /// A volume that lists the key and keeps the pod from starting while the key is absent.
@@ -137,7 +139,7 @@ impl<'a> Files<'a> {
         }
         for (index, item) in source.items.iter().enumerate().filter(|(_, item)| item.key == key) {
             let later = source.items.get(index + 1..).unwrap_or_default();
-            let taken = later.iter().any(|other| other.key != key && same(&other.path, &item.path));
+            let taken = later.iter().any(|other| other.key != key && same_path(&other.path, &item.path));
             add(&item.path, if taken { by(source.optional) } else { Replaced::No });
         }
     }
@@ -158,10 +160,10 @@ impl<'a> Files<'a> {
             ProjectedSource::Secret(secret) => {
                 let own = secret.name == self.declared.secret;
                 let mut items = secret.items.iter();
-                let taken = items.any(|item| same(&item.path, path) && !(own && item.key == key));
+                let taken = items.any(|item| same_path(&item.path, path) && !(own && item.key == key));
                 if taken { by(secret.optional) } else { Replaced::No }
             }
-            ProjectedSource::Other { paths, .. } if paths.iter().any(|other| same(other, path)) => {
+            ProjectedSource::Other { paths, .. } if paths.iter().any(|other| same_path(other, path)) => {
                 Replaced::Surely
             }
             ProjectedSource::Other { open: true, .. } if plain => Replaced::Perhaps,
@@ -176,7 +178,7 @@ impl<'a> Files<'a> {
         if replaced == Replaced::Surely {
             return none(Miss::Replaced);
         }
-        let Some(part) = sub_path(mount) else { return none(Miss::NotLiteral) };
+        let Some(part) = mount.literal_sub_path() else { return none(Miss::NotLiteral) };
         // The kubelet refuses to mount an absolute part.
         let relative = components(&part).filter(|_| !part.starts_with('/'));
         let Some(rest) = relative.and_then(|part| path.strip_prefix(part.as_slice())) else {
@@ -218,69 +220,4 @@ pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterat
 /// Something that writes a path, or leaves it alone where it may be absent.
 const fn by(may_be_absent: bool) -> Replaced {
     if may_be_absent { Replaced::Perhaps } else { Replaced::Surely }
-}
-
-fn parts(path: &str) -> impl Iterator<Item = &str> {
-    path.split('/').filter(|part| !part.is_empty() && *part != ".")
-}
-
-/// The parts of a path; none for one that climbs.
-pub(super) fn components(path: &str) -> Option<Vec<&str>> {
-    let parts: Vec<&str> = parts(path).collect();
-    (!parts.contains(&"..")).then_some(parts)
-}
-
-fn same(left: &str, right: &str) -> bool {
-    parts(left).eq(parts(right))
-}
-
-/// The part of its volume that a mount shows: empty for all of it, none where it has variables.
-pub(super) fn sub_path(mount: &VolumeMount) -> Option<String> {
-    mount.sub_path_expr.as_deref().map_or_else(|| Some(mount.sub_path.clone().unwrap_or_default()), literal)
-}
-
-/// A `subPathExpr` without variables, as the kubelet expands it: `$$` is a dollar sign. None if it has variables.
-fn literal(expression: &str) -> Option<String> {
-    let mut text = String::new();
-    let mut rest = expression;
-    while let Some((before, after)) = rest.split_once('$') {
-        text.push_str(before);
-        text.push('$');
-        rest = match after.strip_prefix('$') {
-            Some(after) => after,
-            None if after.starts_with('(') && after.contains(')') => return None,
-            None => after,
-        };
-    }
-    text.push_str(rest);
-    Some(text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn expressions_without_variables_are_literal() {
-        for (expression, expected) in [
-            ("a/b", Some("a/b")),
-            ("", Some("")),
-            ("$(POD)/a", None),
-            ("a$$(POD)", Some("a$(POD)")),
-            ("a$b", Some("a$b")),
-            ("a$(b", Some("a$(b")),
-            ("a$", Some("a$")),
-            ("$$$(A)", None),
-        ] {
-            assert_eq!(literal(expression).as_deref(), expected, "{expression}");
-        }
-    }
-
-    #[test]
-    fn paths_are_compared_part_by_part() {
-        assert_eq!(components("/a//b/./c/"), Some(vec!["a", "b", "c"]));
-        assert_eq!(components("a/../b"), None);
-        assert_eq!(components("..a/b.."), Some(vec!["..a", "b.."]));
-        assert!(same("a", "./a/") && !same("a", "b"));
-    }
 }

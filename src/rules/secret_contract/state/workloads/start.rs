@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::environment::sources;
-use super::files::{components, secrets, sub_path};
+use super::files::secrets;
 use super::{Declared, Finding, cost};
 use crate::api::conditions::WorkloadFindingReason;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{
     Container, EnvFromSource, EnvSource, PodTemplate, ProjectedSource, SecretSource, VolumeMount,
-    VolumeSource, references,
+    VolumeSource, components, references,
 };
 
 /// The variables that the kubelet gives to one container, as far as they are known.
@@ -172,13 +172,13 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
         });
         // The nearest one has the place.
         let (rest, outer, volume) = around.min_by_key(|(rest, ..)| rest.len())?;
-        let fails = if outer.sub_path.is_none() && outer.sub_path_expr.is_none() {
+        let fails = if outer.has_sub_path() {
+            lacks_place(volume, &part_of(outer), rest, declared)
+        } else {
             // The file itself has become that folder.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
             !matches!(volume, VolumeSource::Other) && !is_folder && shows_a_file(inner, source, declared)
-        } else {
-            lacks_place(volume, &part_of(outer), rest, declared)
         };
         fails.then(|| {
             let (path, volume) = (quote_bounded(&inner.mount_path), quote_bounded(&outer.name));
@@ -201,7 +201,7 @@ fn lacks_place(volume: &VolumeSource, part: &[String], rest: &[&str], declared: 
 
 /// The path of `subPath`; none where it has variables or shows everything.
 fn part_of(mount: &VolumeMount) -> Vec<String> {
-    let part = sub_path(mount);
+    let part = mount.literal_sub_path();
     let parts = part.as_deref().and_then(components).unwrap_or_default();
     parts.into_iter().map(str::to_owned).collect()
 }
