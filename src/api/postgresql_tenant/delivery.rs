@@ -28,6 +28,8 @@ pub const STANDARD_KEYS: [&str; 14] = [
 pub const ENCODED_USERNAME: &str = "username-encoded";
 /// The placeholder for the percent-encoded password.
 pub const ENCODED_PASSWORD: &str = "password-encoded";
+/// The placeholder for the role that owns the database. Unlike `username`, it does not change in a rotation.
+pub const OWNER: &str = "owner";
 
 /// The shape of the delivered Secret.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -39,8 +41,8 @@ pub struct DeliverySpec {
     #[schemars(length(min = 1, max = 1024))]
     pub ca_path: Option<String>,
     /// Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are replaced by the standard key of
-    /// that name, and `${username-encoded}` and `${password-encoded}` by the percent-encoded forms. All other text is
-    /// copied. A value has at most 4096 characters.
+    /// that name, `${username-encoded}` and `${password-encoded}` by the percent-encoded forms, and `${owner}` by the
+    /// role that owns the database. All other text is copied. A value has at most 4096 characters.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 32, "additionalProperties" = {"type": "string", "maxLength": 4096}))]
     pub keys: BTreeMap<String, String>,
@@ -85,5 +87,5 @@ pub fn segments(mut value: &str) -> Vec<Segment<'_>> {
 
 /// Every name that a placeholder may have.
 pub fn placeholders() -> impl Iterator<Item = &'static str> {
-    STANDARD_KEYS.into_iter().chain([ENCODED_USERNAME, ENCODED_PASSWORD])
+    STANDARD_KEYS.into_iter().chain([ENCODED_USERNAME, ENCODED_PASSWORD, OWNER])
 }

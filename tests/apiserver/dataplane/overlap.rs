@@ -15,7 +15,9 @@ use crate::support::{COVENANT, eventually, program::run};
 #[test]
 fn the_old_login_works_until_its_pods_and_sessions_are_gone() {
     on_each("twin", |world| {
-        let (lab, first) = (&world.lab, world.tenant("shop", &rotating_database()));
+        let mut spec = rotating_database();
+        spec["delivery"] = json!({"keys": {"OWNER": "${owner}"}});
+        let (lab, first) = (&world.lab, world.tenant("shop", &spec));
         world.until_rotation("shop", "Complete", "");
         assert_eq!(world.count("_shop"), (0, 0), "the twin comes with the first rotation");
         world.sql_as(&first, "CREATE TABLE by_owner ()");
@@ -31,6 +33,7 @@ fn the_old_login_works_until_its_pods_and_sessions_are_gone() {
         assert_eq!(status(&["--wait=2m"]).code, 0);
         let second = world.secret("shop");
         assert!(second["username"] == "_shop" && second["uri"].as_str().unwrap().contains("//_shop:"));
+        assert!(first["OWNER"] == "shop" && second["OWNER"] == "shop");
         world.until_rotation("shop", "PodsOutdated", "\"api\"");
         assert!(status(&[]).out.contains("RotationComplete is False (PodsOutdated)"));
         world.sql_as(&second, "CREATE TABLE by_twin (); ALTER TABLE by_owner ADD n int");

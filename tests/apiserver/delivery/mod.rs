@@ -78,6 +78,7 @@ impl Team {
             database_uid: "d-uid",
             endpoint: &ENDPOINT,
             database: "orders",
+            login_role: "shop",
             credential,
             spec: &STANDARD_SHAPE,
         }

@@ -62,6 +62,7 @@ impl PostgresBackend {
             database_uid: &database.metadata.uid,
             endpoint: &access.endpoint,
             database: &database.database,
+            login_role: &database.login_role,
             credential: &stored.credential,
             spec: &tenant.delivery,
         };

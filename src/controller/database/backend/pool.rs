@@ -40,7 +40,7 @@ struct AdminSession {
 /// The permit for one connection, with the session that uses it.
 pub(crate) struct Connection<'a> {
     pool: &'a Pool,
-    pub(crate) access: Arc<Access>,
+    pub(super) access: Arc<Access>,
     administrator: Option<AdminSession>,
     other: Option<Session>,
     // Last, so that it is released after the sessions are dropped.

@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use super::{Delivery, DeliveryError};
 use crate::api::postgresql_instance::effective::SslMode;
-use crate::api::postgresql_tenant::delivery::{ENCODED_PASSWORD, ENCODED_USERNAME, Segment, segments};
+use crate::api::postgresql_tenant::delivery::{ENCODED_PASSWORD, ENCODED_USERNAME, OWNER, Segment, segments};
 use crate::controller::database::provision::Endpoint;
 use crate::format::uri::escape;
 
@@ -42,6 +42,7 @@ impl<'a> Delivery<'a> {
         let mut placeholders = content.clone();
         placeholders.push((ENCODED_USERNAME, text(&escape(&self.credential.username))));
         placeholders.push((ENCODED_PASSWORD, vec![Piece::EncodedPassword]));
+        placeholders.push((OWNER, text(self.login_role)));
         let mut bytes: usize = content.iter().map(|(_, pieces)| text_bytes(pieces)).sum();
         for (key, value) in &self.spec.keys {
             let refused = |why: &str| DeliveryError::Refused(format!("spec.delivery.keys[{key}] {why}"));

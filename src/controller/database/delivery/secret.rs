@@ -35,6 +35,8 @@ pub struct Delivery<'a> {
     pub endpoint: &'a Endpoint,
     /// The name of the database on the server.
     pub database: &'a str,
+    /// The role that owns the database. After a rotation, the login may be its twin.
+    pub login_role: &'a str,
     /// The login.
     pub credential: &'a Credential,
     /// The Tenant's `spec.delivery`.

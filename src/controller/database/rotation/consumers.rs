@@ -104,6 +104,7 @@ mod tests {
             (env(&["host"]), json!({}), false),
             (env(&["URL"]), fixed_user.clone(), true),
             (env(&["URL"]), json!({"URL": "${uri}&x=1"}), false),
+            (env(&["URL"]), json!({"URL": "postgres://${owner}:${password}@db"}), true),
             (env(&["uri"]), fixed_user.clone(), false),
             (all.clone(), json!({}), false),
             (all.clone(), fixed_user, true),

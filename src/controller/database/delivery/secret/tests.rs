@@ -41,6 +41,7 @@ fn delivery(credential: &Credential) -> Delivery<'_> {
         database_uid: "d-uid",
         endpoint: &ENDPOINT,
         database: "shop/1",
+        login_role: "shop",
         credential,
         spec: &STANDARD_SHAPE,
     }
@@ -168,6 +169,7 @@ fn added_keys_are_filled_in_once() {
         render("${jdbc-url}"),
         "jdbc:postgresql://[::1]:5433/shop%2F1?sslmode=verify-full&sslrootcert=/my%20db/ca.crt"
     );
+    assert_eq!(render("${owner} ${username}"), "shop shop@eu");
     assert!(render("${hostaddr}").contains("has no such value"));
     assert!(render(&"${ca.crt}".repeat(200)).contains("larger than 1 MiB"));
 }
