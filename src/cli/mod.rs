@@ -1,7 +1,7 @@
 //! The command-line tool. No other module prints.
 //!
 //! `args` is the command tree, `kinds` what a person may call a kind, `layout` how wide lines are, `exit` how a command ends;
-//! `input`, `secret` and `report` are what `check` and `scan` share; each command has a module of its own.
+//! `input`, `repository`, `secret` and `report` are what `check` and `scan` share; each command has a module of its own.
 
 pub mod args;
 pub mod check;
@@ -15,6 +15,7 @@ pub mod kinds;
 pub mod layout;
 pub mod manpages;
 pub mod report;
+pub mod repository;
 pub mod scan;
 mod secret;
 pub mod server;

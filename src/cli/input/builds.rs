@@ -1,4 +1,5 @@
-//! Files that are no objects of their own, because kustomize or Helm builds objects from them: patches and templates.
+//! Recognizes patches and Helm templates among files that are read as one input. They are only parts of objects.
+//! To build them, see [`repository`](crate::cli::repository).
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -33,9 +34,6 @@ fn argument(folder: &Path) -> String {
     }
 }
 
-/// The names that kustomize looks for.
-const NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
-
 /// The patches of each kustomization that was read.
 #[derive(Default)]
 pub struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
@@ -43,8 +41,10 @@ pub struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
 impl Kustomizations {
     /// The note about a file that the kustomization in its folder, or else the next one above, lists as a patch.
     pub fn patch_note(&mut self, file: &Path) -> Option<Message> {
-        let mut candidates =
-            file.parent()?.ancestors().flat_map(|folder| NAMES.map(|name| folder.join(name)));
+        let mut candidates = file
+            .parent()?
+            .ancestors()
+            .flat_map(|folder| source::KUSTOMIZATION_NAMES.map(|name| folder.join(name)));
         let path = candidates.find(|path| path.is_file())?;
         let command = format!("kubectl kustomize {}", argument(path.parent()?));
         let patches = self.0.entry(path.clone()).or_insert_with(|| patches(&path));

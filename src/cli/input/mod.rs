@@ -6,13 +6,13 @@ pub mod source;
 pub mod yaml;
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::exit::{Failure, tell};
 use crate::api::{Kind, Message};
 use builds::Kustomizations;
-use object::{Item, Place};
+use object::{Item, Part, Place};
 use source::MAX_BYTES;
 use yaml::Unreadable;
 
@@ -32,27 +32,34 @@ impl Input {
     pub fn each(&mut self, path: &Path, mut visit: impl FnMut(Item)) -> Result<(), Failure> {
         let mut is_empty = true;
         for file in source::find(path) {
-            let in_folder = file != path;
-            // Reading a pipe or a socket could block for ever.
-            let text = if in_folder && file.metadata().is_ok_and(|found| !found.is_file() && !found.is_dir())
-            {
-                let what = "is no file but a pipe, a socket or a device";
-                Err(Unreadable { line: 1, problem: Message::new(what, "name it itself if it is meant") })
-            } else {
-                source::read(&file)
-            };
-            match text {
-                Ok(text) => is_empty &= self.documents(&text, &file, in_folder, &mut visit)? == 0,
-                Err(Unreadable { line, problem }) => {
-                    is_empty = false;
-                    visit(unreadable_file(&file, line, problem));
-                }
-            }
+            is_empty &= self.file(&file, file != path, &mut visit)?;
         }
         if is_empty {
             visit(unreadable_file(path, 1, empty(path)));
         }
         Ok(())
+    }
+
+    /// Reads files that were found in a folder, and gives what is in them as [`each`](Self::each) does.
+    pub fn each_found(&mut self, files: &[PathBuf], mut visit: impl FnMut(Item)) -> Result<(), Failure> {
+        files.iter().try_for_each(|file| self.file(file, true, &mut visit).map(drop))
+    }
+
+    /// Reads one file, and returns whether it is empty.
+    fn file(&mut self, file: &Path, in_folder: bool, mut visit: impl FnMut(Item)) -> Result<bool, Failure> {
+        // Reading a pipe or a socket could block for ever.
+        let text = if in_folder && file.metadata().is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+            Err(Unreadable { line: 1, problem: source::NO_FILE })
+        } else {
+            source::read(file)
+        };
+        match text {
+            Ok(text) => Ok(self.documents(&text, file, in_folder, visit)? == 0),
+            Err(Unreadable { line, problem }) => {
+                visit(unreadable_file(file, line, problem));
+                Ok(false)
+            }
+        }
     }
 
     /// Visits what one file holds, and returns the number of its documents.
@@ -78,16 +85,17 @@ impl Input {
         let are_others = chart.is_some() || !may_hold_objects && in_folder;
         let is_ours = Kind::ALL.iter().any(|kind| text.contains(kind.group()));
         let mut count = 0;
-        for document in yaml::documents(text) {
+        for (document, tree) in yaml::trees(text, None) {
             count += 1;
             if count == 1
                 && may_hold_objects
-                && document.root.is_ok()
+                && tree.is_ok()
                 && let Some(warning) = yaml::portability_warning(text).filter(|_| !are_others)
             {
                 tell(format_args!("warning: {}: {warning}", source::display_name(&file)));
             }
-            object::items(document, &file, |item| {
+            let mut give = |part: Part| {
+                let item = part.into_item(|line| Place { file: Arc::clone(&file), document, line });
                 if chart.is_some() && matches!(item, Item::Broken(..)) {
                     self.unrendered_charts.extend(builds::chart_of(path));
                 }
@@ -97,7 +105,11 @@ impl Input {
                     (Item::Broken(..), ..) if are_others => Item::Other,
                     (item, ..) => item,
                 });
-            });
+            };
+            match tree {
+                Ok(tree) => object::split(tree, &mut give),
+                Err(error) => give(Part::Broken(error.line, error.problem)),
+            }
         }
         Ok(count)
     }

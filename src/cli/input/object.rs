@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::source;
-use super::yaml::{Document, Lines, MISSING_SPACE, RepeatedKey, Root, lacks_space, repeated_keys};
+use super::yaml::{
+    Document, Lines, MISSING_SPACE, Node, RepeatedKey, Root, Tree, lacks_space, repeated_keys,
+};
 use crate::api::Message;
 use crate::cli::text_at;
 
 /// Where something stands in the input.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
     /// The file, as it was named; `-` is standard input.
     pub file: Arc<str>,
@@ -21,6 +23,13 @@ pub struct Place {
 }
 
 impl Place {
+    /// Where a node that was read from a file was written.
+    pub(crate) fn of(node: &Node) -> Self {
+        let (file, document) =
+            node.origin().map_or(("".into(), 1), |origin| (origin.file.clone(), origin.document));
+        Self { file, document, line: node.line }
+    }
+
     /// `at secret.yaml:7`, which editors and terminals follow; `on line 7` within standard input, if that is `file` too.
     pub fn relative_to(&self, file: &str) -> String {
         let Self { file: own, line, .. } = self;
@@ -47,6 +56,11 @@ pub struct Object {
 }
 
 impl Object {
+    /// The object of a tree that was read from a file.
+    pub(crate) fn new(Tree { node, repeated }: Tree) -> Self {
+        Self { place: Place::of(&node), value: node.to_value(), lines: node, repeated }
+    }
+
     /// `apiVersion`; empty if there is none.
     pub fn api_version(&self) -> &str {
         text_at(&self.value, "/apiVersion")
@@ -75,9 +89,14 @@ impl Object {
         })
     }
 
-    /// Where a part of it stands.
+    /// Where a part of it was written. In a built object that can be another file, such as a patch.
     pub fn place_of<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> Place {
-        Place { line: self.lines.line_of(path), ..self.place.clone() }
+        let node = self.lines.nearest(path);
+        if node.origin().is_some() {
+            Place::of(node)
+        } else {
+            Place { line: node.line, ..self.place.clone() }
+        }
     }
 }
 
@@ -112,66 +131,81 @@ const ITEM_IS_NO_OBJECT: Message =
     Message::new("an item of this list is no object", "remove it, or fix its indentation");
 
 /// Gives what one document of `file` holds.
+#[doc(hidden)]
 pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {
     let place = |line| Place { file: Arc::clone(file), document: document.number, line };
-    let broken = |line, problem: Message| Item::Broken(place(line), problem);
-    let Root { value, lines, repeated } = match document.root {
+    let Root { lines, repeated, .. } = match document.root {
         Ok(root) => root,
-        Err(error) => return visit(broken(error.line, error.problem)),
+        Err(error) => return visit(Item::Broken(place(error.line), error.problem)),
     };
-    match &value {
-        Value::Object(_) => {
-            if let Some(key) = repeated.iter().find(|key| key.is_type_field) {
-                return visit(broken(key.line, repeated_keys(&repeated)));
-            }
-            unpack(Object { place: place(lines.line), value, lines, repeated }, 0, &mut visit);
+    split(Tree { node: lines, repeated }, &mut |part| visit(part.into_item(place)));
+}
+
+/// An [`Item`] whose object is still a tree.
+pub(crate) enum Part {
+    Object(Tree),
+    Other,
+    /// The line, and what is wrong there.
+    Broken(u32, Message),
+}
+
+impl Part {
+    /// `place` turns a line of the document into a place.
+    pub fn into_item(self, place: impl Fn(u32) -> Place) -> Item {
+        match self {
+            Self::Object(tree) => Item::Object(Object { place: place(tree.node.line), ..Object::new(tree) }),
+            Self::Other => Item::Other,
+            Self::Broken(line, problem) => Item::Broken(place(line), problem),
         }
-        Value::Array(items) => {
-            let is_object = |item: &Value| item["apiVersion"].is_string() && item["kind"].is_string();
-            let has_objects = items.iter().any(is_object);
-            visit(if has_objects { broken(lines.line, NO_KIND) } else { Item::Other });
-        }
-        Value::String(text) if lacks_space(text) => {
-            visit(broken(lines.line, MISSING_SPACE));
-        }
-        _ => visit(broken(lines.line, NOT_AN_OBJECT)),
     }
 }
 
-/// Gives an object, or each item of a list.
-fn unpack(mut object: Object, depth: usize, visit: &mut impl FnMut(Item)) {
-    let (api_version, kind) = (object.api_version().to_owned(), object.kind().to_owned());
-    match (kind.strip_suffix("List"), object.value.get("items")) {
-        (Some(_), Some(items)) if !items.is_array() && !items.is_null() => {
-            return visit(Item::Broken(object.place_of(["items"]), NO_ITEMS));
-        }
-        (Some(""), None) if matches!(api_version.as_str(), "" | "v1") => {
-            return visit(Item::Broken(object.place, NO_ITEMS));
-        }
-        (Some(_), Some(_)) if depth >= MAX_LISTS => return visit(Item::Broken(object.place, LISTS_TOO_DEEP)),
-        (Some(_), Some(_)) => {}
-        _ => return visit(Item::Object(object)),
+/// Gives the object of a document, or each item of a list.
+pub(crate) fn split(tree: Tree, visit: &mut impl FnMut(Part)) {
+    let Tree { node, repeated } = &tree;
+    let has_text = |item: &Node, key| item.get(key).and_then(Node::text).is_some();
+    if let Some(key) = repeated.iter().find(|key| key.is_type_field) {
+        visit(Part::Broken(key.line, repeated_keys(repeated)));
+    } else if node.is_map() {
+        unpack(tree, 0, visit);
+    } else if node.items().iter().any(|item| has_text(item, "apiVersion") && has_text(item, "kind")) {
+        visit(Part::Broken(node.line, NO_KIND));
+    } else if node.is_list() {
+        visit(Part::Other);
+    } else if node.text().is_some_and(lacks_space) {
+        visit(Part::Broken(node.line, MISSING_SPACE));
+    } else {
+        visit(Part::Broken(node.line, NOT_AN_OBJECT));
     }
-    let items = object.value.get_mut("items").map(Value::take);
-    let Some(Value::Array(items)) = items else { return };
-    let mut lines = object.lines.take("items");
-    let mut lines = (0..items.len()).map(|index| lines.take(&index.to_string())).peekable();
-    for item in items {
-        let Some(lines_of_item) = lines.next() else { return };
-        let place = Place { line: lines_of_item.line, ..object.place.clone() };
-        let Value::Object(mut fields) = item else {
-            visit(Item::Broken(place, ITEM_IS_NO_OBJECT));
-            continue;
-        };
-        // The items of a typed list need not say what they are.
-        if kind != "List" && !fields.contains_key("kind") {
-            fields.insert("apiVersion".to_owned(), json!(api_version));
-            fields.insert("kind".to_owned(), json!(kind.trim_end_matches("List")));
+}
+
+fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
+    let list = &tree.node;
+    let (api_version, kind) = (list.text_at(&["apiVersion"]), list.text_at(&["kind"]));
+    let items = match (kind.strip_suffix("List"), list.get("items")) {
+        (Some(_), Some(items)) if !items.is_list() && !items.is_null() => {
+            return visit(Part::Broken(items.line, NO_ITEMS));
         }
-        let next = lines.peek().map_or(u32::MAX, |next| next.line);
-        let is_own = |key: &&RepeatedKey| (place.line..=next).contains(&key.line);
-        let repeated = object.repeated.iter().filter(is_own).copied().collect();
-        let value = Value::Object(fields);
-        unpack(Object { place, value, lines: lines_of_item, repeated }, depth + 1, visit);
+        (Some(""), None) if matches!(api_version, "" | "v1") => {
+            return visit(Part::Broken(list.line, NO_ITEMS));
+        }
+        (Some(_), Some(_)) if depth >= MAX_LISTS => return visit(Part::Broken(list.line, LISTS_TOO_DEEP)),
+        (Some(_), Some(items)) => items.items(),
+        _ => return visit(Part::Object(tree)),
+    };
+    for (index, item) in items.iter().enumerate() {
+        if !item.is_map() {
+            visit(Part::Broken(item.line, ITEM_IS_NO_OBJECT));
+            continue;
+        }
+        let mut node = item.clone();
+        // The items of a typed list need not say what they are.
+        if kind != "List" && item.get("kind").is_none() {
+            node = node.with("apiVersion", item.with_text(api_version));
+            node = node.with("kind", item.with_text(kind.trim_end_matches("List")));
+        }
+        let next = items.get(index + 1).map_or(u32::MAX, |next| next.line);
+        let repeated = tree.repeated.iter().filter(|key| (item.line..=next).contains(&key.line));
+        unpack(Tree { node, repeated: repeated.copied().collect() }, depth + 1, visit);
     }
 }

@@ -14,6 +14,19 @@ pub const MAX_BYTES: usize = 100 << 20;
 /// The ending of a name that makes a file of a folder an input.
 const ENDINGS: [&str; 3] = ["yaml", "yml", "json"];
 
+/// The names that kustomize looks for.
+pub(crate) const KUSTOMIZATION_NAMES: [&str; 3] =
+    ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+
+/// The message about something in a folder that has the name of a manifest.
+pub(crate) const NO_FILE: Message =
+    Message::new("is no file but a pipe, a socket or a device", "name it itself if it is meant");
+
+/// Whether a file in a folder is read, by its name.
+pub(crate) fn has_manifest_ending(file: &Path) -> bool {
+    file.extension().is_some_and(|ending| ENDINGS.iter().any(|known| ending == *known))
+}
+
 /// What a file is called in a sentence.
 pub fn display_name(name: &str) -> &str {
     if name == "-" { "standard input" } else { name }
@@ -21,14 +34,21 @@ pub fn display_name(name: &str) -> &str {
 
 /// The text of a file, or of standard input for `-`, without a byte-order mark.
 pub fn read(path: &Path) -> Result<String, Unreadable> {
-    let (mut bytes, limit) = (Vec::new(), MAX_BYTES as u64 + 1);
-    let read = if path.as_os_str() == "-" {
-        io::stdin().take(limit).read_to_end(&mut bytes)
-    } else {
-        File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes))
-    };
+    text(if path.as_os_str() == "-" { bytes(io::stdin()) } else { File::open(path).and_then(bytes) })
+}
+
+/// Reads to the end, or until it is clear that there are more than [`MAX_BYTES`].
+pub(crate) fn bytes(reader: impl Read) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::with_capacity(8 << 10);
+    reader.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// The text in what was read, without a byte-order mark.
+pub(crate) fn text(read: io::Result<Vec<u8>>) -> Result<String, Unreadable> {
     let after = |text: &str, problem| Unreadable { line: 1 + line_breaks(text), problem };
-    if read.map_err(|error| after("", describe(&error)))? > MAX_BYTES {
+    let bytes = read.map_err(|error| after("", describe(&error)))?;
+    if bytes.len() > MAX_BYTES {
         let summary = format!("is larger than {} MiB", MAX_BYTES >> 20).into();
         return Err(after("", Message { summary, remedy: "split it".into() }));
     }
@@ -41,7 +61,7 @@ pub fn read(path: &Path) -> Result<String, Unreadable> {
 }
 
 /// The operating system's message, without its error number.
-fn describe(error: &io::Error) -> Message {
+pub(crate) fn describe(error: &io::Error) -> Message {
     match error.kind() {
         io::ErrorKind::NotFound => Message::new("no such file or folder", "check the path"),
         io::ErrorKind::PermissionDenied => Message::new("may not be read", "check its permissions"),
@@ -87,9 +107,7 @@ fn walk(path: PathBuf, seen: &mut HashSet<PathBuf>) -> Vec<PathBuf> {
     }
     // A broken link, or a folder that cannot be listed, counts as a file: reading it reports the error.
     let Ok(children) = sorted(&path) else { return vec![path] };
-    let is_input = |child: &PathBuf| {
-        child.is_dir() || child.extension().is_some_and(|ending| ENDINGS.iter().any(|known| ending == *known))
-    };
+    let is_input = |child: &PathBuf| child.is_dir() || has_manifest_ending(child);
     children.into_iter().filter(is_input).flat_map(|child| walk(child, seen)).collect()
 }
 

@@ -1,42 +1,43 @@
 //! From the parser's events to the value of a document: anchors, merge keys, repeated keys, limits.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
+use std::sync::Arc;
 
 use granit_parser::{Event, Options, Parser, ScalarStyle, Span, StrInput, StructureStyle};
-use serde_json::{Map, Value};
 
-use super::Root;
-use super::lines::Lines;
+use super::Tree;
+use super::node::{Entry, Node, Origin};
 use super::problem::{self, RepeatedKey, Unreadable};
 use super::resolve;
 use crate::api::Message;
 
 /// How deep lists and maps may nest. Kubernetes objects stay below a hundred levels; the largest are other people's
 /// CustomResourceDefinitions.
-const MAX_DEPTH: usize = 200;
-/// How much a document may grow through aliases: bytes of text, and [`NODE_WEIGHT`] for every value. A small document
-/// that unfolds to gigabytes is refused long before.
+pub const MAX_DEPTH: usize = 200;
+/// How much a document may grow through aliases, by [`Node::weight`]. A small document that expands to gigabytes is
+/// refused long before.
 const MAX_ALIAS_WEIGHT: usize = 16 << 20;
-/// What one value counts for, whatever it holds.
-const NODE_WEIGHT: usize = 64;
 
 type Found<'a> = (Event<'a>, Span);
 
-/// A value and its lines.
-type Node = (Value, Lines);
-
-/// The documents of a YAML text that begins on `first_line` of its file.
-pub(super) fn roots(text: &str, first_line: u32) -> impl Iterator<Item = Result<Root, Unreadable>> {
+/// The documents of a YAML text that begins on `first_line` of its file. `origin` is called once for each.
+pub(super) fn trees(
+    text: &str,
+    first_line: u32,
+    mut origin: impl FnMut() -> Option<Arc<Origin>>,
+) -> impl Iterator<Item = Result<Tree, Unreadable>> {
     let mut options = Options::default();
     options.set_emit_comments(false);
     let mut remaining = Some(Parser::new_from_str_with_options(text, options));
     std::iter::from_fn(move || {
         let parser = remaining.as_mut()?;
+        let origin = origin();
         let root = loop {
             match parser.next_event()? {
                 Ok((Event::DocumentStart(..), _)) => {
                     let (anchors, repeated) = (HashMap::new(), Vec::new());
-                    break Composer { parser, text, first_line, anchors, alias_weight: 0, repeated }.root();
+                    break Composer { parser, text, first_line, origin, anchors, alias_weight: 0, repeated }
+                        .root();
                 }
                 Ok((Event::StreamEnd, _)) => return None,
                 Ok(_) => {}
@@ -57,6 +58,7 @@ struct Composer<'p, 'a> {
     text: &'a str,
     /// The document may be a part of its file.
     first_line: u32,
+    origin: Option<Arc<Origin>>,
     anchors: HashMap<usize, Node>,
     alias_weight: usize,
     repeated: Vec<RepeatedKey>,
@@ -64,11 +66,12 @@ struct Composer<'p, 'a> {
 
 impl<'a> Composer<'_, 'a> {
     /// The root of the document whose start was just read, and the end of that document.
-    fn root(mut self) -> Result<Root, Unreadable> {
+    fn root(mut self) -> Result<Tree, Unreadable> {
         let first = self.next()?;
-        let (value, lines) = self.node(first, 0)?;
+        let node = self.node(first, 0)?;
+        self.repeated.sort_by_key(|key| key.line);
         match self.next()? {
-            (Event::DocumentEnd, _) => Ok(Root { value, lines, repeated: self.repeated }),
+            (Event::DocumentEnd, _) => Ok(Tree { node, repeated: self.repeated }),
             (_, span) => Err(self.at(&span, problem::SYNTAX)),
         }
     }
@@ -93,21 +96,22 @@ impl<'a> Composer<'_, 'a> {
         if depth > MAX_DEPTH {
             return Err(self.at(&span, problem::DEPTH));
         }
-        let mut lines = Lines::at(self.line(&span));
-        let (value, anchor) = match event {
+        let line = self.line(&span);
+        let is_block = matches!(event, Event::Scalar(_, ScalarStyle::Literal, ..));
+        let here = Node::written(self.origin.clone(), line, if is_block { line } else { 0 });
+        let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = resolve::resolve(&text, style, tag.as_deref());
-                (value.map_err(|problem| self.at(&span, problem))?, anchor)
+                (here.with_value(value.map_err(|problem| self.at(&span, problem))?), anchor)
             }
-            Event::SequenceStart(_, anchor, _) => (self.list(&mut lines, depth)?, anchor),
+            Event::SequenceStart(_, anchor, _) => (here.with_items(self.list(depth)?), anchor),
             Event::MappingStart(StructureStyle::Block, ..) if self.follows_tab(&span) => {
                 return Err(self.at(&span, problem::TAB));
             }
-            Event::MappingStart(_, anchor, _) => (self.map(&mut lines, depth)?, anchor),
+            Event::MappingStart(_, anchor, _) => (here.with_entries(self.map(depth)?), anchor),
             Event::Alias(id) => return self.alias(id, &span, depth),
             _ => return Err(self.at(&span, problem::SYNTAX)),
         };
-        let node = (value, lines);
         if anchor != 0 {
             self.keep(anchor, &node, &span)?;
         }
@@ -122,28 +126,25 @@ impl<'a> Composer<'_, 'a> {
         indentation.contains('\t') && indentation.trim().is_empty()
     }
 
-    fn list(&mut self, lines: &mut Lines, depth: usize) -> Result<Value, Unreadable> {
+    fn list(&mut self, depth: usize) -> Result<Vec<Node>, Unreadable> {
         let mut items = Vec::new();
         loop {
             match self.next()? {
-                (Event::SequenceEnd, _) => return Ok(Value::Array(items)),
+                (Event::SequenceEnd, _) => return Ok(items),
                 found => {
                     let line = self.line(&found.1);
-                    let (item, below) = self.node(found, depth + 1)?;
-                    lines.set(&items.len().to_string(), line, below);
-                    items.push(item);
+                    items.push(self.node(found, depth + 1)?.on_line(line));
                 }
             }
         }
     }
 
-    fn map(&mut self, lines: &mut Lines, depth: usize) -> Result<Value, Unreadable> {
-        let mut fields = Map::new();
-        // Keys that came with a merge, and may be written again.
-        let mut merged = HashSet::new();
+    fn map(&mut self, depth: usize) -> Result<Vec<Entry>, Unreadable> {
+        // Each entry, and whether it came with a merge: then its key may be written again.
+        let mut entries: Vec<(Entry, bool)> = Vec::new();
         loop {
             let (event, span) = match self.next()? {
-                (Event::MappingEnd, _) => return Ok(Value::Object(fields)),
+                (Event::MappingEnd, _) => break,
                 found => found,
             };
             let Event::Scalar(text, style, anchor, tag) = event else {
@@ -154,11 +155,8 @@ impl<'a> Composer<'_, 'a> {
             if plain && tag.is_none() && text == "<<" {
                 let found = self.next()?;
                 let source = self.node(found, depth + 1)?;
-                for (key, (value, below)) in merge(source).ok_or_else(|| self.at(&span, problem::MERGE))? {
-                    lines.set(&key, below.line, below);
-                    fields.insert(key.clone(), value);
-                    merged.insert(key);
-                }
+                let merged = merge(&source).ok_or_else(|| self.at(&span, problem::MERGE))?;
+                entries.extend(merged.into_iter().map(|entry| (entry, true)));
                 continue;
             }
             let key =
@@ -167,32 +165,31 @@ impl<'a> Composer<'_, 'a> {
                 return Err(self.at(&span, lookalike));
             }
             if anchor != 0 {
-                self.keep(anchor, &(Value::String(key.clone()), Lines::at(line)), &span)?;
+                self.keep(anchor, &Node::written(self.origin.clone(), line, 0).with_text(&key), &span)?;
             }
             let found = self.next()?;
-            let (value, below) = self.node(found, depth + 1)?;
-            if fields.contains_key(&key) && !merged.remove(&key) {
-                self.repeated.push(RepeatedKey {
-                    first: lines.line_of([&key]),
-                    line,
-                    is_type_field: depth == 0 && matches!(key.as_str(), "apiVersion" | "kind"),
-                });
-            }
-            lines.set(&key, line, below);
-            fields.insert(key, value);
+            entries.push(((key.into(), self.node(found, depth + 1)?.on_line(line)), false));
         }
+        entries.sort_by(|((left, _), _), ((right, _), _)| left.cmp(right));
+        for pair in entries.windows(2) {
+            if let [((key, first), false), ((next, again), false)] = pair
+                && key == next
+            {
+                let is_type_field = depth == 0 && matches!(&**key, "apiVersion" | "kind");
+                self.repeated.push(RepeatedKey { first: first.line, line: again.line, is_type_field });
+            }
+        }
+        Ok(entries.into_iter().map(|(entry, _)| entry).collect())
     }
 
     fn alias(&mut self, id: usize, span: &Span, depth: usize) -> Result<Node, Unreadable> {
         let node = self.anchors.get(&id).cloned().ok_or_else(|| self.at(span, problem::ALIAS))?;
-        let (weight, inner) = measure(&node.0);
-        self.grow(weight, span)?;
-        if depth + inner > MAX_DEPTH { Err(self.at(span, problem::DEPTH)) } else { Ok(node) }
+        self.grow(node.weight(), span)?;
+        if depth + node.depth() > MAX_DEPTH { Err(self.at(span, problem::DEPTH)) } else { Ok(node) }
     }
 
     fn keep(&mut self, anchor: usize, node: &Node, span: &Span) -> Result<(), Unreadable> {
-        let (weight, _) = measure(&node.0);
-        self.grow(weight, span)?;
+        self.grow(node.weight(), span)?;
         self.anchors.insert(anchor, node.clone());
         Ok(())
     }
@@ -205,39 +202,12 @@ impl<'a> Composer<'_, 'a> {
 
 /// `<<: *other`: the entries of another map, which later ones of this map may replace. Like kubectl's reader, and unlike
 /// YAML's own text, an entry that was written before the `<<` is replaced too. Of several maps the first counts.
-fn merge((value, mut lines): Node) -> Option<Vec<(String, Node)>> {
-    match value {
-        Value::Object(fields) => {
-            let entries = fields.into_iter().map(|(key, value)| {
-                let below = lines.take(&key);
-                (key, (value, below))
-            });
-            Some(entries.collect())
-        }
-        Value::Array(maps) if maps.iter().all(Value::is_object) => {
-            let maps = maps.into_iter().enumerate().rev();
-            let entries = maps.filter_map(|(index, map)| merge((map, lines.take(&index.to_string()))));
-            Some(entries.flatten().collect())
-        }
-        _ => None,
-    }
+fn merge(source: &Node) -> Option<Vec<Entry>> {
+    let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
+    maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())
 }
 
 /// The parser's line (from 1) as a line of the file.
 pub(super) fn line_of(line: usize, first_line: u32) -> u32 {
     u32::try_from(line.max(1) - 1).unwrap_or(u32::MAX).saturating_add(first_line)
-}
-
-/// Weight and depth of a value.
-fn measure(value: &Value) -> (usize, usize) {
-    let (bytes, below): (usize, Vec<_>) = match value {
-        Value::String(text) => (text.len(), Vec::new()),
-        Value::Array(items) => (0, items.iter().map(measure).collect()),
-        Value::Object(fields) => {
-            (fields.keys().map(String::len).sum(), fields.values().map(measure).collect())
-        }
-        _ => (0, Vec::new()),
-    };
-    let weight = bytes + below.iter().map(|(weight, _)| weight).sum::<usize>();
-    (weight + NODE_WEIGHT, below.iter().map(|(_, depth)| depth + 1).max().unwrap_or_default())
 }

@@ -7,19 +7,28 @@
 //! - No text of a document is in any message, and a [`Document`] cannot be printed: it may hold a Secret.
 
 mod compose;
-mod lines;
+mod node;
 mod problem;
 mod resolve;
+
+use std::sync::Arc;
 
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use crate::api::Message;
 
-pub use lines::Lines;
+pub(crate) use compose::MAX_DEPTH;
+pub(crate) use node::Entry;
+pub use node::Node;
+use node::Origin;
+pub(crate) use problem::TEMPLATE;
 pub use problem::{
     MISSING_SPACE, RepeatedKey, Unreadable, lacks_space, lookalike, lookalike_before, repeated_keys,
 };
+
+/// Where the parts of a value were written.
+pub type Lines = Node;
 
 /// One document of a text.
 pub struct Document {
@@ -39,18 +48,41 @@ pub struct Root {
     pub repeated: Vec<RepeatedKey>,
 }
 
+/// A document as a tree of nodes, which can be shared and patched.
+#[derive(Clone)]
+pub(crate) struct Tree {
+    pub node: Node,
+    /// The keys that a map has several times.
+    pub repeated: Vec<RepeatedKey>,
+}
+
 /// The documents of a text, read one by one. Empty ones are left out, but counted in `number`.
 pub fn documents(text: &str) -> impl Iterator<Item = Document> {
-    let roots: Box<dyn Iterator<Item = Result<Root, Unreadable>>> = match json_values(text) {
-        Some(Ok(values)) => Box::new(values.into_iter().map(|(line, value)| json(line, value))),
+    let root = |Tree { node, repeated }| Root { value: node.to_value(), lines: node, repeated };
+    trees(text, None).map(move |(number, tree)| Document { number, root: tree.map(root) })
+}
+
+/// The documents of a text as trees, each with its number. Their nodes remember `file`.
+pub(crate) fn trees(
+    text: &str,
+    file: Option<Arc<str>>,
+) -> impl Iterator<Item = (u32, Result<Tree, Unreadable>)> {
+    let mut document = 0;
+    let mut origin = move || {
+        document += 1;
+        file.clone().map(|file| Arc::new(Origin { file, document }))
+    };
+    let trees: Box<dyn Iterator<Item = Result<Tree, Unreadable>>> = match json_values(text) {
+        Some(Ok(values)) => {
+            Box::new(values.into_iter().map(move |(line, value)| json(line, value, origin())))
+        }
         Some(Err(error)) => Box::new(std::iter::once(Err(error))),
         None => match hidden_separator(text) {
             Some(error) => Box::new(std::iter::once(Err(error))),
-            None => Box::new(compose::roots(text, 1)),
+            None => Box::new(compose::trees(text, 1, origin)),
         },
     };
-    let is_empty = |root: &Result<Root, _>| root.as_ref().is_ok_and(|root| root.value.is_null());
-    (1..).zip(roots).filter(move |(_, root)| !is_empty(root)).map(|(number, root)| Document { number, root })
+    (1..).zip(trees).filter(|(_, tree)| !tree.as_ref().is_ok_and(|tree| tree.node.is_null()))
 }
 
 /// The warning about a text that only some releases of kubectl read.
@@ -108,15 +140,13 @@ fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Optio
 
 /// JSON is read as YAML, for its lines. It may have longer keys than YAML, and other characters: then only the line on
 /// which it begins is known.
-fn json(line: u32, text: &str) -> Result<Root, Unreadable> {
-    let read =
-        compose::roots(text, line).next().unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX }));
-    match (read, serde_json::from_str(text)) {
-        (Err(error), Ok(value)) if error.problem != problem::DEPTH => {
-            Ok(Root { value, lines: Lines::at(line), repeated: Vec::new() })
-        }
-        (read, _) => read,
-    }
+fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unreadable> {
+    let read = compose::trees(text, line, || origin.clone()).next();
+    read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {
+        let value =
+            serde_json::from_str(text).ok().filter(|_| error.problem != problem::DEPTH).ok_or(error)?;
+        Ok(Tree { node: Node::written(origin, line, 0).with_value(value), repeated: Vec::new() })
+    })
 }
 
 /// How many lines end in a text. As for YAML, and the editors that people read it in, a carriage return ends one too.

@@ -1,0 +1,319 @@
+//! A value that knows where each of its parts was written.
+//!
+//! A node is immutable and cheap to clone. A changed copy shares all unchanged parts with the original, so a base that a
+//! hundred overlays patch is in memory once. It has no `Debug`, because it may hold a Secret.
+
+use std::sync::Arc;
+
+use serde_json::{Number, Value};
+
+/// What one value adds to [`Node::weight`], whatever it holds.
+const NODE_WEIGHT: usize = 64;
+
+/// The document in which a node was written.
+pub struct Origin {
+    /// The file, as it was named.
+    pub file: Arc<str>,
+    /// Which document of the file, from 1.
+    pub document: u32,
+}
+
+/// A key of a map and its value.
+pub type Entry = (Arc<str>, Node);
+
+#[derive(Clone, Default, PartialEq)]
+enum Content {
+    #[default]
+    Null,
+    Bool(bool),
+    Number(Number),
+    Text(Arc<str>),
+    List(Arc<[Node]>),
+    /// Sorted by key.
+    Map(Arc<[Entry]>),
+}
+
+/// A YAML value with its file and line. Two nodes are equal if their values are.
+#[derive(Clone, Default)]
+pub struct Node {
+    /// Line in the file, from 1: of the key, where the value has one.
+    pub line: u32,
+    /// For a literal block (`|`), the line on which its text begins; else 0.
+    block_line: u32,
+    origin: Option<Arc<Origin>>,
+    content: Content,
+    weight: u32,
+    depth: u16,
+}
+
+impl PartialEq for Node {
+    fn eq(&self, other: &Self) -> bool {
+        self.weight() == other.weight() && self.content == other.content
+    }
+}
+
+/// Position.
+impl Node {
+    /// A null on this line.
+    pub fn at(line: u32) -> Self {
+        Self { line, ..Self::default() }
+    }
+
+    pub(super) fn written(origin: Option<Arc<Origin>>, line: u32, block_line: u32) -> Self {
+        Self { line, block_line, origin, ..Self::default() }
+    }
+
+    pub(super) fn on_line(self, line: u32) -> Self {
+        Self { line, ..self }
+    }
+
+    /// The document in which it was written, if that was read from a named file.
+    pub(crate) fn origin(&self) -> Option<&Origin> {
+        self.origin.as_deref()
+    }
+
+    /// The last step of `path` that exists, so that an absent field is found where it would have to be written.
+    pub(crate) fn nearest<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> &Self {
+        let mut node = self;
+        for step in path {
+            let Some(next) = node.child(step.as_ref()) else { break };
+            node = next;
+        }
+        node
+    }
+
+    /// The line of the last step of `path` that exists.
+    pub fn line_of<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> u32 {
+        self.nearest(path).line
+    }
+
+    /// One part; a null on its own line if there is no such part.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn take(&mut self, step: &str) -> Self {
+        self.child(step).cloned().unwrap_or_else(|| Self::at(self.line))
+    }
+
+    /// Moves a node that was parsed from the text `outer`, such as an inline patch, to its lines in the file of `outer`.
+    pub(crate) fn embedded_in(&self, outer: &Self) -> Self {
+        let moved = |line: u32| outer.block_line.saturating_add(line.saturating_sub(1));
+        let (line, block_line) = match (outer.block_line, self.block_line) {
+            (0, _) => (outer.line, 0),
+            (_, 0) => (moved(self.line), 0),
+            (_, block_line) => (moved(self.line), moved(block_line)),
+        };
+        let node = match &self.content {
+            Content::List(items) => self.with_items(items.iter().map(|item| item.embedded_in(outer))),
+            Content::Map(entries) => {
+                self.with_entries(entries.iter().map(|(key, value)| (key.clone(), value.embedded_in(outer))))
+            }
+            _ => self.clone(),
+        };
+        Self { line, block_line, origin: outer.origin.clone(), ..node }
+    }
+}
+
+/// Reading.
+impl Node {
+    /// Roughly the bytes that it needs as a [`Value`], in which nothing is shared.
+    pub(crate) fn weight(&self) -> usize {
+        NODE_WEIGHT.saturating_add(self.weight as usize)
+    }
+
+    /// How many levels of lists and maps it has.
+    pub(crate) fn depth(&self) -> usize {
+        self.depth.into()
+    }
+
+    pub(crate) fn is_null(&self) -> bool {
+        matches!(self.content, Content::Null)
+    }
+
+    pub(crate) fn is_true(&self) -> bool {
+        matches!(self.content, Content::Bool(true))
+    }
+
+    pub(crate) fn is_list(&self) -> bool {
+        matches!(self.content, Content::List(_))
+    }
+
+    pub(crate) fn is_map(&self) -> bool {
+        matches!(self.content, Content::Map(_))
+    }
+
+    pub(crate) fn text(&self) -> Option<&str> {
+        match &self.content {
+            Content::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// A text, a number or a boolean, as text.
+    pub(crate) fn scalar(&self) -> Option<String> {
+        match &self.content {
+            Content::Text(text) => Some(text.to_string()),
+            Content::Number(number) => Some(number.to_string()),
+            Content::Bool(flag) => Some(flag.to_string()),
+            _ => None,
+        }
+    }
+
+    /// The items of a list; none for other values.
+    pub(crate) fn items(&self) -> &[Self] {
+        match &self.content {
+            Content::List(items) => items,
+            _ => &[],
+        }
+    }
+
+    /// The entries of a map, sorted by key; none for other values.
+    pub(crate) fn entries(&self) -> &[Entry] {
+        match &self.content {
+            Content::Map(entries) => entries,
+            _ => &[],
+        }
+    }
+
+    /// A field of a map.
+    pub(crate) fn get(&self, key: &str) -> Option<&Self> {
+        let entries = self.entries();
+        let index = entries.binary_search_by(|(other, _)| (**other).cmp(key)).ok()?;
+        entries.get(index).map(|(_, value)| value)
+    }
+
+    /// A field of a map, or an item of a list by its index.
+    fn child(&self, step: &str) -> Option<&Self> {
+        if self.is_list() { self.items().get(step.parse::<usize>().ok()?) } else { self.get(step) }
+    }
+
+    /// A field of nested maps.
+    pub(crate) fn field(&self, path: &[&str]) -> Option<&Self> {
+        path.iter().try_fold(self, |node, key| node.get(key))
+    }
+
+    /// The text of a field; empty if there is none.
+    pub(crate) fn text_at(&self, path: &[&str]) -> &str {
+        self.field(path).and_then(Self::text).unwrap_or_default()
+    }
+
+    /// The items of a field; none if it is no list.
+    pub(crate) fn items_at(&self, path: &[&str]) -> &[Self] {
+        self.field(path).map_or(&[], Self::items)
+    }
+
+    /// The entries of a field; none if it is no map.
+    pub(crate) fn entries_at(&self, path: &[&str]) -> &[Entry] {
+        self.field(path).map_or(&[], Self::entries)
+    }
+
+    /// The value without its positions.
+    pub(crate) fn to_value(&self) -> Value {
+        match &self.content {
+            Content::Null => Value::Null,
+            Content::Bool(flag) => Value::Bool(*flag),
+            Content::Number(number) => Value::Number(number.clone()),
+            Content::Text(text) => Value::String(text.to_string()),
+            Content::List(items) => items.iter().map(Self::to_value).collect(),
+            Content::Map(entries) => Value::Object(
+                entries.iter().map(|(key, value)| (key.to_string(), value.to_value())).collect(),
+            ),
+        }
+    }
+}
+
+/// Changed copies. Each keeps the position of `self`.
+impl Node {
+    fn holding(&self, content: Content) -> Self {
+        let add = |(weight, depth): (usize, u16), (key, node): (usize, &Self)| {
+            (
+                weight.saturating_add(key).saturating_add(node.weight()),
+                depth.max(node.depth.saturating_add(1)),
+            )
+        };
+        let (weight, depth) = match &content {
+            Content::Text(text) => (text.len(), 0),
+            Content::List(items) => items.iter().map(|item| (0, item)).fold((0, 0), add),
+            Content::Map(entries) => entries.iter().map(|(key, value)| (key.len(), value)).fold((0, 0), add),
+            _ => (0, 0),
+        };
+        let weight = u32::try_from(weight).unwrap_or(u32::MAX);
+        Self {
+            line: self.line,
+            block_line: self.block_line,
+            origin: self.origin.clone(),
+            content,
+            weight,
+            depth,
+        }
+    }
+
+    /// All parts of `value` get this position too.
+    pub(crate) fn with_value(&self, value: Value) -> Self {
+        match value {
+            Value::Null => self.holding(Content::Null),
+            Value::Bool(flag) => self.holding(Content::Bool(flag)),
+            Value::Number(number) => self.holding(Content::Number(number)),
+            Value::String(text) => self.with_text(&text),
+            Value::Array(items) => self.with_items(items.into_iter().map(|item| self.with_value(item))),
+            Value::Object(fields) => {
+                self.with_entries(fields.into_iter().map(|(key, value)| (key.into(), self.with_value(value))))
+            }
+        }
+    }
+
+    pub(crate) fn with_text(&self, text: &str) -> Self {
+        self.holding(Content::Text(text.into()))
+    }
+
+    pub(crate) fn with_items(&self, items: impl IntoIterator<Item = Self>) -> Self {
+        self.holding(Content::List(items.into_iter().collect()))
+    }
+
+    /// Of several entries with one key, the last counts.
+    pub(crate) fn with_entries(&self, entries: impl IntoIterator<Item = Entry>) -> Self {
+        let mut entries: Vec<Entry> = entries.into_iter().collect();
+        entries.sort_by(|(left, _), (right, _)| left.cmp(right));
+        entries.dedup_by(|later, earlier| {
+            let is_same = later.0 == earlier.0;
+            if is_same {
+                std::mem::swap(later, earlier);
+            }
+            is_same
+        });
+        self.holding(Content::Map(entries.into()))
+    }
+
+    /// Sets one field.
+    pub(crate) fn with(&self, key: &str, value: Self) -> Self {
+        self.with_entries(self.entries().iter().cloned().chain([(key.into(), value)]))
+    }
+
+    /// Sets a field of nested maps. Missing maps are created at the position of `value`.
+    pub(crate) fn with_field(&self, path: &[&str], value: Self) -> Self {
+        let Some((key, rest)) = path.split_first() else { return value };
+        let inner = self.get(key).cloned().unwrap_or_else(|| value.with_entries([]));
+        self.with(key, inner.with_field(rest, value))
+    }
+
+    /// Removes one field.
+    pub(crate) fn without(&self, key: &str) -> Self {
+        self.with_entries(self.entries().iter().filter(|(other, _)| **other != *key).cloned())
+    }
+
+    /// Replaces each item or field value for which `change` returns one. `None` if that is none of them.
+    pub(crate) fn with_children(&self, mut change: impl FnMut(&Self) -> Option<Self>) -> Option<Self> {
+        let children = self.items().iter().chain(self.entries().iter().map(|(_, value)| value));
+        let changed = children.enumerate().filter_map(|(index, child)| Some((index, change(child)?)));
+        let mut changed = changed.collect::<Vec<_>>().into_iter().peekable();
+        changed.peek()?;
+        let mut pick = |index: usize, old: &Self| {
+            changed.next_if(|(at, _)| *at == index).map_or_else(|| old.clone(), |(_, new)| new)
+        };
+        Some(if self.is_list() {
+            self.with_items(self.items().iter().enumerate().map(|(index, item)| pick(index, item)))
+        } else {
+            let entries = self.entries().iter().enumerate();
+            self.with_entries(entries.map(|(index, (key, value))| (key.clone(), pick(index, value))))
+        })
+    }
+}

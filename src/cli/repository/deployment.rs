@@ -1,0 +1,188 @@
+//! A folder that Flux or Argo CD applies, and how it is built then.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use super::argo::Directory;
+use super::flux::Variables;
+use super::kustomize::{Build, Builder, Kustomization, Stop};
+use super::paths::{Found, Unresolved, ancestors, below};
+use super::plain::{self, Plain};
+use super::resource::Resource;
+use super::{Problem, ProblemKind, argo, flux};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+
+const PLUGIN: Message = Message::new("a plugin of Argo CD is not run", "");
+
+pub struct Deployment {
+    /// The object that asks for it, such as `Kustomization flux-system/apps`.
+    pub by: String,
+    /// The repository, as that object names it.
+    pub source: String,
+    /// Where the path is written.
+    pub path: Node,
+    pub folder: Result<String, Unresolved>,
+    /// Fields that the tool writes into the folder's kustomization.
+    pub edits: Node,
+    pub tool: Tool,
+}
+
+pub enum Tool {
+    Flux { variables: Option<Variables> },
+    Argo { namespace: Option<Node>, directory: Directory, plugin: Option<Node> },
+}
+
+/// The result of building a folder.
+#[derive(Default)]
+pub struct Output {
+    pub build: Build,
+    /// What is wrong with its plain manifests. These do not keep the rest from being built.
+    pub plain_problems: BTreeSet<Problem>,
+    /// The plain manifests in it.
+    pub files: Vec<String>,
+    /// The folders whose kustomizations it builds directly.
+    pub kustomizations: Vec<String>,
+    pub is_kustomized: bool,
+}
+
+/// The deployments that these objects ask for.
+pub fn find(builder: &mut Builder<'_>, objects: &[Resource]) -> Vec<Deployment> {
+    let paths = &mut builder.loader.paths;
+    let mut found = Vec::new();
+    for object in objects {
+        if flux::is_kustomization(object) {
+            found.extend(flux::deployment(paths, object, objects));
+        } else if object.group_and_version().0 == "argoproj.io" {
+            found.extend(argo::deployments(paths, object));
+        }
+    }
+    found
+}
+
+/// `Kustomization flux-system/apps`
+pub fn describe(object: &Resource) -> String {
+    match object.namespace() {
+        "" => object.describe(),
+        namespace => format!("{} {namespace}/{}", object.kind(), object.name()),
+    }
+}
+
+/// The fields of `spec` that are set, under the names that they have in a kustomization.
+pub fn edits(spec: &Node, names: &[(&str, &str)]) -> Node {
+    let is_set = |value: &&Node| value.depth() > 0 || value.text().is_some_and(|text| !text.is_empty());
+    spec.with_entries(
+        names.iter().filter_map(|(from, to)| Some(((*to).into(), spec.get(from).filter(is_set)?.clone()))),
+    )
+}
+
+impl Deployment {
+    /// Two deployments of a folder with the same settings have the same objects.
+    pub fn settings(&self) -> String {
+        let mut key = self.edits.to_value().to_string();
+        let _ = match &self.tool {
+            Tool::Flux { variables } => write!(key, "flux {:?}", variables.as_ref().map(Variables::key)),
+            Tool::Argo { namespace, directory, plugin } => {
+                write!(
+                    key,
+                    "argo {:?} {} {}",
+                    namespace.as_ref().map(Node::text),
+                    directory.key,
+                    plugin.is_some()
+                )
+            }
+        };
+        key
+    }
+
+    pub fn build(&self, builder: &mut Builder<'_>, folder: &str) -> Output {
+        let mut output = match (builder.kustomization(folder), &self.tool) {
+            (Some(kustomization), _) => {
+                let build = if self.edits.entries().is_empty() {
+                    Build::clone(&builder.build(&kustomization))
+                } else {
+                    builder.build_on(Build::default(), &kustomization.edited(&self.edits))
+                };
+                Output {
+                    build,
+                    kustomizations: vec![folder.to_owned()],
+                    is_kustomized: true,
+                    ..Output::default()
+                }
+            }
+            (None, Tool::Flux { .. }) => self.build_as_flux(builder, folder),
+            (None, Tool::Argo { directory, .. }) => {
+                let found = builder.loader.paths.walk(folder, |path, is_folder| {
+                    directory.admits(below(path, folder).unwrap_or(path), is_folder)
+                });
+                let mut output = Output::default();
+                for Found { file, .. } in found {
+                    output.add_plain(builder, file);
+                }
+                output
+            }
+        };
+        if let Tool::Argo { plugin: Some(plugin), .. } = &self.tool {
+            output.build.report(ProblemKind::Plugin, plugin, PLUGIN);
+        }
+        output
+    }
+
+    /// For a folder without a kustomization, Flux makes one: all manifests below it, and each subfolder that has a
+    /// kustomization as a whole.
+    fn build_as_flux(&self, builder: &mut Builder<'_>, top: &str) -> Output {
+        let (mut output, mut bases) = (Output::default(), BTreeSet::new());
+        for Found { folder, file } in builder.loader.paths.walk(top, |_, _| true) {
+            let inside = ancestors(&folder).take_while(|folder| below(top, folder).is_none());
+            match inside.filter_map(|folder| builder.kustomization(folder)).last() {
+                Some(base) if !base.is_component() => drop(bases.insert(base.folder.clone())),
+                Some(_) => {}
+                None => output.add_plain(builder, file),
+            }
+        }
+        let mut build = std::mem::take(&mut output.build);
+        let include = |base: &String| match builder.kustomization(base) {
+            Some(base) => build.include(&builder.build(&base), &self.path),
+            None => Ok(()),
+        };
+        if let Err(stop) = bases.iter().try_for_each(include) {
+            build.stop(stop);
+        }
+        let made_up =
+            Kustomization { folder: top.to_owned(), fields: self.edits.clone(), ..Kustomization::default() };
+        Output {
+            build: builder.build_on(build, &made_up),
+            is_kustomized: !bases.is_empty() || !self.edits.entries().is_empty(),
+            kustomizations: bases.into_iter().collect(),
+            ..output
+        }
+    }
+
+    /// What the tool does to the output of kustomize.
+    pub fn post_process(&self, build: &mut Build) -> Result<(), Stop> {
+        match &self.tool {
+            Tool::Flux { variables: Some(variables) } => variables.substitute(build, &self.path),
+            Tool::Argo { namespace: Some(namespace), .. } => {
+                let lacks_one =
+                    |object: &&mut Resource| object.namespace().is_empty() && !object.is_cluster_scoped();
+                for object in build.resources.iter_mut().filter(lacks_one) {
+                    object.node = object.node.with_field(&["metadata", "namespace"], namespace.clone());
+                }
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Output {
+    pub fn add_plain(&mut self, builder: &mut Builder<'_>, file: String) {
+        if self.files.last() != Some(&file)
+            && let Plain::Manifest { objects, problems } = plain::read(&mut builder.loader, &file)
+        {
+            self.build.resources.extend(objects);
+            self.plain_problems.extend(problems);
+            self.files.push(file);
+        }
+    }
+}

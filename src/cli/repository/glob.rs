@@ -1,0 +1,103 @@
+//! Patterns for paths: `--exclude`, and the globs of Argo CD.
+
+use std::path::Path;
+
+use super::paths::{ancestors, below};
+use crate::api::Message;
+use crate::go::regexp::{Budget, Program};
+
+/// A regular expression in Go's syntax that must match a whole text.
+#[derive(Clone)]
+pub(super) struct Pattern(Program);
+
+impl Pattern {
+    pub fn regex(expression: &str) -> Option<Self> {
+        Program::compile(&format!("^(?:{expression})$")).ok().map(Self)
+    }
+
+    /// A glob with `*`, `?`, `**`, `[a-z]` and `{a,b}`. Only `**` matches a `/`.
+    pub fn glob(glob: &str) -> Option<Self> {
+        let (mut expression, mut rest, mut braces) = (String::new(), glob, 0_usize);
+        while let Some(character) = rest.chars().next() {
+            let class = rest.strip_prefix('[').and_then(|rest| rest.split_once(']')).map(|(class, _)| class);
+            let (length, part) = match (character, class) {
+                ('*', _) if rest.starts_with("**/") => (3, "(?:.*/)?".to_owned()),
+                ('*', _) if rest.starts_with("**") => (2, ".*".to_owned()),
+                ('*', _) => (1, "[^/]*".to_owned()),
+                ('?', _) => (1, "[^/]".to_owned()),
+                (_, Some(class)) => match class.strip_prefix('!') {
+                    Some(negated) => (class.len() + 2, format!("[^{negated}]")),
+                    None => (class.len() + 2, format!("[{class}]")),
+                },
+                ('{', _) => {
+                    braces += 1;
+                    (1, "(?:".to_owned())
+                }
+                (',', _) if braces > 0 => (1, "|".to_owned()),
+                ('}', _) if braces > 0 => {
+                    braces -= 1;
+                    (1, ")".to_owned())
+                }
+                _ => (character.len_utf8(), regex_syntax::escape(character.encode_utf8(&mut [0; 4]))),
+            };
+            expression.push_str(&part);
+            rest = rest.get(length..)?;
+        }
+        Self::regex(&expression)
+    }
+
+    pub fn matches(&self, text: &str) -> bool {
+        self.0.is_match(text.as_bytes(), &mut Budget::default()).unwrap_or(false)
+    }
+}
+
+/// Files or folders that hold no root. They are still read where a root includes them.
+#[derive(Clone)]
+pub struct Exclude {
+    pub(super) written: String,
+    /// The folder that the pattern is relative to, if that is in the repository.
+    base: String,
+    /// The way to the top of the repository, if the pattern is relative to a folder above it.
+    lead: String,
+    pattern: Pattern,
+    is_only_folders: bool,
+}
+
+impl Exclude {
+    pub(super) fn new(written: &str, base: &str, lead: &str) -> Result<Self, Message> {
+        let invalid = || Message {
+            summary: format!("{written:?} is no pattern for files or folders").into(),
+            remedy: "write it as in .gitignore, such as hack/ or apps/*/test, without ! and ..".into(),
+        };
+        let glob = written.trim_end_matches('/');
+        if glob.is_empty() || glob.starts_with('!') || glob.split('/').any(|step| step == "..") {
+            return Err(invalid());
+        }
+        // As in .gitignore, a name without a slash matches at any level.
+        let glob = if glob.contains('/') {
+            glob.trim_start_matches("./").trim_start_matches('/').to_owned()
+        } else {
+            format!("**/{glob}")
+        };
+        Ok(Self {
+            written: written.to_owned(),
+            base: base.to_owned(),
+            lead: lead.to_owned(),
+            pattern: Pattern::glob(&glob).ok_or_else(invalid)?,
+            is_only_folders: written.ends_with('/'),
+        })
+    }
+
+    /// Whether it matches this very path.
+    pub(super) fn matches(&self, path: &str, is_folder: bool) -> bool {
+        let Some(rest) = below(path, &self.base).filter(|rest| !rest.is_empty()) else { return false };
+        (is_folder || !self.is_only_folders)
+            && self.pattern.matches(&Path::new(&self.lead).join(rest).to_string_lossy())
+    }
+
+    /// Whether it matches this folder or a folder above it. `scanned` and the folders above it do not count: a folder
+    /// that is named on the command line is read.
+    pub(super) fn covers(&self, folder: &str, scanned: &str) -> bool {
+        ancestors(folder).any(|folder| below(scanned, folder).is_none() && self.matches(folder, true))
+    }
+}

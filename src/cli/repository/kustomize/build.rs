@@ -1,0 +1,131 @@
+//! The state of one build, and the limits that keep it small.
+
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
+
+use super::names::NameReference;
+use crate::api::Message;
+use crate::cli::input::object::Place;
+use crate::cli::input::yaml::{MAX_DEPTH, Node};
+use crate::cli::repository::problem::message;
+use crate::cli::repository::resource::Resource;
+use crate::cli::repository::{Problem, ProblemKind};
+
+const MAX_OBJECTS: usize = 20_000;
+const TOO_MANY_OBJECTS: Message = Message::new("the build has more than 20,000 objects", SPLIT);
+/// By [`Node::weight`].
+pub const MAX_OBJECT_WEIGHT: usize = 16 << 20;
+pub const OBJECT_TOO_LARGE: Message = Message::new(
+    "an object grows beyond 16 MiB or 200 levels",
+    "check the patches and variables that change it",
+);
+const MAX_WEIGHT: usize = 512 << 20;
+const TOO_LARGE: Message = Message::new("the objects of the build need more than 512 MiB", SPLIT);
+/// For one kustomization with its components. A step is about one look at an object or one copied value.
+const MAX_STEPS: usize = 5_000_000;
+const TOO_MANY_STEPS: Message = Message::new("the build takes more than 5 million steps", SPLIT);
+const SPLIT: &str =
+    "check whether bases or components include each other many times, or split the kustomization";
+
+/// A limit was reached, and the build ends.
+pub struct Stop(pub Problem);
+
+impl Stop {
+    pub fn at(node: &Node, message: Message) -> Self {
+        Self(Problem::at(ProblemKind::Limit, node, message))
+    }
+}
+
+/// Fails if an object has grown too large because of `cause`.
+pub fn check_size(object: &Node, cause: &Node) -> Result<(), Stop> {
+    let is_too_large = object.weight() > MAX_OBJECT_WEIGHT || object.depth() > MAX_DEPTH;
+    if is_too_large { Err(Stop::at(cause, OBJECT_TOO_LARGE)) } else { Ok(()) }
+}
+
+/// The work that a build has done.
+#[derive(Clone, Default)]
+pub struct Steps(usize);
+
+impl Steps {
+    pub fn spend(&mut self, steps: usize, cause: &Node) -> Result<(), Stop> {
+        self.0 = self.0.saturating_add(steps);
+        if self.0 > MAX_STEPS { Err(Stop::at(cause, TOO_MANY_STEPS)) } else { Ok(()) }
+    }
+}
+
+/// What a kustomization has accumulated.
+#[derive(Clone, Default)]
+pub struct Build {
+    pub resources: Vec<Resource>,
+    pub problems: BTreeSet<Problem>,
+    /// From `configurations`.
+    pub name_references: BTreeSet<Rc<NameReference>>,
+    pub steps: Steps,
+}
+
+impl Build {
+    pub fn report(&mut self, kind: ProblemKind, node: &Node, message: Message) {
+        self.problems.insert(Problem::at(kind, node, message));
+    }
+
+    /// Reports a step that fails on the known objects. After a skipped step, such as a remote base, that proves nothing.
+    pub fn report_failure(&mut self, kind: ProblemKind, node: &Node, message: Message) {
+        if !self.problems.iter().any(|problem| problem.kind.is_unsupported()) {
+            self.report(kind, node, message);
+        }
+    }
+
+    /// Accounts for `cost` steps on each object.
+    pub fn visit_all(&mut self, cost: usize, cause: &Node) -> Result<(), Stop> {
+        let steps = self.resources.iter().map(|resource| cost.saturating_add(resource.earlier_ids().len()));
+        self.steps.spend(steps.fold(1, usize::saturating_add), cause)
+    }
+
+    /// Adds what a base has built.
+    pub fn include(&mut self, base: &Self, entry: &Node) -> Result<(), Stop> {
+        if let Some(limit) = base.problems.iter().find(|problem| problem.kind == ProblemKind::Limit) {
+            return Err(Stop(limit.clone()));
+        }
+        self.steps.spend(base.problems.len() + base.name_references.len(), entry)?;
+        self.problems.extend(base.problems.iter().cloned());
+        self.name_references.extend(base.name_references.iter().cloned());
+        self.append(base.resources.iter().cloned(), entry)
+    }
+
+    pub fn append(
+        &mut self,
+        resources: impl IntoIterator<Item = Resource>,
+        entry: &Node,
+    ) -> Result<(), Stop> {
+        self.resources.extend(resources);
+        if self.resources.len() > MAX_OBJECTS { Err(Stop::at(entry, TOO_MANY_OBJECTS)) } else { Ok(()) }
+    }
+
+    pub fn check_weight(&self, cause: &Node) -> Result<(), Stop> {
+        let weight =
+            self.resources.iter().map(|resource| resource.node.weight()).fold(0, usize::saturating_add);
+        if weight > MAX_WEIGHT { Err(Stop::at(cause, TOO_LARGE)) } else { Ok(()) }
+    }
+
+    /// Reports the first object that the build has twice, which kustomize refuses.
+    pub fn check_duplicates(&mut self, kustomization: &Node) {
+        let mut seen = HashMap::with_capacity(self.resources.len());
+        let duplicate =
+            self.resources.iter().filter(|resource| !resource.name().is_empty()).find_map(|again| {
+                let first = seen.insert((again.api_version(), again.id()), again)?;
+                let [first, second] =
+                    [first, again].map(|resource| Place::of(&resource.node).file_and_line());
+                let from = if first == second { first } else { format!("{first} and {second}") };
+                Some(format!("{} is included twice, from {from}", again.describe()))
+            });
+        if let Some(summary) = duplicate {
+            self.report_failure(ProblemKind::Invalid, kustomization, message(summary, "include it once"));
+        }
+    }
+
+    /// Ends a build at a limit. Its objects are dropped, so that kustomizations which include it stay cheap.
+    pub fn stop(&mut self, Stop(problem): Stop) {
+        self.resources = Vec::new();
+        self.problems.insert(problem);
+    }
+}

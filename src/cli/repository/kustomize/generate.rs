@@ -1,0 +1,205 @@
+//! `configMapGenerator` and `secretGenerator`. No message names a key, a value or a path of theirs: only the line.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::json;
+
+use super::build::{Build, Stop};
+use super::kustomization::file_source;
+use super::{Builder, Kustomization};
+use crate::api::Message;
+use crate::cli::input::yaml::{Entry, Node};
+use crate::cli::repository::ProblemKind;
+use crate::cli::repository::problem::message;
+use crate::cli::repository::resource::Resource;
+
+const NO_NAME: Message = Message::new("a generator needs a name", "");
+const INVALID_LITERAL: Message = Message::new("a literal must be KEY=VALUE", "");
+const INVALID_KEY: Message = Message::new(
+    "a key from this entry is invalid",
+    "use only letters, digits, dashes, underscores and dots in keys",
+);
+const REPEATED_KEY: Message = Message::new("the generator has a key twice", "keep one of them");
+
+/// A key with its value, and the entry of the generator that it comes from.
+struct Pair<'a> {
+    key: String,
+    value: Vec<u8>,
+    entry: &'a Node,
+}
+
+impl Builder<'_> {
+    pub(super) fn generate(&mut self, build: &mut Build, kustomization: &Kustomization) -> Result<(), Stop> {
+        for (field, kind) in [("configMapGenerator", "ConfigMap"), ("secretGenerator", "Secret")] {
+            for generator in kustomization.list(field) {
+                build.visit_all(1, generator)?;
+                if generator.text_at(&["name"]).is_empty() {
+                    build.report(ProblemKind::Invalid, generator, NO_NAME);
+                } else if let Some(pairs) = self.pairs(build, &kustomization.folder, generator)? {
+                    let options = [kustomization.fields.get("generatorOptions"), generator.get("options")];
+                    absorb(build, object(kind, generator, &pairs, options), generator)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The content of a generator; `None` if a part of it is not known.
+    fn pairs<'a>(
+        &mut self,
+        build: &mut Build,
+        folder: &str,
+        generator: &'a Node,
+    ) -> Result<Option<Vec<Pair<'a>>>, Stop> {
+        let (mut pairs, mut is_complete) = (Vec::new(), true);
+        for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
+            let content = self.content(build, folder, entry)?;
+            is_complete &= content.is_some();
+            let content = content.unwrap_or_default();
+            for line in
+                String::from_utf8_lossy(&content).trim_start_matches('\u{feff}').lines().map(str::trim_start)
+            {
+                let (key, value) = line.split_once('=').unwrap_or((line, ""));
+                if !key.is_empty() && !key.starts_with('#') {
+                    pairs.push(Pair { key: key.to_owned(), value: value.into(), entry });
+                }
+            }
+        }
+        for entry in generator.items_at(&["literals"]) {
+            if let Some((key, value)) = entry.text().and_then(|literal| literal.split_once('=')) {
+                build.steps.spend(1 + value.len() / 1024, entry)?;
+                pairs.push(Pair { key: key.to_owned(), value: unquoted(value).into(), entry });
+            } else {
+                build.report(ProblemKind::Invalid, entry, INVALID_LITERAL);
+                is_complete = false;
+            }
+        }
+        for entry in generator.items_at(&["files"]) {
+            let (key, path) = file_source(entry.text().unwrap_or_default());
+            let content = self.content(build, folder, &entry.with_text(path))?;
+            is_complete &= content.is_some();
+            pairs.extend(content.map(|value| Pair { key: key.to_owned(), value, entry }));
+        }
+        pairs.sort_by(|left, right| left.key.cmp(&right.key));
+        // An invalid key is probably content, such as a line of a certificate, and must not get into a report.
+        let is_key = |key: &str| {
+            !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+        };
+        if let Some(pair) = pairs.iter().find(|pair| !is_key(&pair.key)) {
+            build.report(ProblemKind::Invalid, pair.entry, INVALID_KEY);
+            is_complete = false;
+        } else if let Some((_, again)) =
+            pairs.iter().zip(pairs.iter().skip(1)).find(|(left, right)| left.key == right.key)
+        {
+            build.report(ProblemKind::Invalid, again.entry, REPEATED_KEY);
+        }
+        Ok(is_complete.then_some(pairs))
+    }
+
+    fn content(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Result<Option<Vec<u8>>, Stop> {
+        let Some(file) = self.resolve_file(build, folder, entry) else { return Ok(None) };
+        match self.loader.bytes(&file) {
+            Ok(bytes) => {
+                self.loader.keep(&file, bytes.len()).map_err(Stop)?;
+                Ok(Some(bytes))
+            }
+            Err(problem) => {
+                build.problems.insert(problem);
+                Ok(None)
+            }
+        }
+    }
+}
+
+fn unquoted(value: &str) -> &str {
+    ['"', '\''].iter().find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote)).unwrap_or(value)
+}
+
+/// Base64 in lines of 70 characters, as kustomize writes it. The hash in the name depends on that.
+fn encoded(value: &[u8]) -> String {
+    const LINE: usize = 70;
+    let text = STANDARD.encode(value);
+    if text.len() < LINE {
+        return text;
+    }
+    text.as_bytes().chunks(LINE).flat_map(|line| line.iter().copied().map(char::from).chain(['\n'])).collect()
+}
+
+/// `options` are those of the kustomization and those of the generator.
+fn object(kind: &str, generator: &Node, pairs: &[Pair<'_>], options: [Option<&Node>; 2]) -> Resource {
+    let mut node = generator.with_value(json!({"apiVersion": "v1", "kind": kind}));
+    for field in ["name", "namespace"] {
+        if let Some(value) = generator.get(field) {
+            node = node.with_field(&["metadata", field], value.clone());
+        }
+    }
+    let options = || options.iter().flatten();
+    for map in ["labels", "annotations"] {
+        node =
+            with_entries(&node, &["metadata", map], options().flat_map(|options| options.entries_at(&[map])));
+    }
+    let is_set = |option| options().any(|options| options.get(option).is_some_and(Node::is_true));
+    if is_set("immutable") {
+        node = node.with("immutable", generator.with_value(json!(true)));
+    }
+    let (mut data, mut binary) = (Vec::new(), Vec::new());
+    for Pair { key, value, entry } in pairs {
+        match (kind, str::from_utf8(value)) {
+            ("Secret", _) => data.push((key.as_str().into(), entry.with_text(&encoded(value)))),
+            (_, Ok(text)) => data.push((key.as_str().into(), entry.with_text(text))),
+            (_, Err(_)) => binary.push((key.as_str().into(), entry.with_text(&encoded(value)))),
+        }
+    }
+    if kind == "Secret" {
+        node = node
+            .with("type", generator.get("type").cloned().unwrap_or_else(|| generator.with_text("Opaque")));
+        node = node.with("data", generator.with_entries([]));
+    }
+    let node = with_entries(&with_entries(&node, &["data"], &data), &["binaryData"], &binary);
+    let mut resource = Resource::generated(node);
+    resource.needs_hash = !is_set("disableNameSuffixHash");
+    resource
+}
+
+/// Sets a map, unless it would be empty.
+fn with_entries<'a>(node: &Node, path: &[&str], entries: impl IntoIterator<Item = &'a Entry>) -> Node {
+    let map = node.with_entries(entries.into_iter().cloned());
+    if map.entries().is_empty() { node.clone() } else { node.with_field(path, map) }
+}
+
+/// Adds a generated object, or merges it into the one of a base, as its `behavior` says.
+fn absorb(build: &mut Build, new: Resource, generator: &Node) -> Result<(), Stop> {
+    let behavior = generator.text_at(&["behavior"]);
+    let old = build.resources.iter_mut().find(|old| old.is_named_by("v1", new.id()));
+    let (summary, remedy) = match (old, matches!(behavior, "merge" | "replace")) {
+        (None, false) => return build.append([new], generator),
+        (Some(old), true) => {
+            let mut node = new.node.clone();
+            for field in ["name", "namespace"] {
+                if let Some(value) = old.node.field(&["metadata", field]).and_then(Node::text) {
+                    node = node.with_field(&["metadata", field], generator.nearest([field]).with_text(value));
+                }
+            }
+            let maps: [&[&str]; 4] =
+                [&["metadata", "labels"], &["metadata", "annotations"], &["data"], &["binaryData"]];
+            for path in maps.into_iter().take(if behavior == "merge" { 4 } else { 2 }) {
+                node = with_entries(
+                    &node,
+                    path,
+                    old.node.entries_at(path).iter().chain(new.node.entries_at(path)),
+                );
+            }
+            old.node = node;
+            old.needs_hash &= new.needs_hash;
+            return Ok(());
+        }
+        (None, true) => {
+            (format!("no base has a {} to {behavior}", new.describe()), "check its name and namespace")
+        }
+        (Some(_), false) => {
+            (format!("{} exists already", new.describe()), "set behavior to merge or replace")
+        }
+    };
+    build.report_failure(ProblemKind::Invalid, generator, message(summary, remedy));
+    Ok(())
+}

@@ -1,0 +1,83 @@
+//! `helmCharts` and `generators`. Neither is run, but a chart's values are kept as an object, because they name Secrets
+//! and other objects that the chart will use.
+
+use std::rc::Rc;
+
+use serde_json::json;
+
+use super::build::{Build, Stop};
+use super::merge::merge;
+use super::{Builder, Kustomization};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::loader::Parsed;
+use crate::cli::repository::resource::Resource;
+use crate::cli::repository::{FileKind, ProblemKind};
+
+const KIND: &str = "HelmChartInflationGenerator";
+const CHART: Message = Message::new("a Helm chart is not rendered", "");
+const PLUGIN: Message = Message::new("a generator plugin is not run", "");
+
+impl Builder<'_> {
+    pub(super) fn add_charts(
+        &mut self,
+        build: &mut Build,
+        kustomization: &Kustomization,
+    ) -> Result<(), Stop> {
+        let folder = &kustomization.folder;
+        for chart in
+            kustomization.list("helmCharts").iter().chain(kustomization.list("helmChartInflationGenerator"))
+        {
+            self.add_chart(build, folder, chart)?;
+        }
+        for entry in kustomization.list("generators") {
+            let parsed = if entry.text().is_some_and(|text| text.contains('\n')) {
+                Rc::new(Parsed::inline(entry))
+            } else {
+                match self.resolve(build, folder, entry) {
+                    Some((file, FileKind::File)) => self.loader.parse(&file),
+                    Some(_) => Rc::default(),
+                    None => continue,
+                }
+            };
+            let is_chart = |node: &&Node| node.text_at(&["kind"]) == KIND;
+            let charts: Vec<_> = parsed.documents.iter().map(|tree| &tree.node).filter(is_chart).collect();
+            if charts.is_empty() || charts.len() < parsed.documents.len() {
+                build.report(ProblemKind::Plugin, entry, PLUGIN);
+            }
+            charts.into_iter().try_for_each(|chart| self.add_chart(build, folder, chart))?;
+        }
+        Ok(())
+    }
+
+    fn add_chart(&mut self, build: &mut Build, folder: &str, chart: &Node) -> Result<(), Stop> {
+        build.report(ProblemKind::Chart, chart, CHART);
+        let mut read = |entries: &mut dyn Iterator<Item = &Node>| -> Vec<Node> {
+            let files = entries.filter_map(|entry| self.parse(build, folder, entry));
+            files.filter_map(|parsed| Some(parsed.documents.first()?.node.clone())).collect()
+        };
+        let file = read(&mut chart.get("valuesFile").into_iter());
+        let additional = read(&mut chart.items_at(&["additionalValuesFiles"]).iter());
+        let inline: Vec<_> = chart.get("valuesInline").into_iter().cloned().collect();
+        // Later layers win.
+        let layers = match chart.text_at(&["valuesMerge"]) {
+            "merge" => [inline, file, additional],
+            "replace" if !inline.is_empty() => [Vec::new(), inline, additional],
+            _ => [file, inline, additional],
+        };
+        let mut values = chart.with_entries([]);
+        for layer in layers.iter().flatten().filter(|layer| layer.is_map()) {
+            build.steps.spend(layer.weight() / 64, chart)?;
+            values = merge(&values, layer, None).ok().flatten().unwrap_or_else(|| layer.clone());
+        }
+        let mut node =
+            chart.with_value(json!({"apiVersion": "builtin", "kind": KIND})).with("valuesInline", values);
+        let name = ["releaseName", "name", "chartName"].iter().find_map(|field| chart.get(field));
+        for (field, value) in [("name", name), ("namespace", chart.get("namespace"))] {
+            if let Some(value) = value {
+                node = node.with_field(&["metadata", field], value.clone());
+            }
+        }
+        build.append([Resource::generated(node)], chart)
+    }
+}

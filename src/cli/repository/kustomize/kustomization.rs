@@ -1,0 +1,137 @@
+//! A kustomization file: its fields, and the paths that it names.
+
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::loader::Parsed;
+use crate::cli::repository::{Problem, ProblemKind};
+
+const LISTS: [&str; 20] = [
+    "bases",
+    "buildMetadata",
+    "components",
+    "configMapGenerator",
+    "configurations",
+    "crds",
+    "generators",
+    "helmChartInflationGenerator",
+    "helmCharts",
+    "images",
+    "labels",
+    "patches",
+    "patchesJson6902",
+    "patchesStrategicMerge",
+    "replacements",
+    "replicas",
+    "resources",
+    "secretGenerator",
+    "transformers",
+    "validators",
+];
+const OTHER_FIELDS: [&str; 14] = [
+    "apiVersion",
+    "commonAnnotations",
+    "commonLabels",
+    "generatorOptions",
+    "helmGlobals",
+    "imageTags",
+    "kind",
+    "metadata",
+    "namePrefix",
+    "nameSuffix",
+    "namespace",
+    "openapi",
+    "sortOptions",
+    "vars",
+];
+
+const UNKNOWN_FIELD: Message = Message::new("a kustomization has no such field", "check its spelling");
+const NO_LIST: Message = Message::new("this field must be a list", "put a dash (-) before each entry");
+const NO_MAP: Message =
+    Message::new("a kustomization must be a map of fields", "list the files under resources");
+
+#[derive(Clone, Default)]
+pub struct Kustomization {
+    /// The folder that its paths are relative to.
+    pub folder: String,
+    /// Its file; empty if Flux makes it up for a plain folder.
+    pub file: String,
+    pub fields: Node,
+    /// Why kustomize would refuse it.
+    pub problems: Vec<Problem>,
+}
+
+impl Kustomization {
+    /// `None` if the file has the name of a kustomization but holds an object, such as a Flux Kustomization.
+    pub fn new(folder: &str, file: String, parsed: &Parsed) -> Option<Self> {
+        let written = parsed.documents.first().map(|tree| tree.node.clone()).unwrap_or_default();
+        if written.get("spec").is_some() && !written.text_at(&["apiVersion"]).starts_with("kustomize.config.")
+        {
+            return None;
+        }
+        let mut problems = parsed.problems.clone();
+        let mut invalid =
+            |node: &Node, message| problems.push(Problem::at(ProblemKind::Invalid, node, message));
+        if !written.is_map() && !written.is_null() {
+            invalid(&written, NO_MAP);
+        }
+        let mut fields = Vec::new();
+        for (key, value) in written.entries() {
+            // Go's JSON decoder ignores the case of field names.
+            match LISTS.iter().chain(&OTHER_FIELDS).find(|known| known.eq_ignore_ascii_case(key)) {
+                None => invalid(value, UNKNOWN_FIELD),
+                Some(_) if value.is_null() => {}
+                Some(known) if LISTS.contains(known) && !value.is_list() => invalid(value, NO_LIST),
+                Some(known) => fields.push(((*known).into(), value.clone())),
+            }
+        }
+        Some(Self { folder: folder.to_owned(), file, fields: written.with_entries(fields), problems })
+    }
+
+    pub fn is_component(&self) -> bool {
+        self.fields.text_at(&["kind"]) == "Component"
+    }
+
+    pub fn list(&self, field: &str) -> &[Node] {
+        self.fields.items_at(&[field])
+    }
+
+    /// A copy with the fields that Flux or Argo CD writes into it: lists are appended, and other values replaced.
+    pub fn edited(&self, edits: &Node) -> Self {
+        let mut fields = self.fields.clone();
+        for (key, value) in edits.entries() {
+            let merged = match self.fields.get(key) {
+                Some(own) if own.is_list() => {
+                    own.with_items(own.items().iter().chain(value.items()).cloned())
+                }
+                Some(own) if own.is_map() => {
+                    own.with_entries(own.entries().iter().chain(value.entries()).cloned())
+                }
+                _ => value.clone(),
+            };
+            fields = fields.with(key, merged);
+        }
+        Self { fields, ..self.clone() }
+    }
+
+    /// Everything in it that may be the path of a file or folder.
+    pub fn paths(&self) -> Vec<&str> {
+        let mut nodes: Vec<&Node> = self.fields.field(&["openapi", "path"]).into_iter().collect();
+        let mut paths = Vec::new();
+        for entry in LISTS.iter().flat_map(|field| self.list(field)) {
+            nodes.push(entry);
+            nodes.extend(["path", "env", "valuesFile"].iter().filter_map(|field| entry.get(field)));
+            nodes.extend(["envs", "additionalValuesFiles"].iter().flat_map(|field| entry.items_at(&[field])));
+            paths.extend(
+                entry.items_at(&["files"]).iter().filter_map(Node::text).map(|file| file_source(file).1),
+            );
+        }
+        paths.extend(nodes.into_iter().filter_map(Node::text));
+        paths.retain(|path| !path.is_empty() && !path.contains('\n'));
+        paths
+    }
+}
+
+/// The key and the path in an entry of a generator's `files`, which is `PATH` or `KEY=PATH`.
+pub fn file_source(entry: &str) -> (&str, &str) {
+    entry.split_once('=').unwrap_or_else(|| (entry.rsplit('/').next().unwrap_or(entry), entry))
+}

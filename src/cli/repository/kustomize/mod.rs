@@ -1,0 +1,247 @@
+//! Builds a kustomization as kustomize 5 does, as far as names, namespaces, labels and patches go.
+//!
+//! Each folder is built once. Its result is shared by all kustomizations that include it, and an object is copied only along
+//! the path that an overlay changes. A component works on the objects of its includer, so it runs each time.
+//!
+//! As Flux and Argo CD can, this reads files outside a kustomization's folder. `images`, `replicas` and `vars` are ignored.
+
+mod build;
+mod generate;
+mod helm;
+mod json_patch;
+mod kustomization;
+mod merge;
+mod names;
+mod patch;
+mod select;
+mod transform;
+
+use std::collections::HashMap;
+use std::rc::Rc;
+
+pub use build::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
+pub use kustomization::Kustomization;
+pub use names::finish;
+
+use super::loader::{Loader, Parsed};
+use super::paths::Unresolved;
+use super::problem::{PATH_MISSING, PATH_OUTSIDE};
+use super::{FileKind, Problem, ProblemKind};
+use crate::api::Message;
+use crate::cli::input::source::KUSTOMIZATION_NAMES;
+use crate::cli::input::yaml::Node;
+
+const MAX_NESTING: usize = 100;
+const TOO_DEEP: Message =
+    Message::new("kustomizations are nested more than 100 deep", "include fewer levels");
+/// What one use of a component counts for, even if it has no objects to work on.
+const COMPONENT_STEPS: usize = 1_000;
+
+const REMOTE: Message = Message::new("a remote base or file is not fetched", "");
+const CYCLE: Message =
+    Message::new("kustomizations include each other in a cycle", "remove one of the entries");
+const NO_KUSTOMIZATION: Message =
+    Message::new("the folder on this line has no kustomization.yaml", "add one, or list its files");
+const NO_FILE: Message = Message::new("the path on this line is not a file", "name a file");
+const NO_PATH: Message = Message::new("this entry must be a path", "");
+const NO_COMPONENT: Message =
+    Message::new("the folder on this line is not of kind Component", "list it under resources");
+const IS_COMPONENT: Message =
+    Message::new("the folder on this line is a Component", "list it under components");
+const NO_OBJECT: Message = Message::new("a resource must have a kind and a metadata.name", "");
+const REPLACEMENTS: Message = Message::new("replacements are not applied", "");
+const TRANSFORMERS: Message = Message::new("transformers are not run", "");
+const OPENAPI: Message = Message::new("a custom OpenAPI schema is not used for patches", "");
+
+pub struct Builder<'a> {
+    pub loader: Loader<'a>,
+    kustomizations: HashMap<String, Option<Rc<Kustomization>>>,
+    built: HashMap<String, Rc<Build>>,
+    /// The folders that are being built, outermost first.
+    stack: Vec<String>,
+    patterns: select::Patterns,
+}
+
+impl<'a> Builder<'a> {
+    pub fn new(loader: Loader<'a>) -> Self {
+        let (kustomizations, built) = (HashMap::new(), HashMap::new());
+        Self { loader, kustomizations, built, stack: Vec::new(), patterns: select::Patterns::default() }
+    }
+
+    /// The kustomization of a folder, if it has one.
+    pub fn kustomization(&mut self, folder: &str) -> Option<Rc<Kustomization>> {
+        if let Some(known) = self.kustomizations.get(folder) {
+            return known.clone();
+        }
+        let paths = &mut self.loader.paths;
+        let found = KUSTOMIZATION_NAMES.iter().find_map(|name| match paths.resolve(folder, name) {
+            Ok((file, FileKind::File)) => Some(file),
+            _ => None,
+        });
+        let kustomization = found.and_then(|file| {
+            let parsed = self.loader.parse(&file);
+            Kustomization::new(folder, file, &parsed).map(Rc::new)
+        });
+        self.kustomizations.insert(folder.to_owned(), kustomization.clone());
+        kustomization
+    }
+
+    /// The objects of a folder's own kustomization, before [`finish`].
+    pub fn build(&mut self, kustomization: &Kustomization) -> Rc<Build> {
+        if let Some(built) = self.built.get(&kustomization.folder) {
+            return Rc::clone(built);
+        }
+        let build = Rc::new(self.build_on(Build::default(), kustomization));
+        self.built.insert(kustomization.folder.clone(), Rc::clone(&build));
+        build
+    }
+
+    /// Runs a kustomization with `build` as its first resources. The result is not cached.
+    pub fn build_on(&mut self, mut build: Build, kustomization: &Kustomization) -> Build {
+        if let Err(stop) = self.run(&mut build, kustomization) {
+            build.stop(stop);
+        }
+        build
+    }
+
+    fn run(&mut self, build: &mut Build, kustomization: &Kustomization) -> Result<(), Stop> {
+        self.stack.push(kustomization.folder.clone());
+        let result = self.steps(build, kustomization);
+        self.stack.pop();
+        result
+    }
+
+    /// The steps of a kustomization, in kustomize's order.
+    fn steps(&mut self, build: &mut Build, kustomization: &Kustomization) -> Result<(), Stop> {
+        let Kustomization { folder, fields, .. } = kustomization;
+        build.problems.extend(kustomization.problems.iter().cloned());
+        for entry in kustomization.list("resources").iter().chain(kustomization.list("bases")) {
+            self.add_resource(build, folder, entry)?;
+        }
+        if !kustomization.file.is_empty() {
+            build.visit_all(1, fields)?;
+            build.check_duplicates(fields);
+        }
+        for entry in kustomization.list("configurations") {
+            if let Some(parsed) = self.parse(build, folder, entry) {
+                build
+                    .name_references
+                    .extend(parsed.documents.iter().flat_map(|tree| names::configured(&tree.node)));
+            }
+        }
+        self.generate(build, kustomization)?;
+        self.add_charts(build, kustomization)?;
+        for entry in kustomization.list("components") {
+            build.steps.spend(COMPONENT_STEPS, entry)?;
+            let Some((path, _)) = self.resolve(build, folder, entry) else { continue };
+            if let Some(component) = self.enter(build, &path, entry, true)? {
+                self.run(build, &component)?;
+            }
+        }
+        if let Some(schema) = fields.field(&["openapi", "path"]) {
+            build.report(ProblemKind::Plugin, schema, OPENAPI);
+        }
+        self.apply_patches(build, kustomization, "patchesStrategicMerge")?;
+        self.apply_patches(build, kustomization, "patches")?;
+        transform::apply(build, fields)?;
+        self.apply_patches(build, kustomization, "patchesJson6902")?;
+        if let Some(first) = kustomization.list("replacements").first() {
+            build.report(ProblemKind::Replacements, first, REPLACEMENTS);
+        }
+        if let Some(first) = kustomization.list("transformers").first() {
+            build.report(ProblemKind::Plugin, first, TRANSFORMERS);
+        }
+        build.check_weight(fields)
+    }
+
+    fn add_resource(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Result<(), Stop> {
+        build.steps.spend(1, entry)?;
+        match self.resolve(build, folder, entry) {
+            None => {}
+            Some((path, FileKind::Folder)) => {
+                if let Some(base) = self.enter(build, &path, entry, false)? {
+                    build.include(&self.build(&base), entry)?;
+                }
+            }
+            Some((path, FileKind::File)) => {
+                let (objects, problems) = self.loader.parse(&path).objects();
+                build.problems.extend(problems);
+                for object in &objects {
+                    let has_name = object.node.field(&["metadata", "name"]).is_some();
+                    if !object.node.entries().is_empty() && (object.kind().is_empty() || !has_name) {
+                        build.report(ProblemKind::Invalid, &object.node, NO_OBJECT);
+                    }
+                }
+                build
+                    .append(objects.into_iter().filter(|object| !object.node.entries().is_empty()), entry)?;
+            }
+            Some(_) => build.report(ProblemKind::Missing, entry, NO_FILE),
+        }
+        Ok(())
+    }
+
+    /// The kustomization of an included folder, unless it cannot be used here.
+    fn enter(
+        &mut self,
+        build: &mut Build,
+        folder: &str,
+        entry: &Node,
+        as_component: bool,
+    ) -> Result<Option<Rc<Kustomization>>, Stop> {
+        if self.stack.len() >= MAX_NESTING {
+            return Err(Stop::at(entry, TOO_DEEP));
+        }
+        let (kind, message) = match self.kustomization(folder) {
+            None => (ProblemKind::Missing, NO_KUSTOMIZATION),
+            Some(_) if self.stack.iter().any(|open| open == folder) => (ProblemKind::Cycle, CYCLE),
+            Some(found) if found.is_component() == as_component || !found.problems.is_empty() => {
+                return Ok(Some(found));
+            }
+            Some(_) => (ProblemKind::Invalid, if as_component { NO_COMPONENT } else { IS_COMPONENT }),
+        };
+        build.report(kind, entry, message);
+        Ok(None)
+    }
+
+    /// Where the path in `entry` leads. If nowhere, that is reported.
+    fn resolve(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<(String, FileKind)> {
+        let (kind, message) = match entry.scalar() {
+            None if entry.is_null() => return None,
+            None => (ProblemKind::Invalid, NO_PATH),
+            Some(path) => match self.loader.paths.resolve(folder, &path) {
+                Ok(found) => return Some(found),
+                Err(_) if is_remote(&path) => (ProblemKind::Remote, REMOTE),
+                Err(Unresolved::Missing) => (ProblemKind::Missing, PATH_MISSING),
+                Err(Unresolved::Outside) => (ProblemKind::Outside, PATH_OUTSIDE),
+            },
+        };
+        build.report(kind, entry, message);
+        None
+    }
+
+    fn resolve_file(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<String> {
+        let (path, kind) = self.resolve(build, folder, entry)?;
+        if kind != FileKind::File {
+            build.problems.insert(Problem::at(ProblemKind::Missing, entry, NO_FILE));
+            return None;
+        }
+        Some(path)
+    }
+
+    /// The YAML file that `entry` names. What is wrong with it is reported.
+    fn parse(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+        let file = self.resolve_file(build, folder, entry)?;
+        let parsed = self.loader.parse(&file);
+        build.problems.extend(parsed.problems.iter().cloned());
+        Some(parsed)
+    }
+}
+
+/// Whether kustomize would fetch this: a URL, or an address as Git or GitHub abbreviates it.
+fn is_remote(path: &str) -> bool {
+    let host = path.split('/').next().unwrap_or_default();
+    path.contains("://")
+        || path.contains("?ref=")
+        || host.starts_with("github.com")
+        || host.contains('@') && host.contains(':')
+}

@@ -1,0 +1,165 @@
+//! Applies the entries of `patches`, `patchesStrategicMerge` and `patchesJson6902` to the objects that they name.
+
+use std::rc::Rc;
+
+use super::build::{Build, Stop, check_size};
+use super::merge::{Mismatch, merge};
+use super::select::Target;
+use super::{Builder, Kustomization, json_patch};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::ProblemKind;
+use crate::cli::repository::loader::Parsed;
+use crate::cli::repository::problem::message;
+use crate::cli::repository::resource::Resource;
+
+const NO_PATCH: Message = Message::new("a patch needs either path or patch", "");
+const INVALID_TARGET: Message = Message::new("the target has an invalid regular expression or selector", "");
+const NO_TARGET: Message =
+    Message::new("a JSON patch needs a target", "add one with the kind and name of the object");
+const SEVERAL_PATCHES: Message =
+    Message::new("a patch with a target must be one document", "give each its own entry");
+
+impl Builder<'_> {
+    /// Applies the entries of one field. A patch that does not apply is reported and skipped.
+    pub(super) fn apply_patches(
+        &mut self,
+        build: &mut Build,
+        kustomization: &Kustomization,
+        field: &str,
+    ) -> Result<(), Stop> {
+        for entry in kustomization.list(field) {
+            build.steps.spend(entry.weight() / 64, entry)?;
+            let Some(patch) = self.load_patch(build, &kustomization.folder, entry) else { continue };
+            let target = match entry.get("target").filter(|target| target.is_map()) {
+                None => None,
+                Some(written) => {
+                    let Some(target) = Target::new(written, &mut self.patterns) else {
+                        build.report(ProblemKind::Patch, written, INVALID_TARGET);
+                        continue;
+                    };
+                    Some(target)
+                }
+            };
+            let operations = patch.documents.first().map(|tree| &tree.node).filter(|node| node.is_list());
+            match (operations, target, patch.objects().0.as_slice()) {
+                (Some(operations), Some(target), _) => apply_json(build, operations, &target)?,
+                (Some(_), None, _) => build.report(ProblemKind::Patch, entry, NO_TARGET),
+                (None, Some(_), []) => {}
+                (None, Some(target), [patch]) => {
+                    apply_merge(build, patch, entry, |object| target.selects(object))?;
+                }
+                (None, Some(_), _) => build.report(ProblemKind::Patch, entry, SEVERAL_PATCHES),
+                (None, None, patches) => {
+                    patches.iter().try_for_each(|patch| apply_by_name(build, patch, entry))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn load_patch(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+        let given =
+            |field| entry.get(field).filter(|value| value.text().is_some_and(|text| !text.is_empty()));
+        let inline = match (entry.text(), given("path"), given("patch")) {
+            (Some(text), ..) if text.contains(": ") || text.contains('\n') => entry,
+            (Some(_), ..) => return self.parse(build, folder, entry),
+            (None, Some(path), None) => return self.parse(build, folder, path),
+            (None, None, Some(inline)) => inline,
+            _ => {
+                build.report(ProblemKind::Patch, entry, NO_PATCH);
+                return None;
+            }
+        };
+        let parsed = Parsed::inline(inline);
+        build.problems.extend(parsed.problems.iter().cloned());
+        Some(Rc::new(parsed))
+    }
+}
+
+fn apply_json(build: &mut Build, operations: &Node, target: &Target) -> Result<(), Stop> {
+    build.visit_all(1, operations)?;
+    let mut failures = Vec::new();
+    for object in build.resources.iter_mut().filter(|object| target.selects(object)) {
+        match json_patch::apply(&object.node, operations.items(), &mut build.steps)? {
+            Ok(patched) => {
+                object.remember_id();
+                object.node = patched;
+            }
+            Err((operation, reason)) => failures.push((operation, does_not_apply(object, &reason.summary))),
+        }
+    }
+    if let Some((operation, message)) = failures.into_iter().next() {
+        build.report_failure(ProblemKind::Patch, operation, message);
+    }
+    Ok(())
+}
+
+/// Applies a strategic merge patch without a target to the one object that it names.
+fn apply_by_name(build: &mut Build, patch: &Resource, entry: &Node) -> Result<(), Stop> {
+    let (api_version, id) = (patch.api_version(), patch.id());
+    let is_named = |object: &Resource| object.is_named_by(api_version, id);
+    let how_many = match build.resources.iter().filter(|object| is_named(object)).count() {
+        1 => return apply_merge(build, patch, entry, is_named),
+        0 => "no object",
+        _ => "several objects",
+    };
+    let summary = format!("the patch for {} matches {how_many}", patch.describe());
+    let remedy = "check its apiVersion, kind, name and namespace";
+    build.report_failure(ProblemKind::Patch, &patch.node, message(summary, remedy));
+    build.visit_all(1, entry)
+}
+
+fn apply_merge(
+    build: &mut Build,
+    patch: &Resource,
+    entry: &Node,
+    selects: impl Fn(&Resource) -> bool,
+) -> Result<(), Stop> {
+    build.visit_all(1, entry)?;
+    let allows = |option| entry.field(&["options", option]).is_some_and(Node::is_true);
+    let (may_rename, may_change_kind) = (allows("allowNameChange"), allows("allowKindChange"));
+    // The fields that identify the object are not merged, unless the options say so.
+    let mut changes = patch.node.without("apiVersion");
+    if !may_change_kind {
+        changes = changes.without("kind");
+    }
+    if let Some(metadata) = patch.node.get("metadata").filter(|metadata| metadata.is_map()) {
+        let metadata = metadata.without("namespace");
+        changes = changes.with("metadata", if may_rename { metadata } else { metadata.without("name") });
+    }
+    let (mut kept, mut failure) = (Vec::with_capacity(build.resources.len()), None);
+    for mut object in std::mem::take(&mut build.resources) {
+        if selects(&object) {
+            // At worst, a merge copies both sides. Most of an object is usually shared, so it counts for less.
+            build.steps.spend(changes.weight() / 64 + object.node.weight() / 1024, entry)?;
+            match merge(&object.node, &changes, object.is_built_in().then(|| object.kind())) {
+                Ok(None) => continue,
+                // Kustomize ignores `$patch: replace` on the object itself.
+                Ok(Some(_)) if changes.text_at(&["$patch"]) == "replace" => {}
+                Ok(Some(merged)) => {
+                    check_size(&merged, entry)?;
+                    if may_rename || may_change_kind {
+                        object.remember_id();
+                    }
+                    object.node = merged;
+                }
+                Err(Mismatch(part)) => {
+                    failure.get_or_insert_with(|| {
+                        (part, does_not_apply(&object, "this value has the wrong type"))
+                    });
+                }
+            }
+        }
+        kept.push(object);
+    }
+    build.resources = kept;
+    if let Some((part, message)) = failure {
+        build.report_failure(ProblemKind::Patch, part, message);
+    }
+    Ok(())
+}
+
+fn does_not_apply(object: &Resource, reason: &str) -> Message {
+    message(format!("the patch does not apply to {}: {reason}", object.describe()), "fix or remove the patch")
+}

@@ -1,0 +1,127 @@
+//! The `target` of a patch: which objects it selects.
+
+use std::collections::HashMap;
+use std::rc::Rc;
+
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::glob::Pattern;
+use crate::cli::repository::resource::Resource;
+
+/// Compiled regular expressions. Overlays repeat the same few.
+#[derive(Default)]
+pub struct Patterns(HashMap<String, Option<Rc<Pattern>>>);
+
+/// One field of a target.
+enum Matcher {
+    Any,
+    Exactly(String),
+    Regex(Rc<Pattern>),
+}
+
+impl Matcher {
+    fn new(text: &str, patterns: &mut Patterns) -> Option<Self> {
+        if text.is_empty() {
+            Some(Self::Any)
+        } else if text.chars().all(|character| character.is_ascii_alphanumeric() || character == '-') {
+            Some(Self::Exactly(text.to_owned()))
+        } else {
+            let compiled =
+                patterns.0.entry(text.to_owned()).or_insert_with(|| Pattern::regex(text).map(Rc::new));
+            compiled.clone().map(Self::Regex)
+        }
+    }
+
+    fn matches(&self, text: &str) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Exactly(wanted) => wanted == text,
+            Self::Regex(pattern) => pattern.matches(text),
+        }
+    }
+}
+
+/// One term of a label selector.
+struct Requirement {
+    key: String,
+    /// `None` if any value will do.
+    values: Option<Vec<String>>,
+    is_negated: bool,
+}
+
+impl Requirement {
+    fn parse(term: &str) -> Option<Self> {
+        let (key, values, is_negated) = if let Some((head, set)) = term.split_once('(') {
+            let (key, operator) = head.trim().rsplit_once(' ')?;
+            let values = set.trim().strip_suffix(')')?;
+            matches!(operator, "in" | "notin").then_some((key, Some(values), operator == "notin"))?
+        } else if let Some((key, value)) = term.split_once("!=") {
+            (key, Some(value), true)
+        } else if let Some((key, value)) = term.split_once("==").or_else(|| term.split_once('=')) {
+            (key, Some(value), false)
+        } else {
+            term.trim().strip_prefix('!').map_or((term, None, false), |key| (key, None, true))
+        };
+        let values = values.map(|values| values.split(',').map(|value| value.trim().to_owned()).collect());
+        let is_key = |key: &&str| {
+            !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c))
+        };
+        Some(Self { key: Some(key.trim()).filter(is_key)?.to_owned(), values, is_negated })
+    }
+
+    fn matches(&self, resource: &Resource, map: &str) -> bool {
+        let value = resource.node.field(&["metadata", map, &self.key]).and_then(Node::scalar);
+        value.is_some_and(|value| self.values.as_ref().is_none_or(|values| values.contains(&value)))
+            != self.is_negated
+    }
+}
+
+/// The terms of a selector such as `app=web,tier in (a,b),!canary`.
+fn requirements(selector: &str) -> Option<Vec<Requirement>> {
+    let mut is_in_set = false;
+    let terms = selector.split(|character| {
+        is_in_set = character == '(' || is_in_set && character != ')';
+        character == ',' && !is_in_set
+    });
+    terms.filter(|term| !term.trim().is_empty()).map(Requirement::parse).collect()
+}
+
+pub struct Target {
+    group: Matcher,
+    version: Matcher,
+    kind: Matcher,
+    namespace: Matcher,
+    name: Matcher,
+    labels: Vec<Requirement>,
+    annotations: Vec<Requirement>,
+}
+
+impl Target {
+    /// `None` if a regular expression or a selector is invalid.
+    pub fn new(target: &Node, patterns: &mut Patterns) -> Option<Self> {
+        let mut matcher = |field| Matcher::new(target.text_at(&[field]), patterns);
+        Some(Self {
+            group: matcher("group")?,
+            version: matcher("version")?,
+            kind: matcher("kind")?,
+            namespace: matcher("namespace")?,
+            name: matcher("name")?,
+            labels: requirements(target.text_at(&["labelSelector"]))?,
+            annotations: requirements(target.text_at(&["annotationSelector"]))?,
+        })
+    }
+
+    /// Name and namespace may be the present ones or the first ones.
+    pub fn selects(&self, resource: &Resource) -> bool {
+        if !self.kind.matches(resource.kind()) {
+            return false;
+        }
+        let (group, version) = resource.group_and_version();
+        let ids = [Some(resource.id()), resource.earlier_ids().next()];
+        ids.iter().flatten().any(|id| self.name.matches(id.name))
+            && ids.iter().flatten().any(|id| self.namespace.matches(id.namespace))
+            && self.group.matches(group)
+            && self.version.matches(version)
+            && self.labels.iter().all(|term| term.matches(resource, "labels"))
+            && self.annotations.iter().all(|term| term.matches(resource, "annotations"))
+    }
+}

@@ -1,0 +1,108 @@
+//! The fields of a kustomization that change every object: namespace, prefix, suffix, labels and annotations.
+
+use std::rc::Rc;
+
+use super::build::{Build, Stop};
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::resource::Resource;
+
+/// What changing one object counts for.
+const STEPS: usize = 10;
+
+/// How far labels reach into a workload.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Reach {
+    Metadata,
+    Templates,
+    Selectors,
+}
+
+pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
+    let text = |field| {
+        fields.get(field).and_then(|node| Some((node, node.scalar().filter(|text| !text.is_empty())?)))
+    };
+    if let Some((node, namespace)) = text("namespace") {
+        build.visit_all(STEPS, node)?;
+        let namespace = node.with_text(&namespace);
+        build.resources.iter_mut().for_each(|resource| set_namespace(resource, &namespace));
+    }
+    for (field, is_prefix) in [("namePrefix", true), ("nameSuffix", false)] {
+        if let Some((node, affix)) = text(field) {
+            build.visit_all(STEPS + affix.len(), node)?;
+            let affix = Rc::from(affix);
+            build.resources.iter_mut().for_each(|resource| add_affix(resource, &affix, is_prefix));
+        }
+    }
+    for entry in fields.items_at(&["labels"]) {
+        let is_set = |option| entry.get(option).is_some_and(Node::is_true);
+        let reach = match (is_set("includeSelectors"), is_set("includeTemplates")) {
+            (true, _) => Reach::Selectors,
+            (false, true) => Reach::Templates,
+            (false, false) => Reach::Metadata,
+        };
+        add_pairs(build, entry.get("pairs"), "labels", reach)?;
+    }
+    add_pairs(build, fields.get("commonLabels"), "labels", Reach::Selectors)?;
+    add_pairs(build, fields.get("commonAnnotations"), "annotations", Reach::Templates)
+}
+
+fn set_namespace(resource: &mut Resource, namespace: &Node) {
+    resource.remember_id();
+    if (resource.api_version(), resource.kind()) == ("v1", "Namespace") {
+        resource.node = resource.node.with_field(&["metadata", "name"], namespace.clone());
+    } else if !resource.is_cluster_scoped() && Some(resource.namespace()) != namespace.text() {
+        resource.node = resource.node.with_field(&["metadata", "namespace"], namespace.clone());
+    }
+}
+
+fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool) {
+    if matches!(resource.kind(), "Namespace" | "CustomResourceDefinition" | "APIService") {
+        return;
+    }
+    let name = resource.name();
+    resource.rename(&if is_prefix { format!("{affix}{name}") } else { format!("{name}{affix}") });
+    let history = Rc::make_mut(&mut resource.history);
+    if is_prefix { &mut history.prefixes } else { &mut history.suffixes }.push(Rc::clone(affix));
+}
+
+/// Adds `pairs` to the `labels` or `annotations` of every object.
+fn add_pairs(build: &mut Build, pairs: Option<&Node>, map: &str, reach: Reach) -> Result<(), Stop> {
+    let Some(pairs) = pairs.filter(|pairs| !pairs.entries().is_empty()) else { return Ok(()) };
+    build.visit_all(STEPS + pairs.entries().len(), pairs)?;
+    for resource in &mut build.resources {
+        let mut paths = vec![vec!["metadata", map]];
+        let kind = if resource.is_built_in() { resource.kind() } else { "" };
+        if reach >= Reach::Templates {
+            paths.extend(templates(kind).iter().map(|template| [template, &["metadata", map][..]].concat()));
+        }
+        if reach == Reach::Selectors {
+            paths.extend(selector(kind).map(<[_]>::to_vec));
+        }
+        for path in paths {
+            let old = resource.node.field(&path).unwrap_or(pairs);
+            let merged = old.with_entries(old.entries().iter().chain(pairs.entries()).cloned());
+            resource.node = resource.node.with_field(&path, merged);
+        }
+    }
+    Ok(())
+}
+
+fn templates(kind: &str) -> &'static [&'static [&'static str]] {
+    match kind {
+        "Deployment" | "ReplicaSet" | "DaemonSet" | "StatefulSet" | "Job" | "ReplicationController" => {
+            &[&["spec", "template"]]
+        }
+        "CronJob" => &[&["spec", "jobTemplate"], &["spec", "jobTemplate", "spec", "template"]],
+        _ => &[],
+    }
+}
+
+fn selector(kind: &str) -> Option<&'static [&'static str]> {
+    match kind {
+        "Deployment" | "ReplicaSet" | "DaemonSet" | "StatefulSet" => {
+            Some(&["spec", "selector", "matchLabels"])
+        }
+        "Service" | "ReplicationController" => Some(&["spec", "selector"]),
+        _ => None,
+    }
+}

@@ -1,0 +1,45 @@
+//! Ids and names of roots. One folder can be several roots, if it is deployed with different settings.
+
+use super::Root;
+
+/// A root, and what tells it from other roots of its folder.
+pub struct Draft {
+    pub root: Root,
+    /// The object that deploys it, if any.
+    pub by: String,
+    /// The folder of the outermost root through which it is deployed.
+    pub reached_from: String,
+}
+
+impl Draft {
+    pub fn new(root: Root) -> Self {
+        Self { root, by: String::new(), reached_from: String::new() }
+    }
+}
+
+/// Gives each root a unique id, and the shortest name that is unique.
+pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
+    let key = |draft: &Draft| (draft.root.folder.clone(), draft.by.clone(), draft.reached_from.clone());
+    drafts.sort_by_cached_key(key);
+    for of_folder in drafts.chunk_by_mut(|left, right| left.root.folder == right.root.folder) {
+        let is_only_one = of_folder.len() == 1;
+        for of_deployer in of_folder.chunk_by_mut(|left, right| left.by == right.by) {
+            let is_ambiguous = of_deployer.len() > 1;
+            for same in of_deployer.chunk_by_mut(|left, right| left.reached_from == right.reached_from) {
+                for (Draft { root, by, reached_from }, number) in same.iter_mut().zip(1..) {
+                    root.id = match (by.is_empty(), is_ambiguous, number) {
+                        (true, _, 1) => root.folder.clone(),
+                        (true, ..) => format!("{} ({number})", root.folder),
+                        (false, false, _) => format!("{} ({by})", root.folder),
+                        (false, true, 1) => format!("{} ({by} in {reached_from})", root.folder),
+                        (false, true, _) => format!("{} ({by} in {reached_from}, {number})", root.folder),
+                    };
+                    root.name.clone_from(if is_only_one { &root.folder } else { &root.id });
+                }
+            }
+        }
+    }
+    let mut roots: Vec<Root> = drafts.into_iter().map(|draft| draft.root).collect();
+    roots.sort_by(|left, right| left.id.cmp(&right.id));
+    roots
+}

@@ -1,0 +1,104 @@
+//! What could not be followed or built. A message never quotes a value: URLs and generator entries may hold credentials.
+
+use std::cmp::Ordering;
+use std::hash::{Hash, Hasher};
+
+use crate::api::Message;
+use crate::cli::input::object::Place;
+use crate::cli::input::yaml::Node;
+
+/// Why a step was skipped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ProblemKind {
+    /// A remote base, or a path in another repository.
+    Remote,
+    /// A Helm chart that a kustomization inflates.
+    Chart,
+    /// A generator, a transformer, a custom schema or a plugin of Argo CD.
+    Plugin,
+    /// `replacements`.
+    Replacements,
+    /// A file that git-crypt has encrypted.
+    Encrypted,
+    /// A patch does not apply. Kustomize would fail; here the rest is still built.
+    Patch,
+    /// A file or folder does not exist.
+    Missing,
+    /// Kustomizations include each other.
+    Cycle,
+    /// A path leaves the repository.
+    Outside,
+    /// A build is too large.
+    Limit,
+    /// Kustomize would refuse a field of a kustomization, or an object.
+    Invalid,
+    /// A file is a template, and no YAML until it is rendered.
+    Template,
+    /// A file cannot be read or parsed.
+    Syntax,
+}
+
+impl ProblemKind {
+    /// Whether the real tools can take this step, so that objects may exist which are not known here.
+    pub(super) fn is_unsupported(self) -> bool {
+        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Replacements | Self::Encrypted)
+    }
+
+    /// Whether a kustomization with this problem counts as broken.
+    pub(super) fn is_fatal(self) -> bool {
+        !self.is_unsupported() && self != Self::Patch
+    }
+}
+
+/// A step that was skipped, and where it is written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Problem {
+    /// Why it was skipped.
+    pub kind: ProblemKind,
+    /// The line to look at.
+    pub place: Place,
+    /// What is wrong there, and what to do.
+    pub message: Message,
+}
+
+impl Problem {
+    pub(super) fn at(kind: ProblemKind, node: &Node, message: Message) -> Self {
+        Self { kind, place: Place::of(node), message }
+    }
+
+    fn key(&self) -> (ProblemKind, &Place, &str, &str) {
+        (self.kind, &self.place, &self.message.summary, &self.message.remedy)
+    }
+}
+
+impl Ord for Problem {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.key().cmp(&other.key())
+    }
+}
+
+impl PartialOrd for Problem {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Hash for Problem {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.key().hash(state);
+    }
+}
+
+/// A message whose summary is not fixed.
+pub(super) fn message(summary: String, remedy: &'static str) -> Message {
+    Message { summary: summary.into(), remedy: remedy.into() }
+}
+
+pub(super) const LINK_OUTSIDE: Message =
+    Message::new("the link leads out of the repository and is not followed", "");
+pub(super) const BROKEN_LINK: Message =
+    Message::new("the target of the link does not exist", "fix or remove the link");
+pub(super) const PATH_OUTSIDE: Message =
+    Message::new("the path leads out of the repository and is not read", "");
+pub(super) const PATH_MISSING: Message =
+    Message::new("the file or folder on this line does not exist", "fix the path, or remove the entry");

@@ -1,0 +1,327 @@
+//! Decides what is a root.
+//!
+//! Every kustomization that nothing includes, and every plain manifest, is a *candidate*. Its objects may ask Flux or Argo CD
+//! to deploy other folders, and those may ask for more. A deployed folder replaces the candidates in it, because the
+//! deployment adds a namespace, patches or variables. So all are built first, and then followed from the outermost.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::path::PathBuf;
+
+use super::deployment::{self, Deployment, Output};
+use super::graph::sources_first;
+use super::kustomize::{Build, Builder, finish};
+use super::loader::Loader;
+use super::naming::{Draft, named};
+use super::paths::{Found, Paths, Unresolved, join, parent};
+use super::plain::{self, Plain};
+use super::problem::PATH_MISSING;
+use super::survey::{is_in_kustomization, survey};
+use super::{Exclude, Files, Location, Problem, ProblemKind, Repository, Root, flux};
+use crate::api::Message;
+
+/// With variables, Flux Kustomizations can yield new ones without end.
+const MAX_DEPLOYMENTS: usize = 1_000;
+const TOO_MANY_DEPLOYMENTS: Message = Message::new(
+    "the folder is deployed in more than 1,000 different ways",
+    "check whether Kustomizations or Applications create each other without end",
+);
+const OTHER_REPOSITORY: Message = Message::new("this path is not in the repository, or is not known yet", "");
+
+enum Origin {
+    Kustomization,
+    PlainFile,
+    /// A file that its folder's kustomization leaves out. Only its Flux Kustomizations count: they are often applied by hand.
+    LeftOut,
+    /// With the object that asks for it.
+    Deployed(String),
+}
+
+/// A candidate or a deployed folder.
+struct Unit {
+    origin: Origin,
+    folder: String,
+    output: Output,
+    hashed_names: BTreeMap<String, String>,
+    /// The units that its objects deploy.
+    deploys: Vec<usize>,
+    /// Its deployments that lead to no unit.
+    unfollowed: Vec<Deployment>,
+}
+
+struct Finder<'a> {
+    builder: Builder<'a>,
+    location: &'a Location,
+    excludes: &'a [Exclude],
+    units: Vec<Unit>,
+    /// The candidates, by the path of their file or of their kustomization's folder.
+    candidates: HashMap<String, usize>,
+    /// The deployed units, by folder and settings.
+    deployed: HashMap<String, HashMap<String, usize>>,
+    /// The sources of Flux and Argo CD that have a path in this repository.
+    own_sources: HashSet<String>,
+    repository: Repository,
+}
+
+pub fn find(files: &dyn Files, location: &Location, excludes: &[Exclude]) -> Repository {
+    let mut finder = Finder {
+        builder: Builder::new(Loader::new(Paths::new(files, location))),
+        location,
+        excludes,
+        units: Vec::new(),
+        candidates: HashMap::new(),
+        deployed: HashMap::new(),
+        own_sources: HashSet::new(),
+        repository: Repository::default(),
+    };
+    let loose = finder.add_candidates();
+    finder.follow_deployments();
+    let live = finder.live_units();
+    finder.into_repository(&live, loose)
+}
+
+impl Finder<'_> {
+    fn add(
+        &mut self,
+        origin: Origin,
+        folder: &str,
+        mut output: Output,
+        deployment: Option<&Deployment>,
+    ) -> usize {
+        let mut hashed_names = BTreeMap::new();
+        let finished =
+            if output.is_kustomized { finish(&mut output.build, &mut hashed_names) } else { Ok(()) };
+        if let Err(stop) =
+            finished.and_then(|()| deployment.map_or(Ok(()), |by| by.post_process(&mut output.build)))
+        {
+            output.build.stop(stop);
+        }
+        let folder = folder.to_owned();
+        self.units.push(Unit {
+            origin,
+            folder,
+            output,
+            hashed_names,
+            deploys: Vec::new(),
+            unfollowed: Vec::new(),
+        });
+        self.units.len() - 1
+    }
+
+    /// Returns the files that no kustomization names, each with whether it is in a kustomization's folder.
+    fn add_candidates(&mut self) -> Vec<(String, bool)> {
+        let survey = survey(&mut self.builder, self.excludes);
+        self.repository.unused_excludes = survey.unused_excludes;
+        for top in survey.tops {
+            let build = Build::clone(&self.builder.build(&top));
+            let output = Output { build, is_kustomized: true, ..Output::default() };
+            let index = self.add(Origin::Kustomization, &top.folder, output, None);
+            self.candidates.insert(top.folder.clone(), index);
+        }
+        let (mut loose, mut charts, mut seen) = (Vec::new(), BTreeSet::new(), HashSet::new());
+        for Found { folder, file } in survey.loose.into_iter().filter(|found| seen.insert(found.file.clone()))
+        {
+            let is_left_out = is_in_kustomization(&mut self.builder, &folder);
+            match plain::read(&mut self.builder.loader, &file) {
+                Plain::Manifest { objects, problems } => {
+                    let mut output =
+                        Output { plain_problems: problems.into_iter().collect(), ..Output::default() };
+                    output.build.resources = objects;
+                    output.files.push(file.clone());
+                    let origin = if is_left_out { Origin::LeftOut } else { Origin::PlainFile };
+                    let index = self.add(origin, &folder, output, None);
+                    self.candidates.insert(file.clone(), index);
+                }
+                Plain::ChartTemplate(chart) => drop(charts.insert(self.location.display(&chart))),
+                Plain::Unreadable(problems) => self.repository.problems.extend(problems),
+                Plain::Other => {}
+            }
+            loose.push((file, is_left_out));
+        }
+        self.repository.charts = charts.into_iter().collect();
+        loose
+    }
+
+    /// Builds what each unit deploys, which adds units.
+    fn follow_deployments(&mut self) {
+        let mut index = 0;
+        while let Some(unit) = self.units.get(index) {
+            let mut objects = unit.output.build.resources.clone();
+            if matches!(unit.origin, Origin::LeftOut) {
+                objects.retain(flux::is_kustomization);
+            }
+            let (mut deploys, mut unfollowed) = (Vec::new(), Vec::new());
+            for deployment in deployment::find(&mut self.builder, &objects) {
+                match &deployment.folder {
+                    Ok(folder) => deploys.extend(self.deploy(&deployment, folder)),
+                    Err(_) => unfollowed.push(deployment),
+                }
+            }
+            if let Some(unit) = self.units.get_mut(index) {
+                (unit.deploys, unit.unfollowed) = (deploys, unfollowed);
+            }
+            index += 1;
+        }
+    }
+
+    fn deploy(&mut self, deployment: &Deployment, folder: &str) -> Option<usize> {
+        self.own_sources.insert(deployment.source.clone());
+        if self.excludes.iter().any(|exclude| exclude.covers(folder, &self.location.folder)) {
+            return None;
+        }
+        let (known, settings) = (self.deployed.entry(folder.to_owned()).or_default(), deployment.settings());
+        if let Some(index) = known.get(&settings) {
+            return Some(*index);
+        }
+        if known.len() >= MAX_DEPLOYMENTS {
+            self.repository.problems.push(Problem::at(
+                ProblemKind::Limit,
+                &deployment.path,
+                TOO_MANY_DEPLOYMENTS,
+            ));
+            return None;
+        }
+        if let Err(problem) = self.builder.loader.keep(folder, settings.len()) {
+            self.repository.problems.push(problem);
+            return None;
+        }
+        known.insert(settings, self.units.len());
+        let output = deployment.build(&mut self.builder, folder);
+        Some(self.add(Origin::Deployed(deployment.by.clone()), folder, output, Some(deployment)))
+    }
+
+    /// The candidates that a deployed unit replaces.
+    fn replaced_by(&self, unit: &Unit) -> Vec<usize> {
+        let is_deployed = matches!(unit.origin, Origin::Deployed(_));
+        let paths = unit.output.files.iter().chain(&unit.output.kustomizations).filter(|_| is_deployed);
+        paths.filter_map(|path| self.candidates.get(path).copied()).collect()
+    }
+
+    /// The units that count, each with the folder of the candidate from which it was reached.
+    fn live_units(&self) -> BTreeMap<usize, String> {
+        let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
+        let edges =
+            self.units.iter().zip(&covers).map(|(unit, replaced)| [&unit.deploys[..], replaced].concat());
+        let (mut live, mut replaced) = (BTreeMap::new(), HashSet::new());
+        for start in sources_first(&edges.collect::<Vec<_>>()) {
+            let Some(unit) = self.units.get(start) else { continue };
+            if matches!(unit.origin, Origin::Deployed(_)) || replaced.contains(&start) {
+                continue;
+            }
+            // A bootstrapped cluster deploys its own folder. Then only that version counts, with its variables.
+            let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
+            let mut pending: Vec<usize> = unit.deploys.iter().copied().filter(is_own).collect();
+            if pending.is_empty() {
+                pending.push(start);
+            }
+            while let Some(index) = pending.pop() {
+                if let Entry::Vacant(entry) = live.entry(index) {
+                    entry.insert(unit.folder.clone());
+                    replaced.extend(covers.get(index).into_iter().flatten().copied());
+                    pending.extend(self.units.get(index).into_iter().flat_map(|unit| &unit.deploys));
+                }
+            }
+        }
+        live.retain(|index, _| !replaced.contains(index));
+        live
+    }
+
+    fn into_repository(mut self, live: &BTreeMap<usize, String>, loose: Vec<(String, bool)>) -> Repository {
+        let mut drafts = Vec::new();
+        let (mut plain_folders, mut kustomized) = (BTreeMap::<String, Output>::new(), HashSet::new());
+        let mut deployed_files = HashSet::new();
+        for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
+            let Some(reached_from) = live.get(&index) else { continue };
+            let Unit { origin, folder, mut output, hashed_names, unfollowed, .. } = unit;
+            drafts.extend(
+                unfollowed.into_iter().filter_map(|deployment| self.unfollowed(deployment, reached_from)),
+            );
+            match origin {
+                Origin::PlainFile => {
+                    let all = plain_folders.entry(folder).or_default();
+                    all.build.resources.append(&mut output.build.resources);
+                    all.plain_problems.append(&mut output.plain_problems);
+                }
+                Origin::LeftOut => {
+                    self.repository
+                        .left_out
+                        .extend(output.files.iter().map(|file| self.path(file)).collect::<Vec<_>>());
+                    self.repository.problems.extend(output.plain_problems);
+                }
+                Origin::Kustomization => {
+                    let is_stray =
+                        parent(&folder).is_some_and(|above| is_in_kustomization(&mut self.builder, above));
+                    drafts.push(Draft::new(Root { is_stray, hashed_names, ..self.root(&folder, output) }));
+                }
+                Origin::Deployed(by) => {
+                    let files = std::mem::take(&mut output.files);
+                    if output.is_kustomized { &mut kustomized } else { &mut deployed_files }.extend(files);
+                    let root = Root { is_deployed: true, hashed_names, ..self.root(&folder, output) };
+                    if root.is_kustomized || !root.resources.is_empty() || !root.problems.is_empty() {
+                        drafts.push(Draft { root, by, reached_from: self.location.display(reached_from) });
+                    }
+                }
+            }
+        }
+        for (folder, output) in plain_folders {
+            drafts.push(Draft::new(Root { is_stray: true, ..self.root(&folder, output) }));
+        }
+        let is_plain = |(file, is_left_out): &(String, bool)| {
+            deployed_files.contains(file) || !is_left_out && !kustomized.contains(file)
+        };
+        let plain_files = loose.into_iter().filter(is_plain).map(|(file, _)| self.path(&file)).collect();
+        let mut problems = std::mem::take(&mut self.builder.loader.paths.problems);
+        problems.extend(std::mem::take(&mut self.repository.problems));
+        Repository {
+            roots: named(drafts),
+            problems: problems.into_iter().collect(),
+            plain_files,
+            ..self.repository
+        }
+    }
+
+    fn path(&self, file: &str) -> PathBuf {
+        self.location.display(file).into()
+    }
+
+    fn root(&self, folder: &str, output: Output) -> Root {
+        let Output {
+            build: Build { resources, mut problems, .. }, mut plain_problems, is_kustomized, ..
+        } = output;
+        let is_broken = problems.iter().any(|problem| problem.kind.is_fatal());
+        problems.append(&mut plain_problems);
+        let folder = self.location.display(folder);
+        Root {
+            id: folder.clone(),
+            name: folder.clone(),
+            folder,
+            is_kustomized,
+            is_deployed: false,
+            is_stray: false,
+            is_broken,
+            problems: problems.into_iter().collect(),
+            hashed_names: BTreeMap::new(),
+            resources,
+        }
+    }
+
+    /// A path that should be in this repository is a broken root. Any other is only reported.
+    fn unfollowed(&mut self, deployment: Deployment, reached_from: &str) -> Option<Draft> {
+        let Deployment { by, source, path, folder, .. } = deployment;
+        let written = path.text().unwrap_or_default();
+        if folder != Err(Unresolved::Missing) || !self.own_sources.contains(&source) || written.contains("${")
+        {
+            self.repository.problems.push(Problem::at(ProblemKind::Remote, &path, OTHER_REPOSITORY));
+            return None;
+        }
+        let steps = written.split('/').filter(|step| !matches!(*step, "" | "."));
+        let folder = steps.fold(self.location.source_root().to_owned(), |folder, step| join(&folder, step));
+        if self.excludes.iter().any(|exclude| exclude.covers(&folder, &self.location.folder)) {
+            return None;
+        }
+        let mut output = Output::default();
+        output.build.report(ProblemKind::Missing, &path, PATH_MISSING);
+        let root = Root { is_deployed: true, ..self.root(&folder, output) };
+        Some(Draft { root, by, reached_from: self.location.display(reached_from) })
+    }
+}

@@ -1,0 +1,89 @@
+//! Sorts the files of the scanned folder: which kustomizations nothing includes, and which files no kustomization names.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::rc::Rc;
+
+use super::graph::sources_first;
+use super::kustomize::{Builder, Kustomization};
+use super::paths::{Found, ancestors, below};
+use super::{Exclude, FileKind, plain};
+use crate::cli::input::source::has_manifest_ending;
+
+pub struct Survey {
+    /// The kustomizations that no other includes, and one of each cycle.
+    pub tops: Vec<Rc<Kustomization>>,
+    /// The files that no kustomization names.
+    pub loose: Vec<Found>,
+    pub unused_excludes: Vec<String>,
+}
+
+pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
+    let scanned = builder.loader.paths.location.folder.as_str();
+    let mut unused: BTreeSet<&str> = excludes.iter().map(|exclude| exclude.written.as_str()).collect();
+    let mut found = Vec::new();
+    if matches!(builder.loader.paths.resolve("", scanned), Ok((_, FileKind::Folder))) {
+        found = builder.loader.paths.walk(scanned, |path, is_folder| {
+            let matching = excludes.iter().filter(|exclude| exclude.matches(path, is_folder));
+            matching.map(|exclude| unused.remove(exclude.written.as_str())).count() == 0
+        });
+    }
+    let mut seen = HashSet::new();
+    found.retain(|found| seen.insert((found.folder.clone(), found.file.clone())));
+
+    let mut kustomizations = BTreeMap::new();
+    for Found { folder, file } in &found {
+        if plain::chart_of(&mut builder.loader, file).is_none()
+            && let Some(kustomization) = builder.kustomization(folder).filter(|own| own.file == *file)
+        {
+            kustomizations.insert(folder.clone(), kustomization);
+        }
+    }
+    let (tops, named) = tops(builder, kustomizations.into_values().collect());
+    found.retain(|found| !named.contains(&found.file) && has_manifest_ending(found.file.as_ref()));
+    Survey { tops, loose: found, unused_excludes: unused.into_iter().map(str::to_owned).collect() }
+}
+
+/// The kustomizations of `all` that are built by themselves, and the files that any of them names.
+fn tops(
+    builder: &mut Builder<'_>,
+    mut all: Vec<Rc<Kustomization>>,
+) -> (Vec<Rc<Kustomization>>, HashSet<String>) {
+    let (own, scanned) = (all.len(), builder.loader.paths.location.folder.as_str());
+    let mut indexes: BTreeMap<String, usize> = all.iter().map(|own| own.folder.clone()).zip(0..).collect();
+    let (mut includes, mut named) = (Vec::<Vec<usize>>::new(), HashSet::new());
+    // The list grows by the kustomizations outside the scanned folder that are included.
+    while let Some(kustomization) = all.get(includes.len()).cloned() {
+        named.insert(kustomization.file.clone());
+        let mut bases = Vec::new();
+        for path in kustomization.paths() {
+            match builder.loader.paths.resolve(&kustomization.folder, path) {
+                Ok((folder, FileKind::Folder)) => {
+                    let Some(base) = builder.kustomization(&folder) else { continue };
+                    bases.push(*indexes.entry(folder).or_insert_with(|| {
+                        all.push(base);
+                        all.len() - 1
+                    }));
+                }
+                Ok((file, _)) => drop(named.insert(file)),
+                Err(_) => {}
+            }
+        }
+        includes.push(bases);
+    }
+    let (mut tops, mut reached) = (Vec::new(), HashSet::new());
+    for index in sources_first(&includes) {
+        if !reached.contains(&index) && index < own {
+            tops.extend(all.get(index).filter(|top| !top.is_component() || top.folder == scanned).cloned());
+        }
+        reached.extend(includes.get(index).into_iter().flatten().copied());
+    }
+    tops.sort_by(|left, right| left.folder.cmp(&right.folder));
+    (tops, named)
+}
+
+/// Whether `folder`, or a folder above it up to the scanned one, has a kustomization.
+pub fn is_in_kustomization(builder: &mut Builder<'_>, folder: &str) -> bool {
+    let scanned = builder.loader.paths.location.folder.as_str();
+    let mut inside = ancestors(folder).take_while(|folder| below(folder, scanned).is_some());
+    inside.any(|folder| builder.kustomization(folder).is_some())
+}
