@@ -1,8 +1,8 @@
-//! What our Go semantics say, compared with a real Go on generated input. Needs `go` on the PATH, 1.25 or later; where
-//! there is none, each test says so and passes: the tables in `src/go` and `src/format` hold without it.
+//! Compares our Go semantics with a real Go on generated input. Needs `go` 1.25 or later on the PATH, so these tests run only
+//! with `--ignored`, as in `.ci/run`.
 //!
-//! Known differences between Go releases and the specified version (syntax of Go 1.27, Unicode 16) are kept out of the
-//! generated input, each with its reason beside it.
+//! The generated input avoids known differences between Go releases and the specified version (syntax of Go 1.27, Unicode 16).
+//! The generator gives the reason for each.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
@@ -17,8 +17,9 @@ use covenant::go::{duration, quote};
 use oracle::{Oracle, Question};
 
 #[test]
+#[ignore = "needs Go"]
 fn patterns() {
-    let Some(oracle) = Oracle::find() else { return };
+    let oracle = Oracle::get();
     let cases = generate::patterns(10_000, oracle.knows_long_script_names());
     let questions: Vec<Question> = cases
         .iter()
@@ -49,8 +50,9 @@ fn patterns() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn durations() {
-    let Some(oracle) = Oracle::find() else { return };
+    let oracle = Oracle::get();
     let texts = generate::durations(5_000);
     let questions: Vec<Question> =
         texts.iter().map(|text| Question::new("duration", text.as_bytes())).collect();
@@ -69,8 +71,9 @@ fn durations() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn quoting() {
-    let Some(oracle) = Oracle::find() else { return };
+    let oracle = Oracle::get();
     let texts = generate::texts(5_000);
     let questions: Vec<Question> = texts.iter().map(|text| Question::new("quote", text.as_bytes())).collect();
     for (text, answer) in texts.iter().zip(oracle.ask(&questions)) {
@@ -80,8 +83,9 @@ fn quoting() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn json_syntax() {
-    let Some(oracle) = Oracle::find() else { return };
+    let oracle = Oracle::get();
     let texts = generate::json(5_000);
     let questions: Vec<Question> = texts.iter().map(|text| Question::new("json", text.as_bytes())).collect();
     let mut valid = 0;
@@ -93,8 +97,9 @@ fn json_syntax() {
 }
 
 #[test]
+#[ignore = "needs Go"]
 fn times() {
-    let Some(oracle) = Oracle::find() else { return };
+    let oracle = Oracle::get();
     // Go takes more than RFC 3339: an hour of one digit, a comma before the fraction.
     let grammar = r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$";
     let grammar = regex::bytes::RegexBuilder::new(grammar).unicode(false).build().unwrap();

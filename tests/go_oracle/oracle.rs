@@ -41,7 +41,6 @@ struct Version {
 }
 
 /// A real Go.
-#[derive(Clone)]
 pub struct Oracle {
     program: PathBuf,
     /// The second number of Go's version.
@@ -49,20 +48,12 @@ pub struct Oracle {
 }
 
 impl Oracle {
-    /// Builds the program once; `None`, having said why, where that cannot be.
-    pub fn find() -> Option<Self> {
-        static ORACLE: OnceLock<Option<Oracle>> = OnceLock::new();
-        ORACLE
-            .get_or_init(|| match Self::build() {
-                Ok(oracle) => Some(oracle),
-                Err(why) => {
-                    say(&format!(
-                        "skipped: the comparison with Go needs go 1.25 or later on the PATH: {why}"
-                    ));
-                    None
-                }
-            })
-            .clone()
+    /// Builds the program once.
+    pub fn get() -> &'static Self {
+        static ORACLE: OnceLock<Oracle> = OnceLock::new();
+        ORACLE.get_or_init(|| {
+            Self::build().unwrap_or_else(|why| panic!("needs go 1.25 or later on the PATH: {why}"))
+        })
     }
 
     fn build() -> Result<Self, String> {
@@ -88,7 +79,7 @@ impl Oracle {
         if oracle.minor < 25 {
             return Err(format!("found {}", version.go));
         }
-        say(&format!("comparing with {}, Unicode {}", version.go, version.unicode));
+        println!("comparing with {}, Unicode {}", version.go, version.unicode);
         Ok(oracle)
     }
 
@@ -123,9 +114,4 @@ impl Oracle {
         assert!(child.wait().unwrap().success());
         (version, answers)
     }
-}
-
-/// Says it past the capture of the test harness: a skipped comparison must not look like one that was made.
-fn say(text: &str) {
-    let _ = writeln!(std::io::stderr(), "go_oracle: {text}");
 }
