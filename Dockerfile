@@ -7,7 +7,7 @@
 # service account's token.
 
 FROM rust:1.95-bookworm AS builder
-ARG PROFILE=release
+ARG PROFILE=dist
 WORKDIR /source
 COPY . .
 RUN .ci/static-binaries "${PROFILE}" /binaries

@@ -63,10 +63,10 @@ jobs:
       - name: Build the tool
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-          cargo build --locked --release --no-default-features --features webhook,controller,cli --bin covenant
-          target/release/covenant --version
+          cargo build --locked --profile dist --no-default-features --features webhook,controller,cli --bin covenant
+          target/dist/covenant --version
           mkdir dist
-          tar -czf "dist/covenant-${GITHUB_REF_NAME#v}-darwin-arm64.tar.gz" LICENSE -C target/release covenant
+          tar -czf "dist/covenant-${GITHUB_REF_NAME#v}-darwin-arm64.tar.gz" LICENSE -C target/dist covenant
       - uses: actions/upload-artifact@v4
         with: {name: darwin-arm64, path: dist}
 
