@@ -1,71 +1,83 @@
 image:
+  # The image, without its tag.
   repository: covenant
-  # Default: the chart's appVersion.
+  # Empty for the chart's appVersion.
   tag: ""
   # sha256:…; pins the image whatever the tag points to.
   digest: ""
+  # Empty for Kubernetes' default.
   pullPolicy: ""
-# For example: [{name: my-registry}]
+# Secrets for pulling the image. For example: `[{name: my-registry}]`
 imagePullSecrets: []
 
 # Labels for all objects and Pods.
 commonLabels: {}
 
 # Flags for both programs, without the dashes. A list repeats the flag. For example:
-#   log-level: debug
-#   credential-path: [kubernetes/legacy-orders, kubernetes/billing]
+# `{log-level: debug, credential-path: [kubernetes/legacy-orders, kubernetes/billing]}`
 flags: {}
 
 webhook:
+  # The number of Pods.
   replicas: 2
-  # `covenant-webhook --help` lists them.
+  # Flags for the webhook alone. `covenant-webhook --help` lists them.
   flags: {}
-  resources:
-    requests: {cpu: 50m, memory: 160Mi}
-    limits: {memory: 160Mi}
+  # CPU and memory of the container.
+  resources: {requests: {cpu: 50m, memory: 160Mi}, limits: {memory: 160Mi}}
+  # More annotations for the Pods.
   podAnnotations: {}
+  # More labels for the Pods.
   podLabels: {}
   # Merged into the default. On OpenShift, which chooses the user itself, set runAsUser, runAsGroup and fsGroup to null.
   podSecurityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+  # The Pods' nodeSelector.
   nodeSelector: {}
+  # The Pods' tolerations.
   tolerations: []
+  # The Pods' affinity.
   affinity: {}
+  # The Pods' priorityClassName.
   priorityClassName: ""
-  # More egress rules for the NetworkPolicy. For example: [{ports: [{port: 4318}]}]
+  # More egress rules for the NetworkPolicy. For example: `[{ports: [{port: 4318}]}]`
   extraEgress: []
 
 controller:
+  # The number of Pods.
   replicas: 1
-  # `covenant-controller --help` lists them.
+  # Flags for the controller alone. `covenant-controller --help` lists them.
   flags: {}
-  resources:
-    requests: {cpu: 50m, memory: 256Mi}
-    limits: {memory: 256Mi}
+  # CPU and memory of the container.
+  resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {memory: 256Mi}}
+  # More annotations for the Pods.
   podAnnotations: {}
+  # More labels for the Pods.
   podLabels: {}
+  # As for the webhook.
   podSecurityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+  # The Pods' nodeSelector.
   nodeSelector: {}
+  # The Pods' tolerations.
   tolerations: []
+  # The Pods' affinity.
   affinity: {}
+  # The Pods' priorityClassName.
   priorityClassName: ""
-  # For PostgreSQL servers on another port than 5432. For example: [{ports: [{port: 6432}]}]
+  # More egress rules, for PostgreSQL servers on another port than 5432. For example: `[{ports: [{port: 6432}]}]`
   extraEgress: []
 
 certificates:
-  # Who signs the webhook's certificate:
-  #   self-managed  the controller
-  #   cert-manager  cert-manager, which must be installed
-  #   files         you: create the Secret covenant-webhook-tls, and set `ca`
+  # Who signs the webhook's certificate: `self-managed` (the controller), `cert-manager` (which must be installed), or
+  # `files` (you create the Secret covenant-webhook-tls and set `ca`).
   variant: self-managed
-  # The certificate of your authority, in PEM.
+  # For `files`: the certificate of your CA, in PEM.
   ca: ""
 
 # Keeps the passwords of databases in OpenBao or Vault instead of Secrets. Needs the External Secrets Operator.
 openbao:
   enabled: false
-  # For example: https://openbao-active.openbao.svc:8200
+  # The server's URL. For example: `https://openbao-active.openbao.svc:8200`
   address: ""
-  # The certificate of the authority that signed the server's, in PEM.
+  # The certificate of the CA that signed the server's certificate, in PEM.
   ca: ""
 
 # Lets the controller restart the workloads of contracts with rotation.restartOnChange.
@@ -97,6 +109,7 @@ podDisruptionBudget:
   enabled: true
 
 networkPolicy:
+  # Installs a NetworkPolicy for each of the two Deployments.
   enabled: true
 
 monitoring:

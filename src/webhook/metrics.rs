@@ -1,4 +1,4 @@
-//! The webhook's figures. Every label is a closed list: nothing a user writes becomes a series.
+//! The webhook's metrics. Labels have fixed sets of values, so that user input cannot create a series.
 
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -8,7 +8,7 @@ use prometheus_client::registry::Registry;
 
 use crate::process::metrics::{Labels, add};
 
-/// Counts one more in a gauge until it is dropped.
+/// Increments a gauge, and decrements it when dropped.
 #[derive(Debug)]
 pub(super) struct Counted(Gauge);
 
@@ -25,7 +25,7 @@ impl Drop for Counted {
     }
 }
 
-/// Every figure of the webhook.
+/// All metrics of the webhook.
 #[derive(Clone, Debug)]
 pub struct Metrics {
     /// Reviews answered, by `kind`, `operation`, `verdict` and `dry_run`.
@@ -50,14 +50,14 @@ pub struct Metrics {
     pub certificate_expiry: Gauge,
     /// Reloads of the certificate, by `result`.
     pub certificate_reloads: Family<Labels<1>, Counter>,
-    /// 1 for what is known of API servers' trust in the certificate in use, 0 for the other states.
+    /// Whether API servers trust the serving certificate: 1 for the current `state`, 0 for the others.
     pub certificate_trust: Family<Labels<1>, Gauge>,
     /// Spans of reviews: `ok` are those that a collector has taken.
     pub spans: Family<Labels<1>, Counter>,
 }
 
 impl Metrics {
-    /// Makes them all and registers them under their fixed names.
+    /// Creates and registers the metrics.
     pub fn register(registry: &mut Registry) -> Self {
         let review_seconds = Histogram::new(exponential_buckets(0.000_05, 2.0, 17));
         registry.register(
@@ -68,7 +68,11 @@ impl Metrics {
         let body_bytes = Histogram::new(exponential_buckets(1024.0, 4.0, 8));
         registry.register("covenant_webhook_body_bytes", "Size of a request body", body_bytes.clone());
         let metrics = Self {
-            reviews: add(registry, "covenant_webhook_reviews", "Admission reviews answered"),
+            reviews: add(
+                registry,
+                "covenant_webhook_reviews",
+                "Admission reviews answered, by kind, operation, verdict and dry_run",
+            ),
             review_seconds,
             body_bytes,
             in_flight: add(registry, "covenant_webhook_in_flight", "Reviews being evaluated"),
@@ -76,11 +80,11 @@ impl Metrics {
             shed: add(
                 registry,
                 "covenant_webhook_shed",
-                "Reviews and connections rejected because of overload",
+                "Reviews and connections rejected because of overload, by reason",
             ),
             panics: add(registry, "covenant_webhook_panics", "Panics caught while evaluating a review"),
             connections: add(registry, "covenant_webhook_connections", "Open connections"),
-            handshakes: add(registry, "covenant_tls_handshakes", "TLS handshakes by result"),
+            handshakes: add(registry, "covenant_tls_handshakes", "TLS handshakes, by result"),
             certificate_expiry: add(
                 registry,
                 "covenant_certificate_expiry_timestamp_seconds",
@@ -89,21 +93,21 @@ impl Metrics {
             certificate_reloads: add(
                 registry,
                 "covenant_certificate_reloads",
-                "Reloads of the serving certificate by result",
+                "Reloads of the serving certificate, by result; waiting for the first one is no failure",
             ),
             certificate_trust: add(
                 registry,
                 "covenant_certificate_trust",
-                "Whether caBundle of the registered webhook configuration trusts the serving certificate",
+                "Whether the registered caBundles trust the serving certificate: 1 for the current state",
             ),
-            spans: add(registry, "covenant_trace_spans", "Spans of reviews by result"),
+            spans: add(registry, "covenant_trace_spans", "Spans of reviews, by result"),
         };
-        metrics.begin();
+        metrics.initialize();
         metrics
     }
 
-    /// Shows what never happened as 0, so that a rate over it exists from the first scrape on.
-    fn begin(&self) {
+    /// Initializes the series to 0, so that their rates exist from the first scrape.
+    fn initialize(&self) {
         for reason in ["reviews", "bytes", "connections"] {
             drop(self.shed.get_or_create(&[("reason", reason)]));
         }

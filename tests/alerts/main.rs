@@ -1,7 +1,9 @@
-//! That every alert fires in its fault and is silent at rest, as Prometheus itself says (`promtool test rules`); that it speaks
-//! of figures that there are, is explained, and is the same for the Prometheus Operator.
+//! The shipped alerts and the dashboard. `promtool test rules` shows that each alert fires when it should, and only then.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
+#[path = "../support/registered_metrics.rs"]
+#[expect(dead_code, reason = "the help texts are for the reference")]
+mod registered_metrics;
 #[path = "../support/alerts/mod.rs"]
 mod rules;
 
@@ -11,18 +13,19 @@ use std::path::Path;
 use covenant::api::conditions::{DatabaseReason, InstanceReason, RotationReason};
 use serde_json::Value;
 
+use registered_metrics::Metric;
 use rules::cases::CASES;
 use rules::{alerts, folder, read, rules_file, text};
 
 #[test]
 #[ignore = "slow"]
-fn every_alert_fires_in_its_fault_and_is_silent_at_rest() {
+fn alerts_fire_only_when_they_should() {
     let judged = rules::judge(Path::new(env!("CARGO_TARGET_TMPDIR")), &[]);
     assert!(judged.unwrap_or_else(|wrong| panic!("{wrong}")) > 0);
 }
 
 #[test]
-fn no_case_is_of_an_alert_that_is_not_shipped() {
+fn cases_cover_exactly_the_shipped_alerts() {
     let shipped: BTreeSet<String> = alerts().iter().map(|alert| text(alert, "alert").to_owned()).collect();
     let cases: BTreeSet<String> = CASES.iter().map(|case| case.alert.to_owned()).collect();
     assert_eq!(cases, shipped);
@@ -45,35 +48,57 @@ fn source() -> String {
     all
 }
 
-#[test]
-fn every_alert_speaks_of_figures_that_there_are() {
+/// Fails if a query names a metric, a label or a label's value that the source does not have.
+fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
     let source = source();
-    let registered = regex::Regex::new(r#"(?:register\(|add\(\s*registry,)\s*"(covenant_[a-z_]+)""#).unwrap();
-    let figures: BTreeSet<&str> =
-        registered.captures_iter(&source).map(|found| found.get(1).unwrap().as_str()).collect();
-    assert!(figures.len() > 20, "the source has other figures than {figures:?}");
-    let named = regex::Regex::new("covenant_[a-z_]+").unwrap();
-    let matcher = regex::Regex::new(r#"([a-z_]+)!?=~?"([^"]*)""#).unwrap();
-    for alert in alerts() {
-        let (name, expression) = (text(&alert, "alert"), text(&alert, "expr"));
-        for found in named.find_iter(expression) {
-            let figure = found.as_str().trim_end_matches("_total").trim_end_matches("_bucket");
-            assert!(figures.contains(figure), "{name} names {}, which nothing registers", found.as_str());
+    let metrics: Vec<_> =
+        registered_metrics::webhook().into_iter().chain(registered_metrics::controller()).collect();
+    let exists = |name: &str| {
+        let is_series = |it: &Metric| match it.type_.as_str() {
+            "histogram" => {
+                name.strip_prefix(&it.name).is_some_and(|end| ["_bucket", "_sum", "_count"].contains(&end))
+            }
+            _ => it.name == name,
+        };
+        metrics.iter().any(is_series)
+    };
+    let is_label = |label: &str| label == "le" || source.contains(&format!("(\"{label}\", "));
+    let [named, matcher, grouping] = ["covenant_[a-z_]+", r#"([a-z_]+)!?=~?"([^"]*)""#, r"by \(([^)]*)\)"]
+        .map(|it| regex::Regex::new(it).unwrap());
+    for query in queries {
+        assert!(named.is_match(query), "{query} names no metric");
+        for found in named.find_iter(query) {
+            assert!(exists(found.as_str()), "{query}: nothing registers {}", found.as_str());
         }
-        for found in matcher.captures_iter(expression) {
+        for found in grouping.captures_iter(query) {
+            assert!(found[1].split(", ").all(is_label), "{query}: nothing sets the labels {}", &found[1]);
+        }
+        for found in matcher.captures_iter(query) {
             let label = &found[1];
             for value in found[2].split('|') {
                 let is_known = InstanceReason::from_word(value).is_some()
                     || DatabaseReason::from_word(value).is_some()
                     || RotationReason::from_word(value).is_some()
                     || source.contains(&format!("\"{value}\""));
-                assert!(
-                    is_known && source.contains(&format!("(\"{label}\", ")),
-                    "{name} asks for {label}=\"{value}\", which nothing sets"
-                );
+                assert!(is_known && is_label(label), "{query}: nothing sets {label}=\"{value}\"");
             }
         }
     }
+}
+
+#[test]
+fn alerts_query_existing_metrics() {
+    assert_queries_exist(alerts().iter().map(|alert| text(alert, "expr")));
+}
+
+#[test]
+fn dashboard_queries_existing_metrics() {
+    let dashboard: Value = serde_json::from_str(&read(&folder().join("dashboard.json"))).unwrap();
+    let targets =
+        dashboard["panels"].as_array().unwrap().iter().filter_map(|panel| panel["targets"].as_array());
+    let queries: Vec<_> = targets.flatten().map(|target| text(target, "expr")).collect();
+    assert!(!queries.is_empty());
+    assert_queries_exist(queries);
 }
 
 /// The text under a heading of the runbooks, found by the anchor that GitHub gives it.
@@ -115,7 +140,7 @@ fn prometheus_rule() -> String {
 
 /// With `COVENANT_UPDATE=1` the file is written instead of compared.
 #[test]
-fn the_operators_form_says_the_same() {
+fn prometheus_rule_matches_the_rule_file() {
     let (path, expected) = (folder().join("prometheus-rule.yaml"), prometheus_rule());
     if std::env::var_os("COVENANT_UPDATE").is_some() {
         std::fs::write(&path, &expected).unwrap();

@@ -6,6 +6,8 @@
 mod json_schema;
 #[path = "../support/program.rs"]
 mod program;
+#[path = "../support/registered_metrics.rs"]
+mod registered_metrics;
 
 mod check;
 mod claims;
@@ -14,6 +16,7 @@ mod docs;
 mod health;
 mod injection;
 mod recipes;
+mod reference;
 mod scan;
 mod scan_values;
 mod startup;

@@ -47,55 +47,59 @@ impl Metrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
         let histogram: fn() -> Histogram = || Histogram::new(BUCKETS);
         let seconds = Family::new_with_constructor(histogram);
-        registry.register(
-            "covenant_reconcile_seconds",
-            "Time of one reconcile of one object",
-            seconds.clone(),
-        );
+        registry.register("covenant_reconcile_seconds", "Time of one reconcile, by kind", seconds.clone());
         let queue_seconds = Family::new_with_constructor(histogram);
         registry.register(
             "covenant_queue_seconds",
-            "Time from a change to the start of its reconcile",
+            "Time from a change to the start of its reconcile, by kind",
             queue_seconds.clone(),
         );
         let metrics = Self {
             queue_seconds,
             seconds,
-            errors: add(registry, "covenant_reconcile_errors", "Reconciles that failed, by class"),
-            writes: add(registry, "covenant_status_writes", "Statuses written"),
-            contracts: add(registry, "covenant_contracts", "SecretContracts by their Ready"),
+            errors: add(registry, "covenant_reconcile_errors", "Failed reconciles, by kind and class"),
+            writes: add(registry, "covenant_status_writes", "Status updates, by kind"),
+            contracts: add(
+                registry,
+                "covenant_contracts",
+                "SecretContracts, by the status of Ready in the label ready",
+            ),
             steps: add(
                 registry,
                 "covenant_binding_steps",
-                "Writes of the binding protocol, by what became of them",
+                "Writes while binding Tenants to Databases, by step and result",
             ),
             claim_conflicts: add(
                 registry,
                 "covenant_claim_conflicts",
-                "Claims that another Database was faster to take",
+                "Claims on a name that another Database took first",
             ),
             changes: add(
                 registry,
                 "covenant_database_changes",
-                "Changes on PostgreSQL servers, and deliveries",
+                "Changes on PostgreSQL servers and deliveries, by change",
             ),
             bundle_in_sync: add(
                 registry,
                 "covenant_ca_bundle_in_sync",
-                "1 while every caBundle of the webhook configuration is right",
+                "1 while every caBundle of the webhook configuration is correct",
             ),
             certificate_steps: add(
                 registry,
                 "covenant_certificate_steps",
-                "Steps of keeping the webhook's certificate and configuration, by what became of them",
+                "Changes to the webhook's certificate and configuration, by step and result",
             ),
             configuration_repairs: add(
                 registry,
                 "covenant_webhook_configuration_repairs",
-                "Fields of the webhook configuration that were put back after a change",
+                "Corrections of drift in the webhook configuration, by field",
             ),
-            restarts: add(registry, "covenant_restarts", "Restarts of workloads that reached a state"),
-            leader: add(registry, "covenant_leader", "1 while this process leads"),
+            restarts: add(
+                registry,
+                "covenant_restarts",
+                "Restarts of workloads, by the state that they reached: Running, Done, Stuck or Reverted",
+            ),
+            leader: add(registry, "covenant_leader", "1 while this process is the leader"),
             objects: ObjectGauges::register(registry),
         };
         // What never happened is shown as 0, so that its first time is an increase.

@@ -66,17 +66,17 @@ pub(crate) struct ObjectGauges {
 impl ObjectGauges {
     pub(super) fn register(registry: &mut Registry) -> Self {
         Self {
-            tenants: add(registry, "covenant_tenants", "PostgreSQLTenants by their phase"),
-            databases: add(registry, "covenant_databases", "PostgreSQLDatabases by their phase"),
+            tenants: add(registry, "covenant_tenants", "PostgreSQLTenants, by phase"),
+            databases: add(registry, "covenant_databases", "PostgreSQLDatabases, by phase"),
             not_ready: add(
                 registry,
                 "covenant_not_ready",
-                "Instances, Databases and Tenants that are not Ready, by reason",
+                "Instances, Databases and Tenants that are not Ready, by kind and reason",
             ),
             rotations: add(
                 registry,
                 "covenant_oldest_rotation_start_timestamp_seconds",
-                "When the oldest rotation began that is not complete, by what it waits for",
+                "When the oldest incomplete rotation began, by the reason that it waits for",
             ),
             counted: Arc::default(),
         }

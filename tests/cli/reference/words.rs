@@ -1,0 +1,53 @@
+//! Conditions, reasons, phases and rules, from the list that `covenant explain` uses.
+
+use covenant::cli::words::{self, Word};
+
+use super::{Page, code};
+
+/// The words by what they belong to, in the order of their definition.
+fn groups(are_rules: bool) -> Vec<(String, Vec<Word>)> {
+    let mut groups: Vec<(String, Vec<Word>)> = Vec::new();
+    for word in words::all().into_iter().filter(|word| word.word.contains('/') == are_rules) {
+        let (first, rest) = word.of.split_once(' ').unwrap();
+        let plural = if first == "status" { "es" } else { "s" };
+        let (initial, first) = first.split_at(1);
+        let heading = format!("## {}{first}{plural} {rest}", initial.to_uppercase());
+        match groups.iter_mut().find(|(known, _)| *known == heading) {
+            Some((_, words)) => words.push(word),
+            None => groups.push((heading, vec![word])),
+        }
+    }
+    groups
+}
+
+#[test]
+fn reasons() {
+    let mut page = Page::new(
+        "Conditions, reasons and phases",
+        "`covenant explain WORD` shows the same texts. The message of a condition has the details of your case.",
+    );
+    for (heading, words) in groups(false) {
+        page.block(&heading);
+        if words.iter().all(|word| word.next_step.is_empty()) {
+            page.table(["Name", "Meaning"], words.into_iter().map(|word| [code(word.word), word.meaning]));
+        } else {
+            let row = |word: Word| [code(word.word), word.meaning, word.next_step.to_owned()];
+            page.table(["Name", "Meaning", "What to do"], words.into_iter().map(row));
+        }
+    }
+    page.assert_current("reasons.md");
+}
+
+#[test]
+fn rules() {
+    let mut page = Page::new(
+        "Rules",
+        "What an object must meet to be admitted. The identifiers appear in the audit log, in the webhook's log and in SARIF.\n\
+         [Architecture](../architecture.md#which-layer-enforces-which-rule) describes the layers that enforce them.",
+    );
+    for (heading, words) in groups(true) {
+        page.block(&heading);
+        page.table(["Rule", "Meaning"], words.into_iter().map(|word| [code(word.word), word.meaning]));
+    }
+    page.assert_current("rules.md");
+}

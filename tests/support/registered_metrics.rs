@@ -1,0 +1,45 @@
+//! The metrics that the source registers. A running process would not do: it omits a metric until that has a series.
+
+use regex::Regex;
+
+pub struct Metric {
+    /// The name as Prometheus stores it, with `_total` for a counter.
+    pub name: String,
+    /// `counter`, `gauge` or `histogram`.
+    pub type_: String,
+    pub help: String,
+}
+
+pub fn webhook() -> Vec<Metric> {
+    registered(include_str!("../../src/webhook/metrics.rs"))
+}
+
+pub fn controller() -> Vec<Metric> {
+    let sources = [
+        include_str!("../../src/controller/metrics/mod.rs"),
+        include_str!("../../src/controller/metrics/objects.rs"),
+    ];
+    sources.into_iter().flat_map(registered).collect()
+}
+
+fn registered(source: &str) -> Vec<Metric> {
+    let source = source.split("#[cfg(test)]").next().unwrap();
+    let call =
+        Regex::new(r#"(?:\.register\(|(\w+): add\(\s*registry,)\s*"(covenant_\w+)",\s*"([^"]+)""#).unwrap();
+    let metric = |found: regex::Captures<'_>| {
+        // Histograms need their buckets, so only they are registered without `add`.
+        let type_ =
+            found.get(1).map_or_else(|| "histogram".to_owned(), |field| type_of(field.as_str(), source));
+        let suffix = if type_ == "counter" { "_total" } else { "" };
+        Metric { name: format!("{}{suffix}", &found[2]), type_, help: found[3].to_owned() }
+    };
+    let mut metrics: Vec<_> = call.captures_iter(source).map(metric).collect();
+    assert_eq!(metrics.len(), source.matches("\"covenant_").count(), "a metric is registered in another way");
+    metrics.sort_by(|left, right| left.name.cmp(&right.name));
+    metrics
+}
+
+fn type_of(field: &str, source: &str) -> String {
+    let declaration = Regex::new(&format!(r"\b{field}: (?:Family<.*, )?(Counter|Gauge)")).unwrap();
+    declaration.captures(source).unwrap_or_else(|| panic!("no field {field}"))[1].to_lowercase()
+}
