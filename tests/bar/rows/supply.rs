@@ -143,7 +143,7 @@ fn is_free(expression: &str) -> bool {
 /// What the image holds in bytes, if the release has been built as it is shipped.
 fn released() -> Option<u64> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
-    let mut builds = std::fs::read_dir(target).ok()?.flatten().map(|entry| entry.path().join("release"));
+    let mut builds = std::fs::read_dir(target).ok()?.flatten().map(|entry| entry.path().join("dist"));
     let size = |path: &Path| std::fs::metadata(path).map(|file| file.len()).ok();
     builds.find_map(|folder| {
         let binaries =
