@@ -1,30 +1,44 @@
 //! The caller's own cluster, read with the caller's own rights. Nothing is ever written: a closed fence stands before the
 //! wire. What is read goes to the same rules as in the controller; what may not be read is said.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::StreamExt as _;
 use kube::Client;
 use serde::Deserialize;
 use serde_json::Value;
+use serde_json::value::RawValue;
 use tokio::runtime::Runtime;
 
 use super::args::ClusterFlags;
 use super::exit::Failure;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
+use crate::cluster::discovery::{self, Discovery};
 use crate::cluster::pages::{self, Items};
 use crate::cluster::{client, contract_facts, injection, objects, request, stored_secret};
 use crate::rules::Installation;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts};
 use crate::rules::injection::{Contract, Coverage};
 use crate::rules::scan::SecretName;
+use crate::rules::scan::references::Schema;
 
 /// How often an API server that is busy is asked again.
 const BUSY: u32 = 5;
 
 /// How many Secrets are read at a time.
 const CONCURRENT_READS: usize = 16;
+
+/// What a scan reads of an object without its content.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Metadata {
+    namespace: String,
+    name: String,
+    pub(super) labels: BTreeMap<String, String>,
+    pub(super) managed_fields: Vec<Value>,
+}
 
 /// A connection to the cluster.
 pub struct Server {
@@ -149,10 +163,21 @@ impl Server {
         api_version: &str,
         plural: &str,
         namespace: Option<&str>,
-        each: impl FnMut(Value),
+        mut each: impl FnMut(Value),
     ) -> Result<(), ReadFailure> {
         let Some(path) = collection(api_version, plural, namespace) else { return Ok(()) };
-        self.wait(pages::for_each(&self.client, &path, Items::Whole, each))
+        let items = if api_version.contains('.') { Items::Large } else { Items::Whole };
+        self.wait(pages::for_each(&self.client, &path, items, |item: Box<RawValue>| each(parse(&item, 0))))
+    }
+
+    /// The kinds that the cluster serves.
+    pub(super) fn discover(&self) -> Result<Discovery, ReadFailure> {
+        self.wait(discovery::discover(&self.client))
+    }
+
+    /// The schemas of one API group and version.
+    pub(super) fn schemas(&self, api_version: &str) -> Result<BTreeMap<String, Schema>, ReadFailure> {
+        self.wait(discovery::schemas(&self.client, api_version))
     }
 
     /// Calls `each` for the names of the Secrets, without reading their content.
@@ -161,31 +186,23 @@ impl Server {
         namespace: Option<&str>,
         mut each: impl FnMut(SecretName),
     ) -> Result<(), ReadFailure> {
-        self.for_each_secret_metadata(namespace, |name, _| each(name))
+        self.for_each_metadata("secrets", namespace, |name, _| each(name))
     }
 
-    /// Calls `each` with the name and the `managedFields` of each Secret, without reading its content.
-    pub(super) fn for_each_secret_metadata(
+    /// Calls `each` for the name and the metadata of the Secrets or ConfigMaps, without reading their content.
+    pub(super) fn for_each_metadata(
         &self,
+        plural: &str,
         namespace: Option<&str>,
-        mut each: impl FnMut(SecretName, &[Value]),
+        mut each: impl FnMut(SecretName, &Metadata),
     ) -> Result<(), ReadFailure> {
         #[derive(Deserialize)]
         struct Item {
             metadata: Metadata,
         }
-        #[derive(Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct Metadata {
-            namespace: String,
-            name: String,
-            #[serde(default)]
-            managed_fields: Vec<Value>,
-        }
-        let Some(path) = collection("v1", "secrets", namespace) else { return Ok(()) };
-        self.wait(pages::for_each(&self.client, &path, Items::Metadata, |item: Item| {
-            let Metadata { namespace, name, managed_fields } = item.metadata;
-            each(SecretName { namespace, name }, &managed_fields);
+        let Some(path) = collection("v1", plural, namespace) else { return Ok(()) };
+        self.wait(pages::for_each(&self.client, &path, Items::Metadata, |Item { metadata }| {
+            each(SecretName::new(&metadata.namespace, &metadata.name), &metadata);
         }))
     }
 
@@ -215,6 +232,21 @@ impl Server {
     fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
+}
+
+/// Parses an object. The API server accepts 10,000 levels and the parser 128, so a deeper one is taken apart, and what is
+/// nested too deeply for any real field is dropped.
+fn parse(json: &RawValue, depth: usize) -> Value {
+    const MAX_DEPTH: usize = 64;
+    let text = json.get();
+    let in_parts = || {
+        if let Ok(fields) = serde_json::from_str::<BTreeMap<String, &RawValue>>(text) {
+            return fields.into_iter().map(|(name, field)| (name, parse(field, depth + 1))).collect();
+        }
+        let items = serde_json::from_str::<Vec<&RawValue>>(text).unwrap_or_default();
+        items.into_iter().map(|item| parse(item, depth + 1)).collect()
+    };
+    serde_json::from_str(text).unwrap_or_else(|_| if depth < MAX_DEPTH { in_parts() } else { Value::Null })
 }
 
 /// The address of a collection; none for a namespace that no cluster can have.

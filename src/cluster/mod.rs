@@ -6,6 +6,8 @@ pub(crate) mod backoff;
 pub mod client;
 pub mod contract_cache;
 pub mod contract_facts;
+#[cfg(feature = "cli")]
+pub(crate) mod discovery;
 pub mod events;
 pub mod fence;
 pub mod injection;

@@ -16,6 +16,8 @@ use crate::rules::facts::ReadFailure;
 pub enum Items {
     /// The whole objects.
     Whole,
+    /// The whole objects, in pages that stay below the limit of an answer even if each is as large as etcd allows.
+    Large,
     /// Only their `metadata`.
     Metadata,
 }
@@ -40,6 +42,20 @@ pub async fn retrying<T>(request: impl AsyncFn() -> T, failure: impl Fn(&T) -> O
     request().await
 }
 
+/// Reads the JSON at `target` in the form that `accept` asks for, with retries.
+pub(super) async fn get<T: DeserializeOwned>(
+    client: &Client,
+    target: &str,
+    accept: &'static str,
+) -> Result<T, ReadFailure> {
+    let read = async || match exchange(client, Method::GET, target, [OBJECT, accept], None).await {
+        Ok((200, body)) => serde_json::from_slice(&body).map_err(|_| ReadFailure::Malformed),
+        Ok((code, _)) => Err(ReadFailure::Status(code)),
+        Err(error) => Err(error.failure),
+    };
+    retrying(read, |answer| answer.as_ref().err().copied()).await
+}
+
 /// Calls `each` for every object below `path`.
 pub async fn for_each<T: DeserializeOwned>(
     client: &Client,
@@ -49,17 +65,13 @@ pub async fn for_each<T: DeserializeOwned>(
 ) -> Result<(), ReadFailure> {
     let (accept, limit) = match items {
         Items::Whole => (OBJECT, 200),
+        Items::Large => (OBJECT, 40),
         Items::Metadata => ("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1", 500),
     };
     let mut token = String::new();
     loop {
         let target = format!("{path}?limit={limit}&continue={}", escape(&token).as_str());
-        let read = async || match exchange(client, Method::GET, &target, [OBJECT, accept], None).await {
-            Ok((200, body)) => serde_json::from_slice::<Page<T>>(&body).map_err(|_| ReadFailure::Malformed),
-            Ok((code, _)) => Err(ReadFailure::Status(code)),
-            Err(error) => Err(error.failure),
-        };
-        let page = retrying(read, |answer| answer.as_ref().err().copied()).await?;
+        let page: Page<T> = get(client, &target, accept).await?;
         page.items.into_iter().for_each(&mut each);
         token = page.metadata.continue_.unwrap_or_default();
         if token.is_empty() {

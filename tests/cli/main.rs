@@ -18,6 +18,7 @@ mod injection;
 mod recipes;
 mod reference;
 mod scan;
+mod scan_references;
 mod scan_values;
 mod startup;
 mod words;

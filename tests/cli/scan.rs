@@ -147,7 +147,7 @@ fn short_names_and_byproducts_are_similar_only_after_a_small_typing_error() {
         ("mial", "warning SimilarSecret"),
         ("main", "note MakerUnknown"),
     ] {
-        let objects = [cluster.clone(), external("mail", "a", json!({})), web(taking(name, &["a"]))];
+        let objects = [cluster.clone(), external("mail", "tls.crt", json!({})), web(taking(name, &["tls.crt"]))];
         assert_eq!(found(&[], &objects), expected, "{name}");
     }
 }
@@ -191,14 +191,11 @@ fn a_secret_without_a_maker_is_unknown_until_more_is_known() {
     assert_eq!(alone(&["--complete", "--made-elsewhere", "other/notes-*"]), "error SecretNotMade");
     assert_eq!(alone(&["--made-elsewhere", "*-token:b,c"]), "error KeyNotMade");
     assert_eq!(scan(&["--made-elsewhere", "a,b"], &[user()]).code, 2);
-    let mut elsewhere = external("notes-api-token", "a", json!({}));
-    elsewhere["metadata"]["namespace"] = json!("other");
     for (maker, expected) in [
         (external("notes-api-tokens", "a", json!({})), "warning SimilarSecret"),
         (external("notes-token", "a", json!({})), "warning SimilarSecret"),
-        (elsewhere, "warning SimilarSecret"),
         (external("notes-token", "b", json!({})), "note MakerUnknown"),
-        (external("notes-db", "a", json!({})), "note MakerUnknown"),
+        (external("notes-db", "b", json!({})), "note MakerUnknown"),
     ] {
         assert_eq!(found(&[], &[user(), maker.clone()]), expected, "{maker}");
     }
@@ -209,7 +206,7 @@ fn a_maker_that_is_defined_twice_is_a_warning_if_the_two_differ() {
     let (user, maker) = (web(taking("db", &["a"])), external("db", "a", json!({})));
     assert_eq!(found(&[], &[maker.clone(), maker.clone(), user.clone()]), "");
     assert_eq!(
-        found(&[], &[maker, external("db", "a", json!({"name": "billing"})), user]),
+        found(&[], &[maker, external("db", "b", json!({"name": "billing"})), user]),
         "warning MakerDefinedTwice"
     );
 }

@@ -8,8 +8,8 @@ use crate::cli::input::object::Object;
 use crate::cli::secret;
 use crate::format::dns_label;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts};
-use crate::rules::scan::ObjectRef;
 use crate::rules::scan::makers::{self, Maker, Makers};
+use crate::rules::scan::{ObjectRef, without_hash};
 use crate::rules::suggestion;
 
 /// Kind, name and namespace of an object; the last is empty for a kind without namespaces.
@@ -162,13 +162,9 @@ impl InputFacts {
 
     /// The Secret that kustomize has generated for this name: a hash of the content stands behind it.
     pub fn generated(&self, namespace: &str, name: &str) -> Option<&Object> {
-        let is_generated = |other: &str| {
-            let hash = other.strip_prefix(name).and_then(|rest| rest.strip_prefix('-'));
-            hash.is_some_and(|hash| hash.len() == 10 && hash.chars().all(|letter| HASH.contains(letter)))
-        };
         let named = self.facts.range(key("Secret", "", name)..);
         let mut named = named.take_while(|((kind, other, _), _)| kind == "Secret" && other.starts_with(name));
-        let found = named.find(|((_, other, of), _)| of == namespace && is_generated(other));
+        let found = named.find(|((_, other, of), _)| of == namespace && without_hash(other) == Some(name));
         found.map(|(_, fact)| &fact.object)
     }
 
@@ -181,9 +177,6 @@ impl InputFacts {
         self.facts.range(key(kind, "", "")..).take_while(move |((of, ..), _)| of == kind)
     }
 }
-
-/// The letters of the hashes that kustomize puts behind names.
-const HASH: &str = "2456789bcdfghkmt";
 
 /// The shortest name, in bytes, of which a similar one is taken for the same with a typing error.
 pub const SHORTEST: usize = 5;

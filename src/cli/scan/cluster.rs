@@ -6,38 +6,15 @@ use std::io::{self, IsTerminal as _, Write as _};
 use serde_json::{Value, json};
 
 use super::inventory::Inventory;
-use crate::api::Kind;
+use super::kinds::{self, Unread};
+use crate::api::{Kind, names};
 use crate::cli::exit::Failure;
-use crate::cli::report::{Entry, Finding};
+use crate::cli::report::Entry;
 use crate::cli::server::Server;
+use crate::cluster::discovery::Resource;
 use crate::rules::facts::{Lookup, ReadFailure};
-use crate::rules::finding::Severity;
-use crate::rules::scan::{Estate, ObjectRef, ScanReason, SecretName};
-
-/// API version, kind and resource.
-type Resource<'a> = (&'a str, &'a str, &'a str);
-
-/// What uses Secrets. Owners come before what they own.
-const USERS: [Resource<'static>; 10] = [
-    ("apps/v1", "Deployment", "deployments"),
-    ("apps/v1", "StatefulSet", "statefulsets"),
-    ("apps/v1", "DaemonSet", "daemonsets"),
-    ("batch/v1", "CronJob", "cronjobs"),
-    ("argoproj.io/v1alpha1", "Rollout", "rollouts"),
-    ("apps/v1", "ReplicaSet", "replicasets"),
-    ("batch/v1", "Job", "jobs"),
-    ("v1", "Pod", "pods"),
-    ("networking.k8s.io/v1", "Ingress", "ingresses"),
-    ("gateway.networking.k8s.io/v1", "Gateway", "gateways"),
-];
-
-/// The makers that can explain why a Secret is missing. The stored Secret decides, so it is no loss if they cannot be listed.
-const MAKERS: [Resource<'static>; 4] = [
-    ("external-secrets.io/v1beta1", "ExternalSecret", "externalsecrets"),
-    ("external-secrets.io/v1", "ExternalSecret", "externalsecrets"),
-    ("bitnami.com/v1alpha1", "SealedSecret", "sealedsecrets"),
-    ("cert-manager.io/v1", "Certificate", "certificates"),
-];
+use crate::rules::scan::makers::Maker;
+use crate::rules::scan::{Estate, ObjectRef, SecretName};
 
 /// Scans one namespace, or all.
 pub fn scan(server: &Server, namespace: Option<&str>, inventory: &mut Inventory) -> Result<(), Failure> {
@@ -47,62 +24,90 @@ pub fn scan(server: &Server, namespace: Option<&str>, inventory: &mut Inventory)
             "name another with -n, or use -A",
         ));
     }
-    let mut reader = Reader { server, inventory, progress: Progress::new(), forbidden: BTreeSet::new() };
+    let mut reader = Reader::new(server, inventory);
     let is_listed = reader.list_contracts(namespace, Estate::add);
     reader.inventory.estate.finish_contracts(is_listed);
-    let (kind, api_version) = (Kind::PostgreSQLTenant, Kind::PostgreSQLTenant.api_version());
-    for resource in
-        USERS.into_iter().chain(MAKERS).chain([(api_version.as_str(), kind.as_str(), kind.plural())])
-    {
-        reader.list(resource, namespace, |inventory, object| {
-            let reference = inventory.reference(object);
-            inventory.estate.add(object, &reference);
-        })?;
+    for resource in reader.kinds() {
+        let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| match namespace {
+            Some(namespace) if !resource.is_namespaced => {
+                estate.add_for_namespace(object, reference, namespace)
+            }
+            _ => _ = estate.add(object, reference),
+        };
+        let listed = reader.list(&resource, namespace.filter(|_| resource.is_namespaced), add);
+        reader.record(&resource, listed)?;
     }
     reader.read_coverage();
     reader.read_secrets(&[namespace])
 }
 
-/// Adds what the input lacks: the Secrets and contracts that it uses, and the workloads that use what it makes.
+/// Adds what the input lacks: the Secrets and contracts that it uses, and the objects that use what it makes.
 pub fn complete(server: &Server, inventory: &mut Inventory) -> Result<(), Failure> {
-    let mut reader = Reader { server, inventory, progress: Progress::new(), forbidden: BTreeSet::new() };
+    let mut reader = Reader::new(server, inventory);
     let estate = &reader.inventory.estate;
-    let (of_makers, mut are_listed) = (estate.namespaces_of_makers(), true);
-    for namespace in estate.namespaces_with_injection().union(&of_makers) {
+    let (mut namespaces, mut are_listed) = (estate.namespaces_of_makers(), true);
+    for namespace in estate.namespaces_with_injection().union(&namespaces) {
         are_listed &= reader.list_contracts(Some(namespace), Estate::add_stored_contract);
     }
     reader.inventory.estate.finish_contracts(are_listed);
     reader.read_coverage();
-    for namespace in of_makers {
-        for resource in USERS {
-            reader.list(resource, Some(&namespace), |inventory, object| {
-                let reference = inventory.reference(object);
-                inventory.estate.add_affected(object, &reference);
-            })?;
+    // Only the users of a namespace tell which of its Secrets may be suggested for a missing one.
+    namespaces.extend(reader.inventory.estate.namespaces_in_use());
+    let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
+        if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {
+            estate.add_stored_maker(object, reference);
+            estate.add_affected(object, reference);
+        }
+    };
+    for resource in if namespaces.is_empty() { Vec::new() } else { reader.kinds() } {
+        // There are many custom kinds with few objects, so one request for each is cheaper than one for each namespace.
+        if !resource.is_namespaced || (is_custom(&resource) && namespaces.len() > 1) {
+            let listed = reader.list(&resource, None, add);
+            if !resource.is_namespaced || listed != Err(ReadFailure::Status(403)) {
+                reader.record(&resource, listed)?;
+                continue;
+            }
+        }
+        for namespace in &namespaces {
+            let listed = reader.list(&resource, Some(namespace), add);
+            reader.record(&resource, listed)?;
         }
     }
-    let secrets = reader.inventory.estate.secrets_to_read();
-    let namespaces: BTreeSet<_> = secrets.iter().map(|secret| Some(secret.namespace.as_str())).collect();
-    reader.read_secrets(&Vec::from_iter(namespaces))
+    reader.read_secrets(&namespaces.iter().map(|namespace| Some(namespace.as_str())).collect::<Vec<_>>())
+}
+
+fn is_custom(resource: &Resource) -> bool {
+    resource.group().contains('.')
 }
 
 struct Reader<'a> {
     server: &'a Server,
     inventory: &'a mut Inventory,
     progress: Progress,
-    /// The users that the caller may not list.
-    forbidden: BTreeSet<String>,
+    unread: Unread,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    fn new(server: &'a Server, inventory: &'a mut Inventory) -> Self {
+        Self { server, inventory, progress: Progress::new(), unread: Unread::default() }
+    }
+
+    fn kinds(&mut self) -> Vec<Resource> {
+        let kinds = kinds::to_list(self.server, &mut self.unread, || self.progress.count("schemas"));
+        if !self.unread.unavailable.is_empty() {
+            self.inventory.estate.set_unread_users();
+        }
+        kinds
+    }
+
     fn list(
         &mut self,
-        resource: Resource<'_>,
+        resource: &Resource,
         namespace: Option<&str>,
-        mut add: impl FnMut(&mut Inventory, &Value),
-    ) -> Result<(), Failure> {
-        let (api_version, kind, plural) = resource;
-        let listed = self.server.for_each(api_version, plural, namespace, |mut object| {
+        add: impl Fn(&mut Estate, &Value, &ObjectRef),
+    ) -> Result<(), ReadFailure> {
+        let Resource { api_version, kind, plural, is_namespaced } = resource;
+        self.server.for_each(api_version, plural, namespace, |mut object| {
             // The items of a list of a built-in kind do not say what they are.
             if let Some(fields) = object.as_object_mut() {
                 fields.extend([
@@ -110,16 +115,33 @@ impl Reader<'_> {
                     ("kind".to_owned(), json!(kind)),
                 ]);
             }
-            add(self.inventory, &object);
-            self.progress.count(plural);
-        });
-        match listed {
-            Ok(()) | Err(ReadFailure::Status(404)) => {}
-            Err(_) if !USERS.contains(&resource) => {}
-            Err(ReadFailure::Status(403)) => drop(self.forbidden.insert(plural.to_owned())),
-            Err(failure) => {
-                return Err(Failure::new(format!("cannot list {plural}: {failure}"), "try again"));
+            let mut reference = self.inventory.reference(&object);
+            if !is_namespaced {
+                reference.namespace.clear();
             }
+            let estate = &mut self.inventory.estate;
+            if Kind::of(api_version, kind) == Some(Kind::PostgreSQLTenant) {
+                Maker::of_object(&object, &reference).iter().for_each(|maker| estate.reserve(maker.target()));
+            }
+            add(estate, &object, &reference);
+            self.progress.count(plural);
+        })
+    }
+
+    /// Notes a kind that could not be listed. Only a failure of Kubernetes' own API ends the scan.
+    fn record(&mut self, resource: &Resource, listed: Result<(), ReadFailure>) -> Result<(), Failure> {
+        let plural = &resource.plural;
+        let name =
+            if is_custom(resource) { format!("{plural}.{}", resource.group()) } else { plural.clone() };
+        match listed {
+            Ok(()) | Err(ReadFailure::Status(404)) => return Ok(()),
+            Err(ReadFailure::Status(403)) => self.unread.forbidden.insert(name),
+            Err(_) if is_custom(resource) => self.unread.unavailable.insert(name),
+            Err(failure) => return Err(Failure::new(format!("cannot list {name}: {failure}"), "try again")),
+        };
+        // Few people may list the kinds without namespaces, and those rarely use the Secrets of a team.
+        if resource.is_namespaced {
+            self.inventory.estate.set_unread_users();
         }
         Ok(())
     }
@@ -148,22 +170,66 @@ impl Reader<'_> {
         }
     }
 
-    /// Lists the names of the Secrets, reads those that are used, and notes what could not be listed.
-    fn read_secrets(mut self, namespaces: &[Option<&str>]) -> Result<(), Failure> {
-        let mut has_all_names = true;
-        for namespace in namespaces {
-            let listed = self.server.for_each_secret_metadata(*namespace, |name, managed_fields| {
-                self.inventory.estate.add_managed_fields(&name, managed_fields);
-                self.inventory.estate.add_listed(name);
+    /// Lists the names of the Secrets, and returns the namespaces for which that has worked.
+    fn list_secrets<'n>(&mut self, namespaces: &[Option<&'n str>]) -> Vec<Option<&'n str>> {
+        let list = |namespace: &Option<&str>| {
+            let listed = self.server.for_each_metadata("secrets", *namespace, |name, metadata| {
+                let estate = &mut self.inventory.estate;
+                if metadata.labels.get(names::MANAGED_BY_LABEL).is_some_and(|it| it == names::MANAGED_BY) {
+                    estate.reserve(name.clone());
+                }
+                estate.add_managed_fields(&name, &metadata.managed_fields);
+                estate.add_listed(name);
                 self.progress.count("names of Secrets");
             });
-            has_all_names &= listed.is_ok();
-        }
+            listed.is_ok()
+        };
+        namespaces.iter().copied().filter(list).collect()
+    }
+
+    /// Looks in all namespaces for the Secrets whose references name none. Returns whether that was allowed.
+    fn find_namesakes(&mut self) -> bool {
         let estate = &mut self.inventory.estate;
-        let (present, absent): (Vec<SecretName>, _) =
-            estate.secrets_to_read().into_iter().partition(|name| !has_all_names || estate.is_listed(name));
-        for name in absent {
-            estate.add_stored(name, Lookup::Absent);
+        let wanted = estate.secrets_to_read().into_iter().filter(SecretName::is_anywhere);
+        let wanted: BTreeSet<_> = wanted.map(|secret| secret.name).collect();
+        let add = |name: SecretName, _: &_| {
+            if wanted.contains(&name.name) {
+                estate.add_listed(name);
+            }
+        };
+        !wanted.is_empty() && self.server.for_each_metadata("secrets", None, add).is_ok()
+    }
+
+    /// Looks for ConfigMaps that a `{name, key}` may mean instead of the Secret of that name.
+    fn find_config_maps(&mut self) {
+        let estate = &mut self.inventory.estate;
+        let ambiguous = estate.ambiguous_names();
+        for namespace in ambiguous.iter().map(|it| it.namespace.as_str()).collect::<BTreeSet<_>>() {
+            let mut found = BTreeSet::new();
+            let listed =
+                self.server.for_each_metadata("configmaps", Some(namespace), |name, _| found.extend([name]));
+            let may_exist =
+                |it: &&SecretName| it.namespace == namespace && (listed.is_err() || found.contains(it));
+            ambiguous.iter().filter(may_exist).for_each(|name| estate.add_config_map(name.clone()));
+        }
+    }
+
+    /// Reads the Secrets that are used, and notes what could not be listed.
+    fn read_secrets(mut self, namespaces: &[Option<&str>]) -> Result<(), Failure> {
+        let listed = self.list_secrets(namespaces);
+        let has_all = listed.contains(&None);
+        let has_namesakes = has_all || self.find_namesakes();
+        self.find_config_maps();
+        let estate = &mut self.inventory.estate;
+        let mut present = Vec::new();
+        for name in estate.secrets_to_read() {
+            if name.is_anywhere() {
+                estate.add_stored(name, if has_namesakes { Lookup::Absent } else { Lookup::Forbidden });
+            } else if !estate.is_listed(&name) && (has_all || listed.contains(&Some(&name.namespace))) {
+                estate.add_stored(name, Lookup::Absent);
+            } else {
+                present.push(name);
+            }
         }
         let mut failed = None;
         self.server.read_secrets(present, |name, secret| {
@@ -174,16 +240,8 @@ impl Reader<'_> {
             self.progress.count("Secrets in use");
             failed.is_none()
         });
-        if !self.forbidden.is_empty() {
-            let text = format!(
-                "you may not list {}, so they are not checked",
-                Vec::from_iter(self.forbidden).join(", ")
-            );
-            let remedy = "ask for the permission, or scan one namespace with -n";
-            let findings =
-                vec![Finding::new(Severity::Note, ScanReason::NotReadable.as_str(), &text, remedy)];
-            self.inventory.entries.push(Entry { findings, ..Entry::default() });
-        }
+        let note = self.unread.note().map(|note| Entry { findings: vec![note], ..Entry::default() });
+        self.inventory.entries.extend(note);
         failed.map_or(Ok(()), |what| Err(Failure::new(what, "try again")))
     }
 }

@@ -4,14 +4,13 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
-use crate::api::raw;
 use crate::cli::check::classify::misspelled_fact;
 use crate::cli::input::object::{Item, Object, Place};
-use crate::cli::input::yaml::repeated_keys;
+use crate::cli::input::yaml::{self, repeated_keys};
 use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
 use crate::rules::finding::Severity;
-use crate::rules::scan::{Estate, ObjectRef, ScanReason, SecretName, Settings};
+use crate::rules::scan::{Estate, ObjectRef, ScanReason, SecretName, Settings, Use};
 
 /// Everything that was read.
 pub struct Inventory {
@@ -36,9 +35,9 @@ pub struct Source {
     pub place: Place,
     /// Whether it names its namespace.
     pub has_namespace: bool,
-    /// The first line for each name of a Secret and key. The key is empty for the Secret as such, and the name for the keys
-    /// of a template.
-    lines: HashMap<(String, String), u32>,
+    /// The first place for each name of a Secret and key. The key is empty for the Secret as such, and the name for the keys
+    /// that the object itself defines.
+    places: HashMap<(String, String), Place>,
 }
 
 impl Inventory {
@@ -82,16 +81,22 @@ impl Inventory {
         ObjectRef::new(object, &self.namespace, self.last_id)
     }
 
-    fn add_object(&mut self, object: Object) {
+    fn add_object(&mut self, mut object: Object) {
+        parse_helm_values(&mut object);
         let reference = self.reference(&object.value);
         if (object.api_version(), object.kind()) == ("v1", "Secret") {
             self.add_secret(&object, &reference);
         }
-        if self.estate.add(&object.value, &reference) {
-            self.sources.insert(reference.id, Source::of_object(&object));
-        } else if let Some(finding) = misspelled_fact(&object) {
+        let pod_templates = self.estate.pod_templates();
+        let is_relevant = self.estate.add(&object.value, &reference);
+        // Any object may turn out to be a presumed maker.
+        self.sources
+            .insert(reference.id, Source::new(&object, self.estate.uses_of(&object.value, &reference)));
+        if let Some(finding) =
+            misspelled_fact(&object).filter(|_| self.estate.pod_templates() == pod_templates)
+        {
             self.report(&object, vec![finding]);
-        } else {
+        } else if !is_relevant {
             self.skipped += 1;
         }
     }
@@ -113,62 +118,49 @@ impl Inventory {
     }
 }
 
-impl Source {
-    fn of_object(object: &Object) -> Self {
-        let mut source = Self {
-            place: object.place.clone(),
-            has_namespace: object.namespace().is_some(),
-            lines: HashMap::new(),
+/// An Application may have its Helm values as YAML in a string, which the rules cannot read.
+fn parse_helm_values(object: &mut Object) {
+    if object.kind() != "Application" {
+        return;
+    }
+    let Some(spec) = object.value.get_mut("spec").and_then(Value::as_object_mut) else { return };
+    for (_, sources) in spec.iter_mut().filter(|(field, _)| field.starts_with("source")) {
+        let sources = match sources {
+            Value::Array(sources) => sources.as_mut_slice(),
+            source => std::slice::from_mut(source),
         };
+        for values in sources.iter_mut().filter_map(|source| source.pointer_mut("/helm/values")) {
+            let root = values.as_str().and_then(|text| yaml::documents(text).next()?.root.ok());
+            *values = root.map_or_else(|| values.take(), |root| root.value);
+        }
+    }
+}
+
+impl Source {
+    fn new(object: &Object, uses: &[Use]) -> Self {
+        let mut places = HashMap::new();
         if matches!(object.kind(), "ExternalSecret" | "Secret") {
             let keys = secret::keys(object).into_iter();
-            source.lines.extend(keys.map(|(key, place)| ((String::new(), key.to_owned()), place.line)));
-        } else if let Some(spec) = object.value.get("spec") {
-            source.visit(object, spec, "spec", &mut vec!["spec".to_owned()]);
+            places.extend(keys.map(|(key, place)| ((String::new(), key.to_owned()), place)));
         }
-        source
+        // A finding is about a reference that is not optional, if there is one.
+        for used in uses.iter().filter(|used| !used.optional).chain(uses) {
+            let paths = [
+                (None, used.name_path().map(Vec::from_iter)),
+                (used.key.as_ref(), used.key_path().map(Vec::from_iter)),
+            ];
+            for (key, path) in paths.into_iter().filter_map(|(key, path)| Some((key, path?))) {
+                let id = (used.secret.name.clone(), key.cloned().unwrap_or_default());
+                places.entry(id).or_insert_with(|| object.place_of(path));
+            }
+        }
+        Self { place: object.place.clone(), has_namespace: object.namespace().is_some(), places }
     }
 
-    /// Records the references in `value`, which is at `path` and is the field `field` or an item of it.
-    fn visit(&mut self, object: &Object, value: &Value, field: &str, path: &mut Vec<String>) {
-        const REFERENCES: [&str; 6] =
-            ["secretKeyRef", "secretRef", "secret", "imagePullSecrets", "tls", "certificateRefs"];
-        let text = |name| raw::text(Some(value), name);
-        let name = REFERENCES.contains(&field).then(|| text("secretName").or_else(|| text("name")));
-        if let Some(name) = name.flatten() {
-            let listed =
-                raw::items(Some(value), "items").filter_map(|item| raw::text(Some(item.value), "key"));
-            let line = object.lines.line_of(path.iter());
-            for key in listed.chain(text("key")).chain([""]) {
-                let first = self.lines.entry((name.to_owned(), key.to_owned())).or_insert(line);
-                *first = line.min(*first);
-            }
-            return;
-        }
-        let mut enter = |step: String, child: &Value, field: &str| {
-            path.push(step);
-            self.visit(object, child, field, path);
-            path.pop();
-        };
-        let has_parts = |child: &Value| child.is_object() || child.is_array();
-        match value {
-            Value::Array(items) => {
-                for (index, item) in items.iter().enumerate() {
-                    enter(index.to_string(), item, field);
-                }
-            }
-            Value::Object(fields) => {
-                let fields = fields.iter().filter(|(_, child)| has_parts(child));
-                fields.for_each(|(name, child)| enter(name.clone(), child, name));
-            }
-            _ => {}
-        }
-    }
-
-    /// The line that names this key of the Secret, or else the Secret, or else the line of the object.
-    pub fn line(&self, secret: Option<&SecretName>, key: Option<&str>) -> u32 {
+    /// The field that names this key of the Secret, or else the Secret, or else the object. It may be in a patch.
+    pub fn place_of(&self, secret: Option<&SecretName>, key: Option<&str>) -> &Place {
         let (name, key) = (secret.map_or("", |secret| &secret.name), key.unwrap_or_default());
-        let line = |(name, key): (&str, &str)| self.lines.get(&(name.to_owned(), key.to_owned())).copied();
-        [(name, key), (name, ""), ("", key)].into_iter().find_map(line).unwrap_or(self.place.line)
+        let place = |(name, key): (&str, &str)| self.places.get(&(name.to_owned(), key.to_owned()));
+        [(name, key), (name, ""), ("", key)].into_iter().find_map(place).unwrap_or(&self.place)
     }
 }

@@ -4,12 +4,13 @@
 use std::fmt::Write as _;
 
 use super::report::{Report, position};
-use super::text::{COLUMNS, counts, rest, rows};
+use super::text::{COLUMNS, counts, references, rest, rows};
 use crate::cli::exit::printable;
 
 /// The report in GitHub Flavored Markdown.
 pub fn render(report: &Report, all: bool) -> String {
     let mut text = format!("### covenant scan\n\n{}\n", counts(&report.summary));
+    text.extend(references(report.summary.references).map(|line| format!("\n{line}\n")));
     let rows = rows(report, all);
     if !rows.is_empty() {
         let _ = writeln!(text, "\n| {} |\n|---|---|---|---|---|", COLUMNS.join(" | "));

@@ -6,6 +6,7 @@
 mod cluster;
 mod contracts;
 mod inventory;
+mod kinds;
 mod markdown;
 mod report;
 mod text;

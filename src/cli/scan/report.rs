@@ -11,7 +11,7 @@ use crate::cli::exit::printable;
 use crate::cli::report::{self as shared, Entry, Finding};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
-use crate::rules::scan::{self, ObjectRef, Presence, Row, ScanReason};
+use crate::rules::scan::{self, Evaluation, ObjectRef, Row, ScanReason, Tally};
 
 /// What `covenant scan -o json` prints.
 #[derive(JsonSchema, Serialize)]
@@ -66,7 +66,11 @@ pub enum Outcome {
     NotReadable,
     /// It is made, but whether it has the keys that are taken is not known.
     KeysUnknown,
-    /// It has what its users need, or all of them work without it.
+    /// An object of the input probably makes it.
+    MakerPresumed,
+    /// Nothing makes it, and all references to it are optional.
+    Optional,
+    /// It was compared with its references, and has what they need.
     Ok,
 }
 
@@ -120,6 +124,8 @@ pub struct Summary {
     pub pod_templates: usize,
     /// Secrets that are used.
     pub secrets: usize,
+    /// How many references were evaluated, and why the others were not.
+    pub references: Tally,
     /// Findings of severity error.
     pub errors: usize,
     /// Findings of severity warning.
@@ -165,6 +171,7 @@ impl Report {
         let summary = Summary {
             pod_templates: estate.pod_templates(),
             secrets: secrets.len(),
+            references: Tally::of(&rows),
             errors: count(Severity::Error),
             warnings: count(Severity::Warning),
             skipped,
@@ -203,7 +210,7 @@ fn entry(object: &ObjectRef, sources: &Sources) -> Entry {
     Entry {
         api_version: Some(object.api_version.clone()),
         kind: Some(object.kind.clone()),
-        namespace: Some(object.namespace.clone()),
+        namespace: Some(object.namespace.clone()).filter(|namespace| !namespace.is_empty()),
         name: Some(object.name.clone()),
         ..sources.get(&object.id).map(|source| Entry::at(&source.place)).unwrap_or_default()
     }
@@ -223,8 +230,11 @@ fn describe(found: &scan::Finding, sources: &Sources) -> Finding {
     let finding =
         Finding::new(found.severity, found.reason.as_str(), &found.text.summary, &found.text.remedy);
     let place = found.secret.as_ref().map(|secret| format!("{}/{}", secret.namespace, secret.name));
-    let line = source.map(|source| source.line(found.secret.as_ref(), found.key.as_deref()));
-    Finding { key: found.key.clone(), place, hint, ..finding.at(line) }
+    let finding = match source {
+        Some(source) => finding.in_place(source.place_of(found.secret.as_ref(), found.key.as_deref())),
+        None => finding,
+    };
+    Finding { key: found.key.clone(), place, hint, ..finding }
 }
 
 fn located((entry, finding): (&Entry, &Finding)) -> Located {
@@ -244,22 +254,23 @@ fn located((entry, finding): (&Entry, &Finding)) -> Located {
 
 fn secret(row: &Row<'_>, worst: Option<Severity>, sources: &Sources) -> Secret {
     let object = |object: &ObjectRef| {
-        let source = sources.get(&object.id);
+        let place = sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
         Object {
             kind: object.kind.clone(),
             name: object.name.clone(),
-            file: source.map(|source| source.place.file.to_string()),
-            line: source.map(|source| source.line(Some(row.secret), None)),
+            file: place.map(|place| place.file.to_string()),
+            line: place.map(|place| place.line),
         }
     };
-    let result = match (worst, row.presence) {
+    let result = match (worst, row.evaluation()) {
         (Some(Severity::Error), _) => Outcome::Error,
         (Some(Severity::Warning), _) => Outcome::Warning,
-        _ if !row.is_required() => Outcome::Ok,
-        (_, Presence::NoMaker | Presence::Absent) => Outcome::NoMaker,
-        (_, Presence::Unread) => Outcome::NotReadable,
-        _ if row.keys.is_none() && !row.required_keys().is_empty() => Outcome::KeysUnknown,
-        _ => Outcome::Ok,
+        (_, Evaluation::NoMaker) => Outcome::NoMaker,
+        (_, Evaluation::NotReadable) => Outcome::NotReadable,
+        (_, Evaluation::KeysUnknown) => Outcome::KeysUnknown,
+        (_, Evaluation::MakerPresumed) => Outcome::MakerPresumed,
+        (_, Evaluation::Optional) => Outcome::Optional,
+        (_, Evaluation::Compared) => Outcome::Ok,
     };
     Secret {
         namespace: row.secret.namespace.clone(),

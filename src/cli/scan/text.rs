@@ -9,6 +9,7 @@ use crate::cli::report::painted;
 use crate::format::dns_subdomain;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
+use crate::rules::scan::{SecretName, Tally};
 use crate::rules::text::{counted, first_of};
 
 /// The titles of the table's columns.
@@ -39,7 +40,29 @@ pub fn render(report: &Report, all: bool, style: Style) -> String {
             );
         }
     }
-    if findings.is_empty() { text } else { text + "\n" }
+    if !findings.is_empty() {
+        text.push('\n');
+    }
+    text.extend(references(report.summary.references).map(|line| line + "\n"));
+    text
+}
+
+/// `7 of 12 references evaluated; 4 to keys that are not known, 1 without a maker in the input`.
+pub fn references(tally: Tally) -> Option<String> {
+    let others = [
+        (tally.keys_unknown, "to keys that are not known"),
+        (tally.no_maker, "without a maker in the input"),
+        (tally.maker_presumed, "with a presumed maker"),
+        (tally.optional, "optional and not made"),
+        (tally.not_readable, "not readable"),
+    ];
+    let total = tally.evaluated + others.iter().map(|(count, _)| count).sum::<usize>();
+    let others = others.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!("{count} {why}"));
+    let others = others.collect::<Vec<_>>().join(", ");
+    let separator = if others.is_empty() { "" } else { "; " };
+    (total > 0).then(|| {
+        format!("{} of {} evaluated{separator}{others}", tally.evaluated, counted(total, "reference"))
+    })
 }
 
 /// The cells of the rows that are shown, the worst first.
@@ -64,9 +87,16 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
         Outcome::NoMaker => "unknown",
         Outcome::NotReadable => "not readable",
         Outcome::KeysUnknown => "keys unknown",
+        Outcome::MakerPresumed => "maker presumed",
+        Outcome::Optional => "optional",
         Outcome::Ok => "ok",
     };
-    [name(&secret.namespace), name(&secret.name), made_by, list(&secret.used_by), result.to_owned()]
+    let namespace = if secret.namespace == SecretName::ANY_NAMESPACE {
+        "(any)".to_owned()
+    } else {
+        name(&secret.namespace)
+    };
+    [namespace, name(&secret.name), made_by, list(&secret.used_by), result.to_owned()]
 }
 
 /// A name as it is; in quotes if no cluster would accept it.
@@ -80,6 +110,8 @@ pub fn rest(report: &Report, all: bool) -> Option<String> {
         (Outcome::Ok, "fine"),
         (Outcome::KeysUnknown, "made with keys that are not known"),
         (Outcome::NoMaker, "without a maker in the input"),
+        (Outcome::MakerPresumed, "with a presumed maker"),
+        (Outcome::Optional, "optional and not made"),
         (Outcome::NotReadable, "not readable"),
     ];
     let parts = parts.into_iter().filter_map(|(outcome, words)| {

@@ -98,19 +98,28 @@ pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     if name.as_deref() != Some(secret) || !makes_it_alone || raw::object(target, "manifest").is_some() {
         return None;
     }
-    let template = raw::object(target, "template");
+    let (keys, is_complete) = written_keys(object);
+    is_complete.then_some(keys)
+}
+
+/// The keys that an ExternalSecret is known to write, and whether it writes no others.
+pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
+    let spec = raw::object(Some(object), "spec");
+    let template = raw::object(raw::object(spec, "target"), "template");
     let has = |parent, list| raw::items(parent, list).next().is_some();
-    let templated = raw::object(template, "data").and_then(Value::as_object).filter(|data| !data.is_empty());
-    let keys: BTreeSet<String> = match templated {
-        _ if has(template, "templateFrom") => return None,
-        Some(_) if word(template, "mergePolicy").is_some_and(|policy| policy != "Replace") => return None,
-        // The operator renders the names of keys too.
-        Some(data) if data.keys().any(|key| key.contains("{{")) => return None,
-        Some(data) => data.keys().cloned().collect(),
-        None if has(spec, "dataFrom") => return None,
-        None => raw::items(spec, "data").filter_map(|item| word(Some(item.value), "secretKey")).collect(),
-    };
-    (!keys.is_empty()).then_some(keys)
+    let templated = raw::object(template, "data").and_then(Value::as_object);
+    let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
+    let has_template = !keys.is_empty() || has(template, "templateFrom");
+    let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
+    // The operator renders the names of keys too.
+    let is_open = has(template, "templateFrom")
+        || keys.iter().any(|key| key.contains("{{"))
+        || if has_template { merges } else { has(spec, "dataFrom") };
+    if merges || !has_template {
+        keys.extend(raw::items(spec, "data").filter_map(|item| word(Some(item.value), "secretKey")));
+    }
+    let is_complete = !is_open && !keys.is_empty();
+    (keys, is_complete)
 }
 
 fn word(parent: Option<&Value>, name: &str) -> Option<String> {

@@ -9,6 +9,7 @@ mod secret;
 mod secret_bytes;
 mod workload;
 
+pub(crate) use external_secret::written_keys;
 pub use external_secret::{ExternalSecretFacts, ReadyCondition, produced_keys};
 pub use injection::InjectionFacts;
 pub use secret::{OwnerReference, SecretFacts};

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::makers::Maker;
-use super::users::{User, Way};
+use super::users::{Use, User, Way};
 use super::{Estate, ObjectRef, Row, SecretName};
 use crate::api::Kind;
 use crate::api::secret_contract::effective::{Consumption, WorkloadKind};
@@ -87,8 +87,11 @@ fn takers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
     let mut takers: BTreeMap<_, Vec<Taker<'a>>> = BTreeMap::new();
     for (user, uses) in &row.users {
         let mut containers: BTreeMap<(Option<&str>, bool), Keys<'a>> = BTreeMap::new();
-        let is_taken = |way, container: &Option<String>| container.is_some() || way >= Way::ImagePull;
-        for used in uses.iter().filter(|used| is_taken(used.way, &used.container)) {
+        let is_taken = |used: &&&Use| {
+            let pulls = used.way == Way::ImagePull && user.workload.is_some();
+            used.container.is_some() || pulls || used.way == Way::Tls
+        };
+        for used in uses.iter().filter(is_taken) {
             let keys = containers.entry((used.container.as_deref(), used.way == Way::ImagePull)).or_default();
             let taken = match &used.key {
                 Some(key) => vec![(key.as_str(), true)],

@@ -18,7 +18,8 @@ pub struct Declaration {
 
 impl Declaration {
     pub(super) fn covers(&self, secret: &SecretName) -> bool {
-        matches(&self.namespace, &secret.namespace) && matches(&self.name, &secret.name)
+        (secret.is_anywhere() || matches(&self.namespace, &secret.namespace))
+            && matches(&self.name, &secret.name)
     }
 }
 

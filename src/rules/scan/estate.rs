@@ -1,23 +1,21 @@
 //! The users and makers of an input or a cluster. Objects are added one at a time, and only what the rules need is kept.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use jiff::Timestamp;
 use serde_json::Value;
 
 use super::injection::Injection;
-use super::makers::{Maker, Makers};
+use super::makers::{Maker, Makers, Presumptions, has_row};
 use super::paths::{MountedPath, mounted_paths};
+use super::references::{Grade, Mentions};
 use super::stale::RunningPods;
-use super::users::{Owners, User, is_finished};
-use super::{Content, Declaration, Finding, Identity, ObjectRef, ScanReason, SecretName, template};
+use super::supply::Borrowed;
+use super::users::{Owners, Use, User, is_finished};
+use super::{Content, Declaration, Finding, Identity, ObjectRef, ScanReason, SecretName};
 use crate::api::Kind;
-use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Lookup, SecretFacts};
-use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::mount_errors;
-use crate::rules::suggestion::nearest;
 
 /// What the caller knows beyond the objects, and wants.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +39,17 @@ pub struct Settings {
 pub struct Estate {
     pub(super) settings: Settings,
     pub(super) makers: Makers,
+    pub(super) borrowed: BTreeMap<SecretName, Borrowed>,
+    pub(super) presumptions: Presumptions,
+    /// The SecretProviderClasses that something mounts.
+    pub(super) mounted_classes: BTreeSet<SecretName>,
+    /// The ACME issuers. A ClusterIssuer has an empty namespace.
+    pub(super) acme_issuers: BTreeSet<SecretName>,
+    pub(super) config_maps: BTreeSet<SecretName>,
+    /// The fingerprints of each maker's spec, to recognize its stored version.
+    pub(super) specs: HashMap<Identity, HashSet<u64>>,
+    /// The ids of the makers whose stored version has failed.
+    pub(super) failed: BTreeSet<usize>,
     pub(super) users: BTreeMap<Identity, User>,
     /// What is wrong with single objects. That of a replaced definition is dropped.
     pub(super) errors: BTreeMap<Identity, Vec<Finding>>,
@@ -53,13 +62,19 @@ pub struct Estate {
     pub(super) stored: BTreeMap<SecretName, Lookup<Content>>,
     /// The Secrets that the cluster lists.
     pub(super) listed: BTreeSet<SecretName>,
+    /// The Secrets that are never suggested, because something outside the report uses or owns them.
+    pub(super) reserved: BTreeSet<SecretName>,
+    /// Whether the cluster may have users that were not read.
+    pub(super) has_unread_users: bool,
+    /// The objects of the input, which replace their stored versions.
+    defined: BTreeSet<Identity>,
     /// Namespace and name of the existing contracts.
     pub(super) contracts: BTreeSet<SecretName>,
     pub(super) injection: Injection,
     /// The files that each user expects in mounts of Secrets.
     pub(super) mounted_paths: BTreeMap<Identity, Vec<MountedPath>>,
     pub(super) running: RunningPods,
-    digests: HashMap<Identity, u64>,
+    pub(super) digests: HashMap<Identity, u64>,
     owners: Owners,
     pub(super) pod_templates: usize,
 }
@@ -76,14 +91,73 @@ impl Estate {
             self.contracts.insert(SecretName::new(&reference.namespace, &reference.name));
             self.injection.add_contract(object, reference);
         }
-        self.errors.remove(&reference.identity());
-        let is_maker = self.add_maker(object, reference);
-        self.add_user(object, reference, false) || is_maker
+        let identity = reference.identity();
+        self.errors.remove(&identity);
+        let mut mentions = Mentions::of_object(object, reference);
+        let makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
+        let is_maker = !makers.is_empty();
+        self.add_maker(object, reference, makers);
+        self.add_context(object, reference, &mut mentions);
+        if !self.settings.is_cluster {
+            let sure = mentions.references.iter().filter(|it| it.grade <= Grade::MaybeIdle);
+            self.presumptions.add(object, reference, &sure.map(|it| it.secret.name.as_str()).collect());
+            self.defined.insert(identity);
+        }
+        self.add_user(object, reference, mentions, false) || is_maker
+    }
+
+    /// Records what decides whether other objects make or use a Secret.
+    fn add_context(&mut self, object: &Value, reference: &ObjectRef, mentions: &mut Mentions) {
+        self.mounted_classes.extend(mentions.mounted_classes.drain(..));
+        let name = |namespace| SecretName::new(namespace, &reference.name);
+        let (set, name) = match (reference.group(), reference.kind.as_str()) {
+            ("", "ConfigMap") => return self.add_config_map(name(&reference.namespace)),
+            ("cert-manager.io", "Issuer") => (&mut self.acme_issuers, name(&reference.namespace)),
+            ("cert-manager.io", "ClusterIssuer") => (&mut self.acme_issuers, name("")),
+            _ => return,
+        };
+        if object.pointer("/spec/acme").is_some() {
+            set.insert(name);
+        } else {
+            set.remove(&name);
+        }
     }
 
     /// Adds a user from the cluster, as far as it uses what the input makes. The input's own version of it wins.
     pub fn add_affected(&mut self, object: &Value, reference: &ObjectRef) {
-        self.add_user(object, reference, true);
+        let mut mentions = Mentions::of_object(object, reference);
+        self.mounted_classes.extend(mentions.mounted_classes.drain(..));
+        for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
+            // The input's Secret of that name may not be the one that is meant.
+            it.grade = it.grade.max(Grade::Weak);
+        }
+        self.add_user(object, reference, mentions, true);
+    }
+
+    /// Adds a stored object of a kind without namespaces, as far as it uses Secrets in `namespace`.
+    pub(crate) fn add_for_namespace(&mut self, object: &Value, reference: &ObjectRef, namespace: &str) {
+        let mut mentions = Mentions::of_object(object, reference);
+        for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
+            namespace.clone_into(&mut it.secret.namespace);
+            it.grade = it.grade.max(Grade::Weak);
+        }
+        mentions.references.retain(|it| it.secret.namespace == namespace);
+        self.add_user(object, reference, mentions, false);
+    }
+
+    /// Records that a ConfigMap exists.
+    pub(crate) fn add_config_map(&mut self, name: SecretName) {
+        self.config_maps.insert(name);
+    }
+
+    /// Keeps a Secret from being suggested for a missing one.
+    pub(crate) fn reserve(&mut self, name: SecretName) {
+        self.reserved.insert(name);
+    }
+
+    /// Records that some objects of the cluster could not be read, so that no stored Secret is known to be unused.
+    pub(crate) const fn set_unread_users(&mut self) {
+        self.has_unread_users = true;
     }
 
     /// Adds the values of a Secret of the input.
@@ -123,99 +197,82 @@ impl Estate {
 
     /// The namespaces in which objects make Secrets.
     pub fn namespaces_of_makers(&self) -> BTreeSet<String> {
-        self.makers.iter().map(|maker| maker.object.namespace.clone()).collect()
+        self.makers.iter().map(|maker| maker.target().namespace).collect()
     }
 
-    /// The Secrets that are used and whose keys only the cluster can tell.
+    /// All matches, weak ones included.
+    pub(super) fn uses(&self) -> impl Iterator<Item = &Use> {
+        self.users.values().flat_map(|user| &user.uses)
+    }
+
+    /// The Secrets of all matches. A weak one may be a password, so these must not be shown.
+    pub(super) fn referenced(&self) -> BTreeSet<&SecretName> {
+        self.uses().map(|used| &used.secret).collect()
+    }
+
+    /// The matches in the object that was added last under this reference.
+    pub(crate) fn uses_of(&self, object: &Value, reference: &ObjectRef) -> &[Use] {
+        self.users.get(&user_identity(object, reference)).map_or(&[], |user| &user.uses)
+    }
+
+    /// The namespaces of the Secrets that are referred to, or that a weak match may refer to.
+    pub(crate) fn namespaces_in_use(&self) -> BTreeSet<String> {
+        let secrets = self.referenced().into_iter().filter(|secret| !secret.is_anywhere());
+        secrets.map(|secret| secret.namespace.clone()).collect()
+    }
+
+    /// The listed Secrets for which it matters whether a ConfigMap has the same name.
+    pub(crate) fn ambiguous_names(&self) -> BTreeSet<SecretName> {
+        let uses = self.uses().filter(|used| used.origin.grade == Grade::SecretOrConfigMap);
+        uses.map(|used| &used.secret).filter(|secret| self.is_listed(secret)).cloned().collect()
+    }
+
+    /// The Secrets that are used and whose keys only the cluster can tell. One that may be in any namespace is replaced by
+    /// those that have its name, if there are any.
     pub fn secrets_to_read(&self) -> BTreeSet<SecretName> {
-        let used: BTreeSet<_> =
-            self.users.values().flat_map(|user| &user.uses).map(|it| &it.secret).collect();
-        let is_open = |secret: &&SecretName| self.settings.is_cluster || self.promised_keys(secret).is_none();
+        let namesakes = self.namesakes();
+        let mut used = BTreeSet::new();
+        for it in self.uses() {
+            let found = namesakes
+                .get(it.secret.name.as_str())
+                .filter(|all| it.secret.is_anywhere() && !all.is_empty());
+            let secrets = found.into_iter().flatten().copied().chain(found.is_none().then_some(&it.secret));
+            used.extend(secrets.filter(|secret| self.counts(it, secret)));
+        }
+        let is_open = |secret: &&SecretName| {
+            self.settings.is_cluster
+                || self.promised_keys(secret).is_none()
+                || self.have_failed(&self.own_makers(secret))
+        };
         used.into_iter().filter(is_open).cloned().collect()
     }
 
-    /// The keys that makers and declarations give a Secret together; none if there are none, or one does not tell.
-    pub(super) fn promised_keys(&self, secret: &SecretName) -> Option<BTreeSet<String>> {
-        let makers = self.makers.of_secret(&secret.namespace, &secret.name);
-        let declared = self.declarations(secret, &makers);
-        let sets = makers.iter().map(|maker| maker.keys.as_ref()).chain(declared.map(|it| it.keys.as_ref()));
-        let sets: Vec<_> = sets.collect::<Option<_>>()?;
-        (!sets.is_empty()).then(|| sets.into_iter().flatten().cloned().collect())
-    }
-
-    /// The declarations that apply to a Secret with these makers. One without keys yields to them: a wide pattern would
-    /// hide their errors.
-    pub(super) fn declarations(
-        &self,
-        secret: &SecretName,
-        makers: &[&Maker],
-    ) -> impl Iterator<Item = &Declaration> {
-        let applies = |it: &&Declaration| it.covers(secret) && (it.keys.is_some() || makers.is_empty());
-        self.settings.made_elsewhere.iter().filter(applies)
-    }
-
-    fn add_maker(&mut self, object: &Value, reference: &ObjectRef) -> bool {
-        let makers = Maker::of_object(object, reference);
-        let Some(first) = makers.first() else {
-            self.makers.insert(reference, makers);
-            return false;
-        };
-        if reference.kind == "ExternalSecret" {
-            self.add_template(object, reference, &SecretName::new(&reference.namespace, &first.secret));
-        }
-        let mut hasher = DefaultHasher::new();
-        ["spec", "data", "stringData", "type"].map(|field| object.get(field)).hash(&mut hasher);
-        let before = self.digests.insert(reference.identity(), hasher.finish());
-        let earlier = self.makers.insert(reference, makers);
-        if let Some(earlier) = earlier.first().filter(|_| before != Some(hasher.finish())) {
-            let secret = SecretName::new(&reference.namespace, &earlier.secret);
-            let is_lost = self.makers.of_secret(&secret.namespace, &secret.name).is_empty();
-            let loss = if is_lost { format!(", so {secret} is never made") } else { String::new() };
-            let summary = format!(
-                "{reference} is defined twice with different content. Only this one, the last, counts{loss}"
-            );
-            let finding = Finding::error(
-                ScanReason::MakerDefinedTwice,
-                reference,
-                summary,
-                "rename or remove one of them",
-            );
-            let finding = finding.about(&secret, None).related_to(Some(&earlier.object));
-            self.duplicates.push(finding.with_severity(Severity::Warning));
-        }
-        true
-    }
-
-    fn add_template(&mut self, object: &Value, reference: &ObjectRef, secret: &SecretName) {
-        let replaced = template::replaced_keys(object, &secret.name);
-        if !replaced.is_empty() {
-            self.replaced_keys.insert(reference.id, replaced);
-        }
-        let fetched = template::fetched(object);
-        for (key, field) in template::unknown_fields(object) {
-            let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
-            let summary = format!(
-                "the template of {reference} reads {shown} for the key {quoted}, but spec.data does not fetch it"
-            );
-            let remedy = match nearest(field, fetched.iter().copied()).map(quote_bounded) {
-                Some(meant) => format!("is {meant} meant? Write {{{{ index . {meant} }}}}"),
-                None => "add it to spec.data, or correct the template".to_owned(),
-            };
-            let finding = Finding::error(ScanReason::TemplateFieldMissing, reference, summary, &remedy);
-            self.errors.entry(reference.identity()).or_default().push(finding.about(secret, Some(key)));
-        }
-    }
-
-    pub(super) fn add_user(&mut self, object: &Value, reference: &ObjectRef, only_if_affected: bool) -> bool {
-        let mut identity = reference.identity();
-        if object.pointer("/metadata/name").is_none() {
-            // Objects with the same generateName do not replace each other.
-            identity[3] = format!("{}#{}", reference.name, reference.id);
-        }
+    pub(super) fn add_user(
+        &mut self,
+        object: &Value,
+        reference: &ObjectRef,
+        mut mentions: Mentions,
+        only_if_affected: bool,
+    ) -> bool {
+        let identity = user_identity(object, reference);
         self.injection.pending.remove(&identity);
         let mut not_injected = Vec::new();
         let inject = |pod: &mut _| not_injected = self.injection.apply(object, reference, &identity, pod);
-        let Some(mut user) = User::with_injection(object, reference, inject) else { return false };
+        let known = User::with_injection(object, reference, inject);
+        let is_known = known.is_some();
+        let mut user = known.unwrap_or_else(|| User::without_uses(object, reference));
+        if !is_known && !only_if_affected && has_row(reference.group(), &reference.kind) {
+            // The field that names a maker's own Secret is no use of it.
+            let made = self.makers.of_object(reference);
+            mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
+        }
+        user.add_references(mentions.references);
+        if !is_known && user.uses.is_empty() {
+            if !only_if_affected {
+                self.users.remove(&identity);
+            }
+            return false;
+        }
         self.pod_templates += usize::from(user.workload.is_some());
         if is_finished(object, &reference.kind) {
             return true;
@@ -232,8 +289,11 @@ impl Estate {
         if only_if_affected {
             let is_made =
                 |secret: &SecretName| !self.makers.of_secret(&secret.namespace, &secret.name).is_empty();
-            user.uses.retain(|used| is_made(&used.secret));
-            if self.users.contains_key(&identity) {
+            let (affected, others): (Vec<_>, _) =
+                user.uses.into_iter().partition(|used| is_made(&used.secret));
+            self.reserved.extend(others.into_iter().map(|used| used.secret));
+            user.uses = affected;
+            if self.is_defined(reference) {
                 return true;
             }
             self.injection.affected.insert(identity.clone());
@@ -251,4 +311,23 @@ impl Estate {
         self.users.insert(identity, user);
         true
     }
+
+    /// Whether the input has its own version of a stored object. There, a kind without namespaces may have been given any.
+    fn is_defined(&self, stored: &ObjectRef) -> bool {
+        let identity = stored.identity();
+        if !stored.namespace.is_empty() {
+            return self.defined.contains(&identity);
+        }
+        let of_kind = self.defined.range(identity..).take_while(|[_, kind, ..]| *kind == stored.kind);
+        of_kind.map(|[.., name]| name).any(|name| *name == stored.name)
+    }
+}
+
+/// Objects with the same `generateName` do not replace each other.
+fn user_identity(object: &Value, reference: &ObjectRef) -> Identity {
+    let mut identity = reference.identity();
+    if object.pointer("/metadata/name").is_none() {
+        identity[3] = format!("{}#{}", reference.name, reference.id);
+    }
+    identity
 }

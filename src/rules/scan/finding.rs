@@ -8,17 +8,22 @@ use crate::rules::finding::Severity;
 closed_words! {
     /// The reasons of `covenant scan`.
     pub enum ScanReason {
-        /// A workload, an Ingress or a Gateway takes a key that the Secret does not have and no maker makes.
+        /// An object takes a key that the Secret does not have and no maker makes.
         KeyNotMade,
         /// A Secret is used, and it does not exist in the cluster, or nothing makes it although --complete is given.
         SecretNotMade,
-        /// Nothing makes a Secret that is used, but another has a similar name, or the same in another namespace.
+        /// Nothing makes a Secret that is used, but another has a similar name, the same name in another namespace, or
+        /// the keys that are taken.
         SimilarSecret,
         /// The template of an ExternalSecret reads a field that spec.data does not fetch, so it fails or leaves a gap.
         TemplateFieldMissing,
         /// An object that makes a Secret is defined twice with different content. Only one reaches the cluster.
         MakerDefinedTwice,
-        /// A Secret in imagePullSecrets has a type that the kubelet ignores.
+        /// Two ExternalSecrets or SealedSecrets own one Secret. Their keys do not add up: the second one fails.
+        MakerConflict,
+        /// The template of a SealedSecret names another namespace than the SealedSecret is in, so it probably cannot be decrypted.
+        SealedForOtherNamespace,
+        /// A Secret in imagePullSecrets has a type that the kubelet ignores, or lacks the key of its type.
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
         ContainerCannotStart,

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::references::Mentions;
 use super::users::controller;
 use super::{Estate, Finding, Identity, ObjectRef, ScanReason};
 use crate::api::secret_contract::effective::WorkloadKind;
@@ -116,7 +117,7 @@ impl Estate {
         for (identity, (object, reference)) in std::mem::take(&mut self.injection.pending) {
             self.errors.remove(&identity);
             self.pod_templates -= 1;
-            self.add_user(&object, &reference, false);
+            self.add_user(&object, &reference, Mentions::of_object(&object, &reference), false);
         }
     }
 

@@ -3,14 +3,19 @@
 mod content;
 mod contracts;
 mod declaration;
+mod definition;
 mod estate;
 mod evaluate;
 mod finding;
 mod injection;
 pub mod makers;
+mod missing;
 mod paths;
+pub(crate) mod references;
+mod row;
 mod similar;
 mod stale;
+mod supply;
 mod template;
 mod users;
 mod values;
@@ -23,8 +28,9 @@ use self::content::Content;
 pub use self::contracts::Contract;
 pub use self::declaration::Declaration;
 pub use self::estate::{Estate, Settings};
-pub use self::evaluate::{Presence, Row};
 pub use self::finding::{Finding, ScanReason};
+pub use self::row::{Evaluation, Presence, Row, Tally};
+pub(crate) use self::similar::without_hash;
 pub use self::users::{Use, User, Way};
 use crate::api::raw;
 use crate::go::quote::{quote_bounded, visible};
@@ -39,6 +45,14 @@ pub struct SecretName {
 }
 
 impl SecretName {
+    /// The namespace of a Secret that an operator reads from its own namespace, which the reference does not name.
+    pub const ANY_NAMESPACE: &'static str = "*";
+
+    /// Whether its namespace is not known.
+    pub fn is_anywhere(&self) -> bool {
+        self.namespace == Self::ANY_NAMESPACE
+    }
+
     /// The Secret `name` in `namespace`.
     pub fn new(namespace: &str, name: &str) -> Self {
         Self { namespace: namespace.to_owned(), name: name.to_owned() }

@@ -13,69 +13,141 @@ const COMPARED: usize = 32;
 /// Names with more words are not compared.
 const WORDS: usize = 12;
 
-/// The Secrets that exist or are made.
+/// A Secret that exists or is made.
+#[derive(Default)]
+pub(super) struct Candidate<'a> {
+    /// The keys that its users take; none if nothing uses it.
+    pub(super) taken: Option<BTreeSet<&'a str>>,
+    /// Its keys, as far as its makers list them.
+    pub(super) keys: BTreeSet<String>,
+    /// Whether an operator makes it unasked. Only a single typing error points to such a Secret, because people name their own
+    /// Secrets for that operator after the same pattern.
+    pub(super) is_byproduct: bool,
+    /// Whether its namespace is written, and not just the default.
+    pub(super) has_namespace: bool,
+}
+
+/// What a missing Secret and a candidate in its namespace may have in common.
+#[derive(Hash, PartialEq, Eq)]
+enum Feature<'a> {
+    /// One of the [`variants`] of its name.
+    Variant(String),
+    /// The first or the last words of its name.
+    Part(&'a str),
+    /// Its name without the hash that kustomize has appended.
+    Unhashed(&'a str),
+    Key(String),
+}
+
+/// The Secrets that a missing one may have been meant to be.
 #[derive(Default)]
 pub(super) struct Candidates<'a> {
-    /// By namespace and each of their variants.
-    by_variant: HashMap<(&'a str, String), Vec<&'a SecretName>>,
-    /// Those that nothing uses, by name.
+    /// The namespaces and the names of the missing Secrets.
+    namespaces: HashSet<&'a str>,
+    names: HashSet<&'a str>,
+    all: HashMap<&'a SecretName, Candidate<'a>>,
+    by_feature: HashMap<(&'a str, Feature<'a>), Vec<&'a SecretName>>,
+    /// Those that nothing uses and whose namespace is written, by name.
     by_name: HashMap<&'a str, &'a SecretName>,
-    /// Those that are used, with the keys that are taken.
-    used: HashMap<&'a SecretName, BTreeSet<&'a str>>,
-    /// Those for which it is normal that nothing uses them.
-    byproducts: HashSet<&'a SecretName>,
 }
 
 impl<'a> Candidates<'a> {
-    pub(super) fn insert(&mut self, secret: &'a SecretName, taken: Option<BTreeSet<&'a str>>) {
-        if let Some(keys) = taken {
-            self.used.insert(secret, keys);
-        } else {
-            self.by_name.entry(&secret.name).or_insert(secret);
+    /// No candidates yet, for these missing Secrets.
+    pub(super) fn for_secrets(missing: impl Iterator<Item = &'a SecretName>) -> Self {
+        let (namespaces, names) = missing.map(|it| (it.namespace.as_str(), it.name.as_str())).unzip();
+        Self { namespaces, names, ..Self::default() }
+    }
+
+    /// Whether a Secret can be a candidate for one of the missing ones.
+    pub(super) fn concerns(&self, secret: &SecretName) -> bool {
+        self.namespaces.contains(secret.namespace.as_str()) || self.names.contains(secret.name.as_str())
+    }
+
+    pub(super) fn insert(&mut self, secret: &'a SecretName, candidate: Candidate<'a>) {
+        let is_unused = candidate.taken.is_none();
+        if candidate.is_byproduct && !is_unused {
+            return;
         }
-        self.index(secret);
-    }
-
-    /// Adds an unused Secret that an operator makes unasked. Only a single typing error points to it, because people name
-    /// their own Secrets for that operator after the same pattern.
-    pub(super) fn insert_byproduct(&mut self, secret: &'a SecretName) {
-        self.byproducts.insert(secret);
-        self.index(secret);
-    }
-
-    fn index(&mut self, secret: &'a SecretName) {
-        for (variant, _) in variants(&secret.name) {
-            self.by_variant.entry((&secret.namespace, variant)).or_default().push(secret);
+        let mut features: Vec<_> =
+            variants(&secret.name).into_iter().map(|(it, _)| Feature::Variant(it)).collect();
+        features.extend(without_hash(&secret.name).map(Feature::Unhashed));
+        if is_unused && !candidate.is_byproduct {
+            features.extend(parts(&secret.name).filter(|part| self.names.contains(part)).map(Feature::Part));
+            features.extend(candidate.keys.iter().cloned().map(Feature::Key));
+            if candidate.has_namespace {
+                self.by_name.entry(&secret.name).or_insert(secret);
+            }
         }
+        for feature in features {
+            let same = self.by_feature.entry((&secret.namespace, feature)).or_default();
+            same.extend((same.len() < COMPARED).then_some(secret));
+        }
+        self.all.insert(secret, candidate);
     }
 
-    /// Those of the same namespace whose name has a typing error, or shares two words and differs in one; then the one of
-    /// the same name in another namespace. One that is used needs more evidence: three shared words, and users that take
-    /// the same `keys`.
-    pub(super) fn similar(&self, secret: &'a SecretName, keys: &BTreeSet<&str>) -> Vec<&'a SecretName> {
+    /// The candidates for a Secret of which `keys` are taken, the strongest evidence first.
+    pub(super) fn similar(
+        &self,
+        secret: &SecretName,
+        keys: &BTreeSet<&str>,
+        has_namespace: bool,
+    ) -> Vec<SecretName> {
+        let name = secret.name.as_str();
+        let mut found: Vec<_> = self.with(secret, Feature::Unhashed(name)).collect();
+        found.extend(self.alike(secret, keys));
+        found.extend(self.by_name.get(name).filter(|_| has_namespace).map(|it| (*it).clone()));
+        found.extend(self.with(secret, Feature::Part(name)));
+        let is_spare =
+            |other: &SecretName| self.all.get(other).is_some_and(|it| it.taken.is_none() && !it.is_byproduct);
+        found.extend(parts(name).map(|part| SecretName::new(&secret.namespace, part)).filter(is_spare));
+        // Every certificate has the same keys.
+        if let Some(key) = keys.iter().find(|key| !["tls.crt", "tls.key", "ca.crt"].contains(key)) {
+            found.extend(self.with(secret, Feature::Key((*key).to_owned())));
+        }
+        found
+    }
+
+    /// Those whose name has a typing error, or shares two words and differs in one. One that is used needs more evidence:
+    /// three shared words, and users that take the same `keys`.
+    fn alike(&self, secret: &SecretName, keys: &BTreeSet<&str>) -> impl Iterator<Item = SecretName> + use<> {
         let mut found = Vec::new();
         for (variant, shared) in variants(&secret.name) {
-            let others = self.by_variant.get(&(secret.namespace.as_str(), variant));
-            for other in others.into_iter().flatten().take(COMPARED) {
-                if self.byproducts.contains(other) && osa_distance(&secret.name, &other.name) > 1 {
-                    continue;
-                }
+            for other in self.with(secret, Feature::Variant(variant)) {
+                let Some(candidate) = self.all.get(&other) else { continue };
                 let is_mistyped = is_mistyped(&secret.name, &other.name);
-                let taken = self.used.get(other);
-                let has_same_keys = |taken: &BTreeSet<&str>| !keys.is_empty() && taken == keys;
-                if taken.map_or(is_mistyped || shared >= 2, |taken| shared >= 3 && has_same_keys(taken)) {
-                    found.push(((taken.is_some(), !is_mistyped), *other));
-                }
+                let is_alike = match &candidate.taken {
+                    _ if candidate.is_byproduct && osa_distance(&secret.name, &other.name) > 1 => false,
+                    Some(taken) => shared >= 3 && !keys.is_empty() && taken == keys,
+                    None => is_mistyped || shared >= 2,
+                };
+                found.extend(is_alike.then(|| (candidate.taken.is_some(), !is_mistyped, other)));
             }
         }
         found.sort_unstable();
-        let elsewhere = self.by_name.get(secret.name.as_str()).copied();
-        found.into_iter().map(|(_, other)| other).chain(elsewhere).collect()
+        found.into_iter().map(|(.., other)| other)
+    }
+
+    /// Those in the namespace of `secret` that have a feature.
+    fn with(&self, secret: &SecretName, feature: Feature<'_>) -> std::vec::IntoIter<SecretName> {
+        let others = self.by_feature.get(&(secret.namespace.as_str(), feature));
+        others.into_iter().flatten().map(|other| (*other).clone()).collect::<Vec<_>>().into_iter()
     }
 
     pub(super) fn is_used(&self, secret: &SecretName) -> bool {
-        self.used.contains_key(secret)
+        self.all.get(secret).is_some_and(|candidate| candidate.taken.is_some())
     }
+}
+
+/// The first words and the last words of a name.
+fn parts(name: &str) -> impl Iterator<Item = &str> {
+    let cuts = name.match_indices('-').take(WORDS);
+    cuts.flat_map(|(at, _)| [name.get(..at), name.get(at + 1..)]).flatten()
+}
+
+/// The name that kustomize has made this one from, by appending a hash of the content.
+pub(crate) fn without_hash(name: &str) -> Option<&str> {
+    let (stem, hash) = name.rsplit_once('-')?;
+    (hash.len() == 10 && hash.chars().all(|letter| "2456789bcdfghkmt".contains(letter))).then_some(stem)
 }
 
 /// Short names are all near each other, so among them only two swapped letters count.

@@ -1,12 +1,15 @@
-//! What uses Secrets: pod templates, and the TLS sections of Ingress and Gateway.
+//! What uses Secrets. Pod templates and TLS sections are read as Kubernetes reads them; `references` finds all other uses.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde_json::Value;
 
 use super::makers::tls_secrets;
+use super::references::{Grade, Reference};
 use super::{ObjectRef, SecretName, items_at, word_at};
+use crate::format::dns_subdomain;
 use crate::rules::facts::{InjectionRequest, Part, PodTemplate, Taken, Via, WorkloadFacts};
+use crate::rules::finding::Severity;
 
 /// An object that uses Secrets.
 #[derive(Clone, Debug)]
@@ -15,12 +18,14 @@ pub struct User {
     pub object: ObjectRef,
     /// Its references to Secrets.
     pub uses: Vec<Use>,
-    /// Whether its status reports running Pods.
+    /// Whether its status reports running Pods or, without a pod template, that it is ready.
     pub is_running: bool,
     /// Its pod template, if it has one.
     pub workload: Option<WorkloadFacts>,
     /// What its pod template asks of injection.
     pub injection: InjectionRequest,
+    /// Whether its namespace is written, and not just the default.
+    pub(super) has_namespace: bool,
 }
 
 /// One reference to a Secret.
@@ -36,6 +41,37 @@ pub struct Use {
     pub optional: bool,
     /// The container that receives it, if one does.
     pub container: Option<String>,
+    pub(super) origin: Origin,
+}
+
+/// The field in which a reference was found.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Origin {
+    pub(super) grade: Grade,
+    /// JSON pointers to the name and to the key; empty for what is not written, such as an injected variable.
+    name: Box<str>,
+    key: Box<str>,
+}
+
+impl Use {
+    /// The severity of a finding about it: a warning, unless the object is known to need what the field names.
+    pub fn severity(&self) -> Severity {
+        if self.origin.grade == Grade::Sure { Severity::Error } else { Severity::Warning }
+    }
+
+    /// The path of the field that names the Secret, if one does.
+    pub fn name_path(&self) -> Option<impl Iterator<Item = String>> {
+        steps(&self.origin.name)
+    }
+
+    /// The path of the field that names the key, if one does.
+    pub fn key_path(&self) -> Option<impl Iterator<Item = String>> {
+        steps(&self.origin.key)
+    }
+}
+
+fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
+    Some(pointer.strip_prefix('/')?.split('/').map(|step| step.replace("~1", "/").replace("~0", "~")))
 }
 
 /// How a Secret is taken.
@@ -51,10 +87,12 @@ pub enum Way {
     ImagePull,
     /// The certificate of an Ingress or a Gateway.
     Tls,
+    /// Any other field, of a custom resource or of Helm values.
+    Field,
 }
 
 impl User {
-    /// The object as a user; none for an object without a pod template that is neither Ingress nor Gateway.
+    /// The object as a user; none for an object without a pod template or a TLS section.
     pub fn of_object(object: &Value, reference: &ObjectRef) -> Option<Self> {
         Self::with_injection(object, reference, |_| ())
     }
@@ -66,7 +104,7 @@ impl User {
         inject: impl FnOnce(&mut PodTemplate),
     ) -> Option<Self> {
         let (uses, workload) = match (reference.group(), reference.kind.as_str()) {
-            ("networking.k8s.io", "Ingress") | ("gateway.networking.k8s.io", "Gateway") => {
+            ("networking.k8s.io", "Ingress") | ("gateway.networking.k8s.io", "Gateway" | "ListenerSet") => {
                 (of_tls(object, &reference.namespace), None)
             }
             (_, kind) => {
@@ -84,25 +122,85 @@ impl User {
         let is_running = count("/status/readyReplicas") + count("/status/numberReady") > 0
             || word_at(object, "/status/phase") == Some("Running");
         let injection = workload.as_ref().map(|workload| workload.pod.injection.clone()).unwrap_or_default();
-        Some(Self { object: reference.clone(), uses, is_running, workload, injection })
+        Some(Self { uses, is_running, workload, injection, ..Self::without_uses(object, reference) })
+    }
+
+    /// An object that has no pod template and no TLS section.
+    pub(super) fn without_uses(object: &Value, reference: &ObjectRef) -> Self {
+        Self {
+            object: reference.clone(),
+            uses: Vec::new(),
+            is_running: has_condition(object, &["Ready"], "True"),
+            workload: None,
+            injection: InjectionRequest::default(),
+            has_namespace: word_at(object, "/metadata/namespace").is_some(),
+        }
+    }
+
+    /// Adds what the grammar has found. A match in the pod template or the TLS section only locates a use that is known.
+    pub(super) fn add_references(&mut self, references: Vec<Reference>) {
+        let section = match self.workload {
+            Some(_) => format!("/{}/", WorkloadFacts::pod_spec_path(&self.object.kind).join("/")),
+            None => "/spec/".to_owned(),
+        };
+        let known: HashSet<&SecretName> = self.uses.iter().map(|used| &used.secret).collect();
+        let (known, new): (Vec<_>, Vec<_>) = references
+            .into_iter()
+            .partition(|it| it.path.starts_with(&section) && known.contains(&it.secret));
+        let mut paths: HashMap<(&SecretName, Option<&str>), &str> = HashMap::new();
+        // An optional reference is not what a finding is about.
+        for it in known.iter().filter(|it| !it.is_optional).chain(&known) {
+            paths.entry((&it.secret, None)).or_insert(&it.path);
+            for (key, path) in &it.keys {
+                paths.entry((&it.secret, Some(key))).or_insert(path);
+            }
+        }
+        for used in &mut self.uses {
+            let path = |key| paths.get(&(&used.secret, key)).map(|path| Box::from(*path));
+            let (name, key) = (path(None), used.key.as_deref().and_then(|key| path(Some(key))));
+            (used.origin.name, used.origin.key) = (name.unwrap_or_default(), key.unwrap_or_default());
+        }
+        for it in new.into_iter().filter(|it| dns_subdomain(&it.secret.name).is_empty()) {
+            let whole = Use {
+                secret: it.secret,
+                key: None,
+                way: if it.is_for_kubelet { Way::ImagePull } else { Way::Field },
+                optional: it.is_optional,
+                container: None,
+                origin: Origin { grade: it.grade, name: it.path.into(), key: Box::default() },
+            };
+            let with_key = |(key, path): &(String, String)| Use {
+                key: Some(key.clone()),
+                origin: Origin { key: path.as_str().into(), ..whole.origin.clone() },
+                ..whole.clone()
+            };
+            self.uses.extend(it.keys.iter().map(with_key));
+            self.uses.extend(it.keys.is_empty().then_some(whole));
+        }
     }
 }
 
 /// Whether an object will never start a container again: it has finished, is being deleted, or is a retired ReplicaSet.
 pub(super) fn is_finished(object: &Value, kind: &str) -> bool {
-    let has_ended = |condition: &Value| {
-        matches!(word_at(condition, "/type"), Some("Complete" | "Failed"))
-            && word_at(condition, "/status") == Some("True")
-    };
+    // Runs of Tekton, Argo Workflows and Velero.
+    const ENDED: [&str; 3] = ["/status/completionTime", "/status/finishedAt", "/status/completionTimestamp"];
     word_at(object, "/metadata/deletionTimestamp").is_some()
         || match kind {
             "Pod" => matches!(word_at(object, "/status/phase"), Some("Succeeded" | "Failed")),
-            "Job" => items_at(object, "/status/conditions").any(has_ended),
+            "Job" => has_condition(object, &["Complete", "Failed"], "True"),
             "ReplicaSet" => {
                 controller(object).is_some() && object.pointer("/spec/replicas") == Some(&0.into())
             }
-            _ => false,
+            _ => ENDED.iter().any(|pointer| word_at(object, pointer).is_some()),
         }
+}
+
+/// Whether the object has a condition of one of these types with this status.
+pub(super) fn has_condition(object: &Value, types: &[&str], status: &str) -> bool {
+    items_at(object, "/status/conditions").any(|condition| {
+        word_at(condition, "/type").is_some_and(|it| types.contains(&it))
+            && word_at(condition, "/status") == Some(status)
+    })
 }
 
 /// The UID of the object's controller.
@@ -123,7 +221,9 @@ pub(super) struct Owners {
 impl Owners {
     /// Removes the references that the user's owner or siblings have. Returns whether the user still needs to be checked.
     pub(super) fn deduplicate(&mut self, object: &Value, user: &mut User) -> bool {
-        let Some(uid) = word_at(object, "/metadata/uid") else { return true };
+        let Some(uid) = word_at(object, "/metadata/uid").filter(|_| user.workload.is_some()) else {
+            return true;
+        };
         let reference = |used: &Use| (used.secret.name.clone(), used.key.clone());
         let required = |user: &User| user.uses.iter().filter(|it| !it.optional).map(reference).collect();
         let Some(owner) = controller(object) else {
@@ -154,6 +254,7 @@ fn of_tls(object: &Value, own: &str) -> Vec<Use> {
             way: Way::Tls,
             optional: false,
             container: None,
+            origin: Origin::default(),
         })
     });
     uses.collect()
@@ -166,6 +267,7 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
         way,
         optional,
         container: None,
+        origin: Origin::default(),
     };
     let (mut uses, mut mounted) = (Vec::new(), BTreeSet::new());
     for (container, taken) in pod.taken() {

@@ -17,6 +17,7 @@ mod partitioned;
 mod paused;
 mod restarts;
 mod scan;
+mod scan_kinds;
 mod scan_pods;
 mod stored;
 mod workloads;

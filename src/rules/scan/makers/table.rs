@@ -4,83 +4,76 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Maker, Reach};
+use super::annotations::{self, TLS_KEYS};
+use super::{Maker, Reach, Role, named};
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::{names, raw};
-use crate::rules::facts::{ExternalSecretFacts, SecretFacts, produced_keys};
-use crate::rules::scan::{ObjectRef, items_at, keys_at, word, word_at};
+use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
+use crate::rules::scan::{ObjectRef, SecretName, items_at, keys_at, word, word_at};
 
 /// Gives the Secrets that an object of this name makes.
 type Read = fn(&Value, &str) -> Vec<Maker>;
 
-/// API group, kind, and how an object of that kind is read.
-const TABLE: &[(&str, &str, Read)] = &[
-    ("", "Secret", secret),
-    ("bitnami.com", "SealedSecret", sealed_secret),
-    ("external-secrets.io", "ExternalSecret", external_secret),
-    ("external-secrets.io", "ClusterExternalSecret", cluster_external_secret),
-    ("cert-manager.io", "Certificate", certificate),
-    (names::DATABASE_GROUP, "PostgreSQLTenant", tenant),
-    ("networking.k8s.io", "Ingress", annotated_for_cert_manager),
-    ("gateway.networking.k8s.io", "Gateway", annotated_for_cert_manager),
-    ("", "Service", annotated_for_openshift),
-    ("postgresql.cnpg.io", "Cluster", cloud_native_pg),
-    ("onepassword.com", "OnePasswordItem", |_, name| vec![named(name)]),
-    ("secrets.hashicorp.com", "VaultStaticSecret", vault_secret),
-    ("secrets.hashicorp.com", "VaultDynamicSecret", vault_secret),
-    ("secrets.hashicorp.com", "VaultPKISecret", vault_secret),
-    ("secrets-store.csi.x-k8s.io", "SecretProviderClass", secret_provider_class),
+/// The annotations of the object itself are those of its Secret.
+const OWN: &[&str] = &["/metadata/annotations"];
+const VAULT: &[&str] = &["/spec/destination/annotations"];
+
+/// API group, kind, how an object of that kind is read, and where it has the annotations of its Secret.
+#[rustfmt::skip]
+const TABLE: &[(&str, &str, Read, &[&str])] = &[
+    ("", "Secret", secret, OWN),
+    ("bitnami.com", "SealedSecret", sealed_secret, &["/metadata/annotations", "/spec/template/metadata/annotations"]),
+    ("external-secrets.io", "ExternalSecret", external_secret, &["/metadata/annotations", "/spec/target/template/metadata/annotations"]),
+    ("external-secrets.io", "ClusterExternalSecret", cluster_external_secret, &[]),
+    ("kubernetes-client.io", "ExternalSecret", own_name, &["/spec/template/metadata/annotations"]),
+    ("cert-manager.io", "Certificate", certificate, &["/spec/secretTemplate/annotations"]),
+    (names::DATABASE_GROUP, "PostgreSQLTenant", tenant, &["/spec/delivery/annotations"]),
+    ("networking.k8s.io", "Ingress", annotated_for_cert_manager, &[]),
+    ("gateway.networking.k8s.io", "Gateway", annotated_for_cert_manager, &[]),
+    ("gateway.networking.k8s.io", "ListenerSet", annotated_for_cert_manager, &[]),
+    ("postgresql.cnpg.io", "Cluster", cloud_native_pg, &["/spec/inheritedMetadata/annotations"]),
+    ("postgres-operator.crunchydata.com", "PostgresCluster", crunchy, &["/spec/metadata/annotations"]),
+    ("acid.zalan.do", "postgresql", zalando, OWN),
+    ("onepassword.com", "OnePasswordItem", own_name, OWN),
+    ("secrets.hashicorp.com", "VaultStaticSecret", vault_destination, VAULT),
+    ("secrets.hashicorp.com", "VaultDynamicSecret", vault_destination, VAULT),
+    ("secrets.hashicorp.com", "VaultPKISecret", vault_destination, VAULT),
+    ("secrets.hashicorp.com", "HCPVaultSecretsApp", vault_destination, VAULT),
+    ("ricoberger.de", "VaultSecret", vault_secret, OWN),
+    ("secrets-store.csi.x-k8s.io", "SecretProviderClass", secret_provider_class, &[]),
+    ("isindir.github.com", "SopsSecret", sops_secret, &[]),
+    ("access.strimzi.io", "KafkaAccess", kafka_access, &["/spec/template/secret/metadata/annotations"]),
+    ("kafka.strimzi.io", "KafkaUser", |_, name| vec![byproduct(name)], &["/spec/template/secret/metadata/annotations"]),
+    ("kafka.strimzi.io", "Kafka", kafka, &["/spec/kafka/template/clusterCaCert/metadata/annotations"]),
+    ("talos.dev", "ServiceAccount", own_name, &[]),
+    ("objectbucket.io", "ObjectBucketClaim", |_, name| vec![byproduct(name)], &[]),
 ];
 
-/// Annotations that ask Reflector, kubernetes-replicator or kubed to copy a Secret to other namespaces.
-const COPIED: [&str; 4] = [
-    "reflector.v1.k8s.emberstack.com/reflection-auto-enabled",
-    "replicator.v1.mittwald.de/replicate-to",
-    "replicator.v1.mittwald.de/replicate-to-matching",
-    "kubed.appscode.com/sync",
-];
-
-/// Annotations with which a Secret gets keys that its manifest does not list.
-const FILLED_IN: [&str; 4] = [
-    "reflector.v1.k8s.emberstack.com/reflects",
-    "replicator.v1.mittwald.de/replicate-from",
-    "secret-generator.v1.mittwald.de/autogenerate",
-    "sealedsecrets.bitnami.com/patch",
-];
-
-/// Where the makers have the annotations of their Secret.
-const ANNOTATIONS: [&str; 4] = [
-    "/metadata/annotations",
-    "/spec/template/metadata/annotations",
-    "/spec/target/template/metadata/annotations",
-    "/spec/secretTemplate/annotations",
-];
+/// Whether the table has a kind.
+pub(crate) fn has_row(group: &str, kind: &str) -> bool {
+    TABLE.iter().any(|row| row.1 == kind && row.0 == group)
+}
 
 /// The Secrets that an object makes, and their copies.
 pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
-    let row = TABLE.iter().find(|(group, kind, _)| *kind == reference.kind && *group == reference.group());
-    let Some((_, _, read)) = row else { return Vec::new() };
+    let row = TABLE.iter().find(|(group, kind, ..)| *kind == reference.kind && *group == reference.group());
+    let Some((_, _, read, pointers)) = row else { return Vec::new() };
     let mut makers = read(object, &reference.name);
-    let has_any = |annotations: &[&str]| {
-        let maps = ANNOTATIONS.iter().filter_map(|pointer| object.pointer(pointer));
-        let mut values = maps.flat_map(|map| annotations.iter().filter_map(|name| map.get(name)));
-        values.any(|value| value != "false")
-    };
-    if has_any(&FILLED_IN) {
-        for maker in &mut makers {
-            maker.keys = None;
+    for issuer in makers.iter_mut().filter_map(|maker| maker.issuer.as_mut()) {
+        if word_at(object, "/spec/issuerRef/kind") != Some("ClusterIssuer") {
+            issuer.namespace.clone_from(&reference.namespace);
         }
     }
-    if has_any(&COPIED) {
-        let copy = |maker: &Maker| Maker { reach: Reach::OtherNamespaces, ..named(&maker.secret) };
-        makers.extend(makers.iter().map(copy).collect::<Vec<_>>());
-    }
-    makers
+    annotations::apply(object, pointers, makers)
 }
 
-/// A Secret of which only the name is known.
-fn named(secret: &str) -> Maker {
-    Maker { secret: secret.to_owned(), ..Maker::default() }
+fn own_name(_: &Value, name: &str) -> Vec<Maker> {
+    vec![named(name)]
+}
+
+/// A Secret with these keys, and perhaps with more in another version of its operator.
+fn listing(keys: &[&str], maker: Maker) -> Maker {
+    Maker { listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(), ..maker }
 }
 
 fn byproduct(secret: &str) -> Maker {
@@ -95,16 +88,21 @@ fn type_at(object: &Value, pointer: &str) -> String {
 fn secret(object: &Value, name: &str) -> Vec<Maker> {
     let keys: BTreeSet<_> = keys_at(object, "/data").chain(keys_at(object, "/stringData")).cloned().collect();
     let type_ = type_at(object, "/type");
-    let is_filled_later = keys.is_empty() || type_ == "kubernetes.io/service-account-token";
+    if type_ == "kubernetes.io/service-account-token" {
+        let mut maker =
+            listing(&["token", "ca.crt", "namespace"], Maker { type_: Some(type_), ..named(name) });
+        maker.listed_keys.extend(keys);
+        return vec![maker];
+    }
     // SOPS may have encrypted the type too.
     let type_ = Some(type_).filter(|type_| !type_.starts_with("ENC["));
-    vec![Maker { keys: (!is_filled_later).then_some(keys), type_, ..named(name) }]
+    vec![Maker { keys: (!keys.is_empty()).then_some(keys), type_, ..named(name) }]
 }
 
 fn sealed_secret(object: &Value, name: &str) -> Vec<Maker> {
     let keys = sealed_keys(object);
     let type_ = keys.as_ref().map(|_| type_at(object, "/spec/template/type"));
-    vec![Maker { keys, type_, ..named(name) }]
+    vec![Maker { keys, type_, role: Role::Owns, ..named(name) }]
 }
 
 /// The keys that a SealedSecret will give its Secret; none for the old form, which seals the Secret whole.
@@ -121,9 +119,16 @@ fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
         return Vec::new();
     }
     let secret = facts.target_name.as_deref().unwrap_or(name);
-    let creates = matches!(policy, None | Some("Owner" | "Orphan"));
-    let type_ = creates.then(|| type_at(object, "/spec/target/template/type"));
-    vec![Maker { keys: produced_keys(object, secret), type_, ..named(secret) }]
+    let role = match policy {
+        None | Some("Owner") => Role::Owns,
+        Some("Merge") => Role::Merges,
+        Some(_) => Role::Creates,
+    };
+    let is_alone = matches!(policy, None | Some("Owner" | "Orphan"));
+    let type_ = is_alone.then(|| type_at(object, "/spec/target/template/type"));
+    let (listed_keys, is_complete) = written_keys(object);
+    let keys = (is_complete && (is_alone || role == Role::Merges)).then(|| listed_keys.clone());
+    vec![Maker { keys, listed_keys, type_, role, ..named(secret) }]
 }
 
 fn cluster_external_secret(object: &Value, name: &str) -> Vec<Maker> {
@@ -133,10 +138,9 @@ fn cluster_external_secret(object: &Value, name: &str) -> Vec<Maker> {
 }
 
 fn certificate(object: &Value, _: &str) -> Vec<Maker> {
-    // Not every issuer gives a ca.crt.
     let mut keys = BTreeSet::from(["tls.crt", "tls.key", "ca.crt"].map(str::to_owned));
     for (store, ending) in [("jks", "jks"), ("pkcs12", "p12")] {
-        if object.pointer(&format!("/spec/keystores/{store}/create")) == Some(&Value::Bool(true)) {
+        if is_true(object, &format!("/spec/keystores/{store}/create")) {
             keys.extend([format!("keystore.{ending}"), format!("truststore.{ending}")]);
         }
     }
@@ -148,7 +152,10 @@ fn certificate(object: &Value, _: &str) -> Vec<Maker> {
         });
     }
     let secret = word_at(object, "/spec/secretName").unwrap_or_default();
-    vec![Maker { keys: Some(keys), type_: Some("kubernetes.io/tls".to_owned()), ..named(secret) }]
+    let issuer = word_at(object, "/spec/issuerRef/name").map(|name| SecretName::new("", name));
+    let is_built_in = word_at(object, "/spec/issuerRef/group").is_none_or(|group| group == "cert-manager.io");
+    let (type_, issuer) = (Some("kubernetes.io/tls".to_owned()), issuer.filter(|_| is_built_in));
+    vec![Maker { keys: Some(keys), type_, issuer, ..named(secret) }]
 }
 
 fn tenant(object: &Value, _: &str) -> Vec<Maker> {
@@ -160,46 +167,124 @@ fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     vec![Maker { reach, keys: Some(tenant.secret_keys().map(str::to_owned).collect()), ..named(&secret) }]
 }
 
+/// cert-manager skips a TLS block without hosts, and a listener without a host name.
 fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {
-    let issuers = ["cert-manager.io/issuer", "cert-manager.io/cluster-issuer", "kubernetes.io/tls-acme"];
-    if !keys_at(object, "/metadata/annotations").any(|key| issuers.contains(&key.as_str())) {
+    if !object.pointer("/metadata/annotations").is_some_and(annotations::asks_cert_manager) {
         return Vec::new();
     }
+    let blocks = items_at(object, "/spec/tls").filter(|block| items_at(block, "/hosts").next().is_some());
+    let listeners = items_at(object, "/spec/listeners").filter(|it| word_at(it, "/hostname").is_some());
     let own = word_at(object, "/metadata/namespace");
-    let local = tls_secrets(object).filter(|(namespace, _)| namespace.is_none() || *namespace == own);
+    let secrets = blocks.filter_map(of_tls_block).chain(listeners.flat_map(of_listener));
+    let local = secrets.filter(|(namespace, _)| namespace.is_none() || *namespace == own);
     let names: BTreeSet<&str> = local.map(|(_, name)| name).collect();
-    names.into_iter().map(named).collect()
+    names.into_iter().map(|name| listing(&TLS_KEYS, named(name))).collect()
 }
 
-/// The TLS Secrets of an Ingress or a Gateway, each with its namespace if that is written.
+/// The TLS Secrets of an Ingress, a Gateway or a ListenerSet, each with its namespace if that is written.
 pub fn tls_secrets(object: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
-    // Contour and others take `namespace/name`.
-    let of_ingress = items_at(object, "/spec/tls").filter_map(|tls| word(Some(tls), "secretName"));
-    let of_ingress = of_ingress
-        .map(|name| name.split_once('/').map_or((None, name), |(namespace, name)| (Some(namespace), name)));
-    let references = items_at(object, "/spec/listeners").flat_map(|it| items_at(it, "/tls/certificateRefs"));
-    let of_gateway = references.map(Some).filter_map(|reference| {
-        let is_secret = word(reference, "kind").is_none_or(|kind| kind == "Secret");
-        Some((word(reference, "namespace"), word(reference, "name").filter(|_| is_secret)?))
-    });
-    of_ingress.chain(of_gateway)
+    let of_ingress = items_at(object, "/spec/tls").filter_map(of_tls_block);
+    of_ingress.chain(items_at(object, "/spec/listeners").flat_map(of_listener))
 }
 
-fn annotated_for_openshift(object: &Value, _: &str) -> Vec<Maker> {
-    let annotations = object.pointer("/metadata/annotations");
-    let name = |stage| word(annotations, &format!("service.{stage}.openshift.io/serving-cert-secret-name"));
-    name("beta").or_else(|| name("alpha")).map(named).into_iter().collect()
+/// Contour and others take `namespace/name`.
+fn of_tls_block(block: &Value) -> Option<(Option<&str>, &str)> {
+    let name = word(Some(block), "secretName")?;
+    Some(name.split_once('/').map_or((None, name), |(namespace, name)| (Some(namespace), name)))
 }
 
-fn cloud_native_pg(_: &Value, name: &str) -> Vec<Maker> {
-    let suffixes = ["app", "superuser", "ca", "server", "replication"];
-    suffixes.iter().map(|suffix| byproduct(&format!("{name}-{suffix}"))).collect()
+fn of_listener(listener: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
+    let terminates = word_at(listener, "/tls/mode") != Some("Passthrough");
+    items_at(listener, "/tls/certificateRefs").map(Some).filter_map(move |reference| {
+        let is_used = terminates && word(reference, "kind").is_none_or(|kind| kind == "Secret");
+        Some((word(reference, "namespace"), word(reference, "name").filter(|_| is_used)?))
+    })
 }
 
-fn vault_secret(object: &Value, _: &str) -> Vec<Maker> {
-    word_at(object, "/spec/destination/name").map(named).into_iter().collect()
+fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
+    const LOGIN: &[&str] =
+        &["username", "user", "password", "host", "port", "dbname", "pgpass", "uri", "jdbc-uri"];
+    let has = |pointer: &str| word_at(object, pointer).is_some();
+    let has_own_login = ["initdb", "recovery", "pg_basebackup"]
+        .iter()
+        .any(|method| has(&format!("/spec/bootstrap/{method}/secret/name")));
+    let has_superuser = is_true(object, "/spec/enableSuperuserAccess") && !has("/spec/superuserSecret/name");
+    let secrets = [
+        ("app", LOGIN, !has_own_login),
+        ("superuser", LOGIN, has_superuser),
+        ("ca", &["ca.crt", "ca.key"], true),
+        ("server", &TLS_KEYS, true),
+        ("replication", &TLS_KEYS, true),
+    ];
+    let made = secrets.into_iter().filter(|(_, _, is_made)| *is_made);
+    made.map(|(suffix, keys, _)| listing(keys, byproduct(&format!("{name}-{suffix}")))).collect()
+}
+
+fn crunchy(object: &Value, name: &str) -> Vec<Maker> {
+    let mut users: Vec<_> =
+        items_at(object, "/spec/users").filter_map(|user| word_at(user, "/name")).collect();
+    users.extend(object.pointer("/spec/users").is_none().then_some(name));
+    let keys = ["host", "port", "user", "password", "verifier", "dbname", "uri", "jdbc-uri"];
+    users.into_iter().map(|user| listing(&keys, byproduct(&format!("{name}-pguser-{user}")))).collect()
+}
+
+fn zalando(object: &Value, name: &str) -> Vec<Maker> {
+    let secret = |user: &str| {
+        let secret = format!("{}.{name}.credentials.postgresql.acid.zalan.do", user.replace('_', "-"));
+        listing(&["username", "password"], byproduct(&secret))
+    };
+    let users: BTreeSet<_> =
+        keys_at(object, "/spec/users").map(String::as_str).chain(["postgres", "standby"]).collect();
+    let prepared = keys_at(object, "/spec/preparedDatabases")
+        .map(|database| Maker { reach: Reach::Pattern, ..secret(&format!("{database}-*")) });
+    users.into_iter().map(secret).chain(prepared).collect()
+}
+
+fn vault_destination(object: &Value, _: &str) -> Vec<Maker> {
+    let role = if is_true(object, "/spec/destination/create") { Role::Creates } else { Role::Merges };
+    word_at(object, "/spec/destination/name").map(|name| Maker { role, ..named(name) }).into_iter().collect()
+}
+
+fn vault_secret(object: &Value, name: &str) -> Vec<Maker> {
+    let mut keys: BTreeSet<_> = keys_at(object, "/spec/templates").cloned().collect();
+    if keys.is_empty() {
+        keys.extend(items_at(object, "/spec/keys").filter_map(Value::as_str).map(str::to_owned));
+    }
+    // With `Merge` it keeps the keys that others write, and the PKI engine returns keys of its own.
+    let is_complete = !keys.is_empty()
+        && word_at(object, "/spec/reconcileStrategy") != Some("Merge")
+        && word_at(object, "/spec/secretEngine") != Some("pki");
+    let type_ = word_at(object, "/spec/type").map(str::to_owned);
+    vec![Maker { keys: is_complete.then(|| keys.clone()), listed_keys: keys, type_, ..named(name) }]
 }
 
 fn secret_provider_class(object: &Value, _: &str) -> Vec<Maker> {
-    items_at(object, "/spec/secretObjects").filter_map(|it| word(Some(it), "secretName")).map(named).collect()
+    let secret = |secret: &Value| {
+        let keys: Vec<_> = items_at(secret, "/data").filter_map(|item| word_at(item, "/key")).collect();
+        Some(Maker { role: Role::WhileMounted, ..listing(&keys, named(word_at(secret, "/secretName")?)) })
+    };
+    items_at(object, "/spec/secretObjects").filter_map(secret).collect()
+}
+
+fn sops_secret(object: &Value, _: &str) -> Vec<Maker> {
+    items_at(object, "/spec/secretTemplates").filter_map(|it| word_at(it, "/name")).map(named).collect()
+}
+
+fn kafka_access(object: &Value, name: &str) -> Vec<Maker> {
+    #[rustfmt::skip]
+    const KEYS: [&str; 16] = [
+        "type", "provider", "bootstrapServers", "bootstrap.servers", "bootstrap-servers", "securityProtocol",
+        "security.protocol", "ssl.truststore.crt", "ssl.keystore.crt", "ssl.keystore.key", "username", "user", "password",
+        "saslMechanism", "sasl.mechanism", "sasl.jaas.config",
+    ];
+    vec![listing(&KEYS, named(word_at(object, "/spec/secretName").unwrap_or(name)))]
+}
+
+fn kafka(_: &Value, name: &str) -> Vec<Maker> {
+    let suffixes = ["cluster-ca", "cluster-ca-cert", "clients-ca", "clients-ca-cert"];
+    suffixes.iter().map(|suffix| byproduct(&format!("{name}-{suffix}"))).collect()
+}
+
+fn is_true(object: &Value, pointer: &str) -> bool {
+    object.pointer(pointer) == Some(&Value::Bool(true))
 }

@@ -41,7 +41,7 @@ fn each_kind_makes_its_secret() {
     let secret = |rest| object("v1", "Secret", rest);
     let certificate = |spec| object("cert-manager.io/v1", "Certificate", json!({"spec": spec}));
     let ingress = |metadata| {
-        let spec = json!({"tls": [{"secretName": "tls"}]});
+        let spec = json!({"tls": [{"secretName": "tls", "hosts": ["a.example.com"]}]});
         object("networking.k8s.io/v1", "Ingress", json!({"metadata": metadata, "spec": spec}))
     };
     let data = || json!([{"secretKey": "a"}]);
@@ -78,6 +78,34 @@ fn each_kind_makes_its_secret() {
 }
 
 #[test]
+fn operators_make_the_secrets_that_their_specs_ask_for() {
+    let cnpg = ("postgresql.cnpg.io/v1", "Cluster");
+    let crunchy = ("postgres-operator.crunchydata.com/v1beta1", "PostgresCluster");
+    let vault = ("ricoberger.de/v1alpha1", "VaultSecret");
+    for ((api_version, kind), spec, name, expected) in [
+        (cnpg, json!({}), "web-superuser", "-"),
+        (cnpg, json!({"enableSuperuserAccess": true}), "web-superuser", "?"),
+        (crunchy, json!({}), "web-pguser-web", "?"),
+        (crunchy, json!({"users": [{"name": "app"}]}), "web-pguser-web", "-"),
+        (
+            ("acid.zalan.do/v1", "postgresql"),
+            json!({"users": {"a_b": []}}),
+            "a-b.web.credentials.postgresql.acid.zalan.do",
+            "?",
+        ),
+        (vault, json!({"keys": ["a"], "templates": {"b": ""}}), "web", "b"),
+        (vault, json!({}), "web", "?"),
+        (("kafka.strimzi.io/v1beta2", "Kafka"), json!({}), "web-cluster-ca-cert", "?"),
+        (("access.strimzi.io/v1alpha1", "KafkaAccess"), json!({"secretName": "bus"}), "web", "-"),
+        (("kubernetes-client.io/v1", "ExternalSecret"), json!({}), "web", "?"),
+        (("talos.dev/v1alpha1", "ServiceAccount"), json!({}), "web", "?"),
+    ] {
+        let object = object(api_version, kind, json!({"spec": spec}));
+        assert_eq!(keys(std::slice::from_ref(&object), "shop", name), expected, "{object}");
+    }
+}
+
+#[test]
 fn a_tenant_of_an_existing_database_makes_its_secret_whatever_the_instance() {
     let spec = json!({"spec": {"databaseRef": {"name": "legacy"}}});
     let tenant = [object("database.ayatori.ddupan.top/v1alpha1", "PostgreSQLTenant", spec)];
@@ -97,12 +125,17 @@ fn copies_appear_in_other_namespaces() {
 }
 
 #[test]
-fn makers_add_their_keys_up_and_the_last_definition_counts() {
+fn only_merging_makers_add_their_keys_up_and_the_last_definition_counts() {
     let secret = object("v1", "Secret", json!({"data": {"a": ""}}));
     let listed = external(json!({"data": [{"secretKey": "b"}]}));
     let open = external(json!({"dataFrom": [{}]}));
     let moved = external(json!({"dataFrom": [{}], "target": {"name": "other"}}));
-    assert_eq!(keys(&[secret.clone(), listed.clone()], "shop", "web"), "a b");
+    let merging = external(json!({"data": [{"secretKey": "b"}], "target": {"creationPolicy": "Merge"}}));
+    let sealed =
+        object("bitnami.com/v1alpha1", "SealedSecret", json!({"spec": {"encryptedData": {"c": "x"}}}));
+    assert_eq!(keys(&[secret.clone(), merging], "shop", "web"), "a b");
+    assert_eq!(keys(&[secret.clone(), listed.clone()], "shop", "web"), "b");
+    assert_eq!(keys(&[secret.clone(), sealed], "shop", "web"), "a");
     assert_eq!(keys(&[secret.clone(), listed.clone(), open], "shop", "web"), "?");
     assert_eq!(keys(&[secret, listed, moved], "shop", "web"), "a");
 }

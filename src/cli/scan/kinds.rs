@@ -1,0 +1,108 @@
+//! The kinds that a scan of the cluster lists, and the note about those that it could not.
+
+use std::collections::BTreeSet;
+
+use crate::cli::report::Finding;
+use crate::cli::server::Server;
+use crate::cluster::discovery::Resource;
+use crate::rules::finding::Severity;
+use crate::rules::scan::ScanReason;
+use crate::rules::scan::makers::has_row;
+use crate::rules::scan::references::{Schema, is_skipped_kind};
+use crate::rules::text::{counted, first_of};
+
+/// API version, kind, resource, and whether it has namespaces. Owners come before what they own.
+const KNOWN: [(&str, &str, &str, bool); 13] = [
+    ("apps/v1", "Deployment", "deployments", true),
+    ("apps/v1", "StatefulSet", "statefulsets", true),
+    ("apps/v1", "DaemonSet", "daemonsets", true),
+    ("batch/v1", "CronJob", "cronjobs", true),
+    ("argoproj.io/v1alpha1", "Rollout", "rollouts", true),
+    ("apps/v1", "ReplicaSet", "replicasets", true),
+    ("batch/v1", "Job", "jobs", true),
+    ("v1", "Pod", "pods", true),
+    ("v1", "ServiceAccount", "serviceaccounts", true),
+    ("networking.k8s.io/v1", "Ingress", "ingresses", true),
+    ("gateway.networking.k8s.io/v1", "Gateway", "gateways", true),
+    ("v1", "PersistentVolume", "persistentvolumes", false),
+    ("storage.k8s.io/v1", "StorageClass", "storageclasses", false),
+];
+
+/// How many kinds the note names for each cause.
+const NAMED: usize = 10;
+
+/// What could not be listed, as resources or as API groups.
+#[derive(Default)]
+pub struct Unread {
+    pub forbidden: BTreeSet<String>,
+    pub unavailable: BTreeSet<String>,
+}
+
+impl Unread {
+    /// One note for all of it.
+    pub fn note(&self) -> Option<Finding> {
+        let causes = [
+            (&self.forbidden, "you may not list", "ask for the permission, or scan one namespace with -n"),
+            (
+                &self.unavailable,
+                "the cluster cannot serve",
+                "kubectl get apiservices shows which APIs are down",
+            ),
+        ];
+        let causes = causes.into_iter().filter(|(names, ..)| !names.is_empty());
+        let (texts, remedies): (Vec<_>, Vec<_>) = causes
+            .map(|(names, cause, remedy)| {
+                (format!("{cause} {}", first_of(names.iter().cloned(), NAMED)), remedy)
+            })
+            .unzip();
+        let count = self.forbidden.len() + self.unavailable.len();
+        let verb = if count == 1 { "is" } else { "are" };
+        let text = format!("{} {verb} not checked: {}", counted(count, "kind"), texts.join("; "));
+        let note =
+            Finding::new(Severity::Note, ScanReason::NotReadable.as_str(), &text, &remedies.join("; "));
+        (count > 0).then_some(note)
+    }
+}
+
+/// The kinds that make Secrets or whose schema can hold a reference. Custom resources come first, because they own workloads.
+pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut()) -> Vec<Resource> {
+    let known = KNOWN.map(|(api_version, kind, plural, is_namespaced)| Resource {
+        api_version: api_version.to_owned(),
+        kind: kind.to_owned(),
+        plural: plural.to_owned(),
+        is_namespaced,
+    });
+    let Ok(mut discovery) = server.discover() else {
+        unread.unavailable.insert("the list of its custom resources".to_owned());
+        return known.into();
+    };
+    unread.unavailable.extend(discovery.unavailable.into_iter().filter(|group| is_extension(group)));
+    discovery.resources.retain(|it| {
+        let is_known = known.iter().any(|known| known.kind == it.kind && known.group() == it.group());
+        let is_read = has_row(it.group(), &it.kind) || !is_skipped_kind(it.group(), &it.kind);
+        is_extension(it.group()) && !is_known && is_read
+    });
+    let mut resources = Vec::new();
+    for version in discovery.resources.chunk_by(|left, right| left.api_version == right.api_version) {
+        // Without its schema, a kind is listed.
+        let schemas = version.first().and_then(|it| server.schemas(&it.api_version).ok()).unwrap_or_default();
+        let is_needed =
+            |it: &&Resource| has_row(it.group(), &it.kind) || Schema::can_refer(&schemas, &it.kind);
+        resources.extend(version.iter().filter(is_needed).cloned());
+        progress();
+    }
+    resources.extend(known);
+    resources
+}
+
+/// Whether a group may have other users of Secrets than the known ones: it is not built into Kubernetes, and has no metrics.
+fn is_extension(group: &str) -> bool {
+    #[rustfmt::skip]
+    const BUILT_IN: [&str; 16] = [
+        "admissionregistration", "apiextensions", "apiregistration", "authentication", "authorization", "certificates",
+        "coordination", "discovery", "events", "flowcontrol.apiserver", "networking", "node", "rbac.authorization",
+        "resource", "scheduling", "storage",
+    ];
+    let is_built_in = |name: &str| BUILT_IN.contains(&name) || name.ends_with("metrics");
+    group.contains('.') && !group.strip_suffix(".k8s.io").is_some_and(is_built_in)
+}

@@ -1,0 +1,86 @@
+//! Annotations that make a Secret, copy it, or fill it in.
+
+use serde_json::Value;
+
+use super::{Maker, Reach, Role, named};
+use crate::rules::scan::word;
+
+/// The keys that every issued certificate has.
+pub(super) const TLS_KEYS: [&str; 2] = ["tls.crt", "tls.key"];
+
+/// Annotations whose value is the name of a Secret that an operator makes, with the keys that it is known to have.
+const NAMING: [(&str, &[&str]); 3] = [
+    ("service.beta.openshift.io/serving-cert-secret-name", &TLS_KEYS),
+    ("service.alpha.openshift.io/serving-cert-secret-name", &TLS_KEYS),
+    ("operator.1password.io/item-name", &[]),
+];
+
+/// Annotations that ask cert-manager to issue the certificates of an Ingress or a Gateway.
+const ISSUERS: [&str; 3] =
+    ["cert-manager.io/issuer", "cert-manager.io/cluster-issuer", "kubernetes.io/tls-acme"];
+
+/// Annotations that ask Reflector, kubernetes-replicator or kubed to copy a Secret to other namespaces.
+const COPIED: [&str; 4] = [
+    "reflector.v1.k8s.emberstack.com/reflection-auto-enabled",
+    "replicator.v1.mittwald.de/replicate-to",
+    "replicator.v1.mittwald.de/replicate-to-matching",
+    "kubed.appscode.com/sync",
+];
+
+/// Annotations with which a Secret gets keys that its manifest does not list.
+const FILLED_IN: [&str; 5] = [
+    "reflector.v1.k8s.emberstack.com/reflects",
+    "replicator.v1.mittwald.de/replicate-from",
+    "secret-generator.v1.mittwald.de/autogenerate",
+    "sealedsecrets.bitnami.com/patch",
+    "sealedsecrets.bitnami.com/managed",
+];
+
+pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
+    ISSUERS.iter().any(|name| annotations.get(name).is_some())
+}
+
+/// The Secrets that a map of annotations asks for, anywhere in an object. `tls` is the field beside it, as in the `ingress` of
+/// Helm values.
+pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&Value>) -> Vec<Maker> {
+    let maker = |name: &str, keys: &[&str]| Maker {
+        listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(),
+        ..named(name)
+    };
+    let mut makers: Vec<_> =
+        NAMING.iter().filter_map(|(name, keys)| Some(maker(word(Some(annotations), name)?, keys))).collect();
+    if let Some(tls) = tls.filter(|_| asks_cert_manager(annotations)) {
+        let blocks = tls.as_array().map_or(std::slice::from_ref(tls), Vec::as_slice);
+        makers.extend(blocks.iter().filter_map(|it| Some(maker(word(Some(it), "secretName")?, &TLS_KEYS))));
+    }
+    makers
+}
+
+/// Applies the annotations that `object` gives its Secrets, which are at `pointers`.
+pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -> Vec<Maker> {
+    let own = object.pointer("/metadata/annotations");
+    let template = word(own, "cert-manager.io/secret-template");
+    let template: Option<Value> = template.and_then(|text| serde_json::from_str(text).ok());
+    let has_any = |names: &[&str]| {
+        let maps = pointers.iter().filter_map(|pointer| object.pointer(pointer));
+        let maps = maps.chain(template.as_ref().and_then(|template| template.get("annotations")));
+        maps.flat_map(|map| names.iter().filter_map(|name| map.get(name))).any(|value| value != "false")
+    };
+    if has_any(&FILLED_IN) {
+        for maker in &mut makers {
+            maker.listed_keys.extend(maker.keys.take().into_iter().flatten());
+            if maker.role == Role::Owns {
+                maker.role = Role::Creates;
+            }
+        }
+    }
+    if has_any(&COPIED) {
+        let copy = |maker: &Maker| Maker {
+            reach: Reach::OtherNamespaces,
+            listed_keys: maker.keys.clone().unwrap_or_else(|| maker.listed_keys.clone()),
+            ..named(&maker.secret)
+        };
+        makers.extend(makers.iter().map(copy).collect::<Vec<_>>());
+    }
+    makers
+}

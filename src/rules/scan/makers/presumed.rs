@@ -1,0 +1,93 @@
+//! Objects that probably make a Secret, although no table says so. They prove nothing, and only silence warnings.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde_json::Value;
+
+use super::{has_row, matches};
+use crate::rules::facts::WorkloadFacts;
+use crate::rules::scan::references::is_skipped_kind;
+use crate::rules::scan::{ObjectRef, SecretName, items_at, word_at};
+
+/// Groups whose objects are named after an application, and make no Secret of that name.
+const OTHER_GROUPS: [&str; 5] =
+    ["*.fluxcd.io", "argoproj.io", "*.openshift.io", "operators.coreos.com", "*.k8s.io"];
+
+/// The same for kinds.
+const OTHER_KINDS: [&str; 5] = ["*Monitor", "*Route", "*Rule", "*Policy", "Probe"];
+
+/// The presumed makers of each Secret. Its name may be any word of a script, so it must not be shown unless something uses it.
+#[derive(Debug, Default)]
+pub(in crate::rules::scan) struct Presumptions {
+    objects: Vec<ObjectRef>,
+    by_secret: HashMap<SecretName, usize>,
+}
+
+impl Presumptions {
+    /// Adds an object, which uses the Secrets `used`.
+    pub(in crate::rules::scan) fn add(
+        &mut self,
+        object: &Value,
+        reference: &ObjectRef,
+        used: &BTreeSet<&str>,
+    ) {
+        let names = match (reference.group(), reference.kind.as_str()) {
+            ("batch", "Job" | "CronJob") => named_by_job(object, &reference.kind),
+            ("rbac.authorization.k8s.io", "Role") => named_by_role(object),
+            (group, kind)
+                if group.contains('.') && !has_row(group, kind) && !is_skipped_kind(group, kind) =>
+            {
+                let is_other = OTHER_GROUPS.iter().any(|it| matches(it, group))
+                    || OTHER_KINDS.iter().any(|it| matches(it, kind));
+                let own = (!is_other).then_some(reference.name.as_str());
+                own.into_iter().chain(word_at(object, "/spec/secretName")).collect()
+            }
+            _ => return,
+        };
+        if !names.is_empty() {
+            for name in names.difference(used) {
+                self.by_secret
+                    .entry(SecretName::new(&reference.namespace, name))
+                    .or_insert(self.objects.len());
+            }
+            self.objects.push(reference.clone());
+        }
+    }
+
+    pub(in crate::rules::scan) fn of_secret(&self, secret: &SecretName) -> Option<&ObjectRef> {
+        self.objects.get(*self.by_secret.get(secret)?)
+    }
+}
+
+/// The words of the commands, arguments and variables of a Job that mentions secrets there.
+fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
+    let pod = WorkloadFacts::pod_spec_path(kind).iter().try_fold(job, |parent, name| parent.get(name));
+    let containers =
+        pod.into_iter().flat_map(|it| items_at(it, "/initContainers").chain(items_at(it, "/containers")));
+    let mut texts = Vec::new();
+    for container in containers {
+        texts.extend(
+            items_at(container, "/command").chain(items_at(container, "/args")).filter_map(Value::as_str),
+        );
+        for variable in items_at(container, "/env") {
+            if let Some(value) = word_at(variable, "/value") {
+                texts.extend(word_at(variable, "/name").into_iter().chain([value]));
+            }
+        }
+    }
+    if !texts.iter().any(|text| text.to_ascii_lowercase().contains("secret")) {
+        return BTreeSet::new();
+    }
+    let is_separator = |letter: char| !letter.is_ascii_alphanumeric() && letter != '-' && letter != '.';
+    texts.into_iter().flat_map(|text| text.split(is_separator)).collect()
+}
+
+/// The Secrets that a Role names, if it may create Secrets. `create` cannot be limited by name, so another rule names them.
+fn named_by_role(role: &Value) -> BTreeSet<&str> {
+    let has = |rule, list, word| items_at(rule, list).any(|item| item == word || item == "*");
+    let rules = || items_at(role, "/rules").filter(|rule| has(rule, "/resources", "secrets"));
+    if !rules().any(|rule| has(rule, "/verbs", "create")) {
+        return BTreeSet::new();
+    }
+    rules().flat_map(|rule| items_at(rule, "/resourceNames")).filter_map(Value::as_str).collect()
+}

@@ -1,0 +1,130 @@
+//! The finding for a Secret that is needed, and neither made nor stored.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::evaluate::consequence;
+use super::makers::{Maker, Reach, Role};
+use super::similar::{Candidate, Candidates};
+use super::users::Way;
+use super::{Estate, Finding, Presence, Row, ScanReason, SecretName};
+use crate::go::quote::quote_bounded;
+use crate::rules::finding::Severity;
+use crate::rules::text::counted;
+
+impl Estate {
+    pub(super) fn missing_secrets(&self, rows: &[Row<'_>]) -> Vec<Finding> {
+        let is_missing = |row: &&Row<'_>| {
+            matches!(row.presence, Presence::Absent | Presence::NoMaker) && row.is_required()
+        };
+        let missing: Vec<_> = rows.iter().filter(is_missing).collect();
+        let candidates = self.candidates(rows, &missing);
+        missing.into_iter().filter_map(|row| self.missing_secret(row, &candidates)).collect()
+    }
+
+    /// The Secrets that may have been meant by one of the `missing`.
+    fn candidates<'a>(&'a self, rows: &'a [Row<'_>], missing: &[&'a Row<'_>]) -> Candidates<'a> {
+        let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
+        let mut candidates = Candidates::for_secrets(missing.iter().map(|row| row.secret));
+        let is_reserved = |secret: &SecretName| {
+            self.reserved.contains(secret)
+                || self.reserved.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name))
+        };
+        // To point a reference at a stored Secret hands its credentials out, so nothing else may own or use it.
+        for secret in self.listed.iter().filter(|_| !self.has_unread_users) {
+            if candidates.concerns(secret) && !used.contains_key(secret) && !is_reserved(secret) {
+                candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
+            }
+        }
+        let made: BTreeSet<_> =
+            self.makers.iter().filter(|it| it.reach == Reach::Namespace).map(Maker::slot).collect();
+        for secret in
+            made.iter().filter(|it| !self.settings.is_cluster && !self.is_listed(it) && !is_reserved(it))
+        {
+            let Some(secret) = self.makers.slots_named(&secret.name).find(|slot| *slot == secret) else {
+                continue;
+            };
+            let makers = if candidates.concerns(secret) { self.own_makers(secret) } else { Vec::new() };
+            if !makers.is_empty() {
+                let candidate = Candidate {
+                    taken: used.get(secret).map(|row| row.required_keys()),
+                    keys: self.promised_keys(secret).unwrap_or_default(),
+                    is_byproduct: makers.iter().all(|maker| maker.is_byproduct),
+                    has_namespace: makers.iter().any(|maker| maker.namespace.is_some()),
+                };
+                candidates.insert(secret, candidate);
+            }
+        }
+        candidates
+    }
+
+    fn missing_secret(&self, row: &Row<'_>, candidates: &Candidates<'_>) -> Option<Finding> {
+        let (secret, (user, used)) = (row.secret, row.neediest()?);
+        let named = row.makers.first().or(row.ineffective.first()).copied();
+        // A Secret that would not have the keys is not the one that was meant.
+        let taken = row.required_keys();
+        let fits = |other: &SecretName| {
+            self.promised_keys(other).is_none_or(|keys| taken.iter().all(|key| keys.contains(*key)))
+        };
+        let has_namespace = user.has_namespace || secret.namespace != user.object.namespace;
+        let meant = (named.is_none() && row.presumed.is_none())
+            .then(|| candidates.similar(secret, &taken, has_namespace).into_iter().find(fits))
+            .flatten();
+        let meant = meant.as_ref();
+        let needy = row.users.iter().filter(|(_, uses)| uses.iter().any(|used| !used.optional)).count();
+        let others = if needy > 1 { format!(" and {}", counted(needy - 1, "other")) } else { String::new() };
+        let needed = format!("{secret}, needed by {}{others}", user.object);
+        let effect = consequence(user, used, false);
+        // An operator that is content without the Secret may look for it elsewhere, or not need it.
+        let is_content = used.way == Way::Field && user.is_running;
+        let severity = if is_content { Severity::Warning } else { used.severity() };
+        let (reason, severity, summary) = if row.presence == Presence::Absent && row.presumed.is_none() {
+            (ScanReason::SecretNotMade, severity, format!("the cluster does not have {needed}{effect}"))
+        } else if self.settings.is_complete {
+            (ScanReason::SecretNotMade, severity, format!("nothing makes {needed}{effect}"))
+        } else {
+            meant?;
+            (ScanReason::SimilarSecret, Severity::Warning, format!("nothing makes {needed}"))
+        };
+        let maker = meant.and_then(|meant| self.own_makers(meant).first().copied());
+        let remedy = match (meant, named, row.presumed) {
+            (Some(meant), ..) => suggestion(secret, meant, maker, candidates.is_used(meant)),
+            (_, Some(maker), _) => self.why_not_made(maker),
+            (.., Some(presumed)) => format!("if {presumed} makes it, declare it with --made-elsewhere"),
+            _ if row.presence == Presence::Absent => "create the Secret, or correct the name".to_owned(),
+            _ => "add what makes it, correct the name, or declare it with --made-elsewhere".to_owned(),
+        };
+        let finding = Finding::error(reason, &user.object, summary, &remedy).with_severity(severity);
+        Some(finding.about(secret, None).related_to(maker.or(named).map(|maker| &maker.object)))
+    }
+
+    fn why_not_made(&self, maker: &Maker) -> String {
+        let object = &maker.object;
+        match maker.role {
+            _ if self.failed.contains(&object.id) => {
+                format!(
+                    "{object} has failed in the cluster, and the input does not change it; its status says why"
+                )
+            }
+            Role::Merges => {
+                format!("{object} only writes into a Secret that exists; let it create the Secret")
+            }
+            Role::WhileMounted => {
+                format!("{object} makes it only while a Pod mounts that class; mount it as a volume")
+            }
+            Role::Creates | Role::Owns => format!("{object} should make it; its status says why it does not"),
+        }
+    }
+}
+
+fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is_used: bool) -> String {
+    let made = maker.map_or_else(|| "the cluster has".to_owned(), |maker| format!("{} makes", maker.object));
+    if meant.namespace == secret.namespace {
+        let users = if is_used { "which others use" } else { "which nothing uses" };
+        format!("{made} {}, {users}: is that meant?", quote_bounded(&meant.name))
+    } else {
+        format!(
+            "{made} it in namespace {}, where nothing uses it: is that meant?",
+            quote_bounded(&meant.namespace)
+        )
+    }
+}

@@ -1,0 +1,63 @@
+//! The keys that a map names beside the name of a Secret.
+
+use serde_json::{Map, Value};
+
+use super::grammar::{Field, KEY_FIELDS, Shape, normalize};
+use crate::format::secret_key;
+
+/// A key, and its path below the map as part of a JSON pointer.
+pub(super) type Key<'a> = (&'a str, String);
+
+/// The keys of a reference that is a map with `name`.
+pub(super) fn of_map(map: &Map<String, Value>) -> Vec<Key<'_>> {
+    collect(map, |field| KEY_FIELDS.contains(&field), true)
+}
+
+/// The keys beside the text field `field`.
+pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_sure: bool) -> Vec<Key<'a>> {
+    // With a second Secret in the map, it is not known which of them has a key.
+    let is_reference = |(name, value): &(&String, &Value)| {
+        let name = normalize(name);
+        let other = Field { name: &name, ..field };
+        value.as_str().is_some_and(|text| !text.is_empty())
+            && !name.ends_with("key")
+            && other.rule(|shape| shape == Shape::Text).is_some()
+    };
+    let is_alone = siblings.iter().filter(is_reference).count() == 1;
+    let is_key = |name: &str| match name {
+        // Beside `existingSecret`, charts take the value itself from `key`.
+        "key" => is_sure && field.is_any(&["*secretname", "*secretref"]),
+        "secretkey" => is_sure && field.name == "secretname" && siblings.len() == 2,
+        _ if name.starts_with("existingsecret") => {
+            field.name.starts_with("existingsecret") && name.ends_with("key")
+        }
+        _ => is_sure && KEY_FIELDS.contains(&name),
+    };
+    if is_alone { collect(siblings, is_key, is_sure) } else { Vec::new() }
+}
+
+/// The texts of the fields that `is_key` accepts; `with_lists` adds those of `items[].key` and `secretKeys.*`.
+fn collect(map: &Map<String, Value>, is_key: impl Fn(&str) -> bool, with_lists: bool) -> Vec<Key<'_>> {
+    let mut keys = Vec::new();
+    for (name, value) in map {
+        match (name.as_str(), value) {
+            (_, Value::String(key)) if is_key(&normalize(name)) => keys.push((key.as_str(), step(name))),
+            ("items", Value::Array(items)) if with_lists => {
+                let key = |(at, item)| Some((Value::get(item, "key")?.as_str()?, format!("/items/{at}/key")));
+                keys.extend(items.iter().enumerate().filter_map(key));
+            }
+            ("secretKeys", Value::Object(fields)) if with_lists => {
+                let path = |name| format!("/secretKeys{}", step(name));
+                keys.extend(fields.iter().filter_map(|(name, key)| Some((key.as_str()?, path(name)))));
+            }
+            _ => {}
+        }
+    }
+    keys.retain(|(key, _)| secret_key(key).is_empty());
+    keys
+}
+
+/// A field's name as a step of a JSON pointer.
+pub(super) fn step(name: &str) -> String {
+    format!("/{}", name.replace('~', "~0").replace('/', "~1"))
+}

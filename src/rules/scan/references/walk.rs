@@ -1,0 +1,357 @@
+//! Applies the grammar to every field of an object.
+
+use serde_json::{Map, Value};
+
+use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES, Shape, normalize};
+use super::keys::{self, Key, step};
+use super::{Grade, Mentions, Reference};
+use crate::format::{dns_label, dns_subdomain};
+use crate::rules::scan::makers::{self, Maker};
+use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
+
+/// Fields that are nested deeper are not read, so that no input can exhaust the stack.
+const MAX_DEPTH: usize = 200;
+
+pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
+    let (group, kind) = (reference.group(), reference.kind.as_str());
+    let Some(fields) = object.as_object().filter(|_| !grammar::is_skipped_kind(group, kind)) else {
+        return Mentions::default();
+    };
+    // Only for a stored object is it certain whether its kind has namespaces.
+    let is_stored = word_at(object, "/metadata/uid").is_some();
+    let has_namespace = word_at(object, "/metadata/namespace").is_some();
+    let is_anywhere = match grammar::reads_any_namespace(group, kind) {
+        _ if is_stored && !has_namespace => true,
+        true => !(is_stored && kind.starts_with("Cluster")),
+        false => false,
+    };
+    let scope = Scope {
+        namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
+        may_be_idle: kind.ends_with("Template"),
+        ..Scope::default()
+    };
+    let mut walk = Walk {
+        object,
+        reference,
+        values: HELM_VALUES.iter().find(|values| values.kind == kind),
+        skips_values: is_stored && deploys_to_other_cluster(object),
+        path: Vec::new(),
+        found: Mentions::default(),
+    };
+    walk.fields(fields, "", scope);
+    walk.found
+}
+
+/// Whether a HelmRelease or an Application installs its chart in another cluster than its own.
+fn deploys_to_other_cluster(object: &Value) -> bool {
+    object.pointer("/spec/kubeConfig").is_some()
+        || word_at(object, "/spec/destination/name").is_some_and(|name| name != "in-cluster")
+        || word_at(object, "/spec/destination/server").is_some_and(|it| !it.contains("kubernetes.default"))
+}
+
+/// What the fields above say about those below.
+#[derive(Clone, Copy, Default)]
+struct Scope<'a> {
+    namespace: &'a str,
+    /// The name of the release, within Helm values.
+    release: Option<&'a str>,
+    may_be_idle: bool,
+    below: Below,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Below {
+    #[default]
+    Other,
+    /// A "secret" here is an entry of a cloud's store.
+    OtherStore,
+    /// A `{name, key}` here selects from a ConfigMap.
+    ConfigMaps,
+    /// Every name here is that of a Secret that the object writes.
+    Output,
+}
+
+enum Step<'a> {
+    Field(&'a str),
+    Item(usize),
+}
+
+struct Walk<'a> {
+    object: &'a Value,
+    reference: &'a ObjectRef,
+    values: Option<&'static HelmValues>,
+    skips_values: bool,
+    path: Vec<Step<'a>>,
+    found: Mentions,
+}
+
+type Fields = Map<String, Value>;
+
+impl<'a> Walk<'a> {
+    fn fields(&mut self, map: &'a Fields, parent: &str, scope: Scope<'_>) {
+        for (written, value) in map {
+            let is_text = value.is_string();
+            // A name in capitals is that of a variable, and its text the variable's value.
+            let is_variable = is_text && !written.bytes().any(|letter| letter.is_ascii_lowercase());
+            if is_variable || !(is_text || value.is_object() || value.is_array()) {
+                continue;
+            }
+            let name = normalize(written);
+            let field = Field { parent, name: &name };
+            self.path.push(Step::Field(written));
+            if is_text {
+                self.value(field, value, map, scope);
+            } else if field.is_skipped() {
+                self.annotations(field, value, map, scope);
+            } else {
+                self.enter(field, value, map, scope);
+            }
+            self.path.pop();
+        }
+    }
+
+    /// Reads a map or a list in the scope that its field opens.
+    fn enter(&mut self, field: Field<'_>, value: &'a Value, siblings: &'a Fields, scope: Scope<'_>) {
+        if let Some(values) = self.values.filter(|it| scope.release.is_none() && field.is_any(it.fields)) {
+            let (namespace, name) = (word_at(self.object, values.namespace), &self.reference.name);
+            let release = match (text(siblings, "releaseName"), namespace) {
+                (Some(release), _) => release.to_owned(),
+                (None, Some(namespace)) if values.kind == "HelmRelease" => format!("{namespace}-{name}"),
+                (None, _) => name.clone(),
+            };
+            let namespace = namespace.map_or(scope.namespace, |it| valid_namespace(it, scope));
+            let scope = Scope { namespace, release: Some(&release), may_be_idle: true, ..scope };
+            if !self.skips_values {
+                self.value(field, value, siblings, scope);
+            }
+            return;
+        }
+        let below = match scope.below {
+            Below::Output if field.name.contains("store") => return,
+            Below::Output => Below::Output,
+            _ if field.name == "configmaps" => Below::ConfigMaps,
+            _ if field.name.len() >= "keyvault".len() && field.is_any(OTHER_STORES) => Below::OtherStore,
+            below => below,
+        };
+        self.value(field, value, siblings, Scope { below, ..scope });
+    }
+
+    fn value(&mut self, field: Field<'_>, value: &'a Value, siblings: &'a Fields, scope: Scope<'_>) {
+        match value {
+            _ if self.path.len() > MAX_DEPTH => {}
+            Value::String(name) => self.text(field, name, siblings, scope),
+            Value::Object(map) if !is_switched_off(map) => self.map(field, value, map, scope),
+            Value::Array(items) => {
+                for (index, item) in items.iter().enumerate() {
+                    self.path.push(Step::Item(index));
+                    self.value(field, item, siblings, scope);
+                    self.path.pop();
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn map(&mut self, field: Field<'_>, value: &'a Value, map: &'a Fields, scope: Scope<'_>) {
+        if map.contains_key("apiVersion") && map.contains_key("kind") && map.contains_key("metadata") {
+            return self.embedded_object(value, map, scope);
+        }
+        let fits = |shape: Shape| match (shape, scope.below) {
+            (Shape::Selector, Below::ConfigMaps) | (Shape::OfType, Below::OtherStore) => false,
+            _ => shape.fits(map),
+        };
+        let rule = field.rule(fits);
+        let is_generated = rule.is_some() && map.get("generate") == Some(&Value::Bool(true));
+        if is_generated || scope.below == Below::Output || matches!(rule, Some((Meaning::Output, _))) {
+            return match text(map, "secretName").or_else(|| text(map, "name")) {
+                Some(name) => self.output(name, namespace_in(map, scope), text(map, "key"), scope),
+                None => self.fields(map, field.name, Scope { below: Below::Output, ..scope }),
+            };
+        }
+        if let (Some((meaning, shape)), Some(name)) = (rule, text(map, "name")) {
+            let is_list_of_secrets = field.name == "secrets";
+            // A chart may create such a Secret itself, and `secrets` is a common name for entries of other stores.
+            let is_doubtful = ["create", "data"].iter().any(|field| map.contains_key(*field))
+                || (is_list_of_secrets && self.depth() > 2);
+            let meaning = if is_doubtful { Meaning::Weak } else { meaning };
+            let mut keys = if meaning == Meaning::Sure || shape == Shape::Selector {
+                keys::of_map(map)
+            } else {
+                Vec::new()
+            };
+            if field.is_any(&["spec>valuesfrom"]) && !map.contains_key("valuesKey") {
+                keys.push(("values.yaml", "/name".to_owned()));
+            }
+            // Kubernetes itself does not need the Secrets that a ServiceAccount lists.
+            let may_be_idle = scope.may_be_idle || (is_list_of_secrets && self.depth() == 1);
+            let (scope, at) = (Scope { may_be_idle, ..scope }, pointer(&self.path));
+            let secret = SecretName::new(namespace_in(map, scope), &fill_in(name, scope));
+            let paths = (format!("{at}/name"), at.as_str());
+            self.push(field, secret, grade(meaning, scope), map, paths, keys);
+        }
+        self.fields(map, field.name, scope);
+    }
+
+    fn text(&mut self, field: Field<'_>, name: &str, siblings: &'a Fields, scope: Scope<'_>) {
+        // No pattern for a text is shorter, and most fields are.
+        if field.name.len() < "secret".len() || name.is_empty() || scope.below == Below::OtherStore {
+            return;
+        }
+        if field.name == "secretproviderclass" {
+            return self.found.mounted_classes.push(SecretName::new(scope.namespace, &fill_in(name, scope)));
+        }
+        let Some((meaning, _)) = field.rule(|shape| shape == Shape::Text) else { return };
+        let is_volsync = self.reference.group() == "volsync.backube";
+        if field.name.ends_with("key") || (field.name == "repository" && !is_volsync) {
+            return;
+        }
+        let own_namespace = field.name.strip_suffix("name").map(|stem| format!("{stem}namespace"));
+        let own_namespace = siblings.iter().find(|(it, _)| own_namespace == Some(normalize(it)));
+        let namespace = match own_namespace.and_then(|(_, it)| it.as_str()).filter(|it| !it.is_empty()) {
+            Some(namespace) => valid_namespace(namespace, scope),
+            None => namespace_in(siblings, scope),
+        };
+        if meaning == Meaning::Output || scope.below == Below::Output {
+            return self.output(name, namespace, None, scope);
+        }
+        // Some kinds read their `spec.secretName`, and others write it.
+        let is_doubtful = siblings.get("create") == Some(&Value::Bool(true))
+            || (field.is_any(&["spec>secretname"]) && self.depth() == 2);
+        let meaning = if is_doubtful { Meaning::Weak } else { meaning };
+        let (keys, parent) = match self.path.split_last() {
+            Some((Step::Field(_), parent)) => {
+                (keys::beside(field, siblings, meaning == Meaning::Sure), pointer(parent))
+            }
+            _ => (Vec::new(), String::new()),
+        };
+        let secret = SecretName::new(namespace, &fill_in(name, scope));
+        self.push(field, secret, grade(meaning, scope), siblings, (pointer(&self.path), &parent), keys);
+    }
+
+    /// Records a reference. `paths` point to the name and to the `map` that holds it.
+    fn push(
+        &mut self,
+        field: Field<'_>,
+        secret: SecretName,
+        grade: Grade,
+        map: &Fields,
+        (path, parent): (String, &str),
+        keys: Vec<Key<'_>>,
+    ) {
+        self.found.references.push(Reference {
+            secret,
+            path,
+            keys: keys.into_iter().map(|(key, path)| (key.to_owned(), format!("{parent}{path}"))).collect(),
+            grade,
+            is_optional: map.get("optional") == Some(&Value::Bool(true)),
+            is_for_kubelet: field.name == "imagepullsecrets",
+        });
+    }
+
+    fn output(&mut self, name: &str, namespace: &str, key: Option<&str>, scope: Scope<'_>) {
+        let maker =
+            Maker { listed_keys: key.map(str::to_owned).into_iter().collect(), ..makers::named(name) };
+        self.add_output(maker, namespace, scope);
+    }
+
+    fn add_output(&mut self, maker: Maker, namespace: &str, scope: Scope<'_>) {
+        let secret = fill_in(&maker.secret, scope);
+        if dns_subdomain(&secret).is_empty() {
+            let maker = Maker { secret, is_byproduct: true, ..maker };
+            self.found.outputs.push(maker.in_namespace(namespace));
+        }
+    }
+
+    /// Annotations are not searched for references, but some ask an operator for a Secret.
+    fn annotations(&mut self, field: Field<'_>, value: &Value, siblings: &Fields, scope: Scope<'_>) {
+        let annotations = match field.name {
+            "metadata" => value.get("annotations"),
+            name => name.ends_with("annotations").then_some(value),
+        };
+        for maker in annotations.map(|it| makers::of_annotations(it, siblings.get("tls"))).unwrap_or_default()
+        {
+            self.add_output(maker, scope.namespace, scope);
+        }
+    }
+
+    /// Reads a whole object within another. Whether, and where, it is applied is up to a chart or an operator.
+    fn embedded_object(&mut self, value: &'a Value, map: &'a Fields, scope: Scope<'_>) {
+        let mut inner = ObjectRef::new(value, scope.namespace, self.reference.id);
+        inner.name = fill_in(&inner.name, scope);
+        let namespace = match word(map.get("metadata"), "namespace") {
+            _ if grammar::reads_any_namespace(inner.group(), &inner.kind) => SecretName::ANY_NAMESPACE,
+            Some(namespace) => valid_namespace(namespace, scope),
+            None => scope.namespace,
+        };
+        let scope = Scope { namespace, may_be_idle: true, below: Below::Other, ..scope };
+        for maker in makers::of_embedded(value, &inner) {
+            self.add_output(maker, namespace, scope);
+        }
+        if !grammar::is_skipped_kind(inner.group(), &inner.kind) {
+            self.fields(map, "", scope);
+        }
+    }
+
+    /// How many fields lead from the object to here.
+    fn depth(&self) -> usize {
+        self.path.iter().filter(|step| matches!(step, Step::Field(_))).count()
+    }
+}
+
+const fn grade(meaning: Meaning, scope: Scope<'_>) -> Grade {
+    match meaning {
+        Meaning::Sure if scope.may_be_idle => Grade::MaybeIdle,
+        Meaning::Sure => Grade::Sure,
+        Meaning::SecretOrConfigMap => Grade::SecretOrConfigMap,
+        Meaning::Weak | Meaning::Output => Grade::Weak,
+    }
+}
+
+/// Whether a map is disabled, or is the `tls` of a listener that does not terminate TLS.
+fn is_switched_off(map: &Fields) -> bool {
+    map.get("enabled") == Some(&Value::Bool(false))
+        || text(map, "mode").is_some_and(|mode| mode.eq_ignore_ascii_case("passthrough"))
+}
+
+fn text<'a>(map: &'a Fields, field: &str) -> Option<&'a str> {
+    map.get(field)?.as_str().filter(|text| !text.is_empty())
+}
+
+fn namespace_in<'a>(map: &'a Fields, scope: Scope<'a>) -> &'a str {
+    let written = text(map, "secretNamespace").or_else(|| text(map, "namespace"));
+    written.map_or(scope.namespace, |namespace| valid_namespace(namespace, scope))
+}
+
+/// A namespace that is still a variable may turn out to be any.
+fn valid_namespace<'a>(written: &'a str, scope: Scope<'a>) -> &'a str {
+    if written == scope.namespace || written.contains(".Release.Namespace") {
+        scope.namespace
+    } else if dns_label(written).is_empty() {
+        written
+    } else {
+        SecretName::ANY_NAMESPACE
+    }
+}
+
+/// Replaces `{{ .Release.Name }}`, which many charts expand in their values.
+fn fill_in(name: &str, scope: Scope<'_>) -> String {
+    let filled = || {
+        let (before, rest) = name.split_once("{{")?;
+        let (action, after) = rest.split_once("}}")?;
+        let is_release = action.trim_matches([' ', '-', '$']) == ".Release.Name";
+        is_release.then_some(format!("{before}{}{after}", scope.release?))
+    };
+    filled().unwrap_or_else(|| name.to_owned())
+}
+
+fn pointer(path: &[Step<'_>]) -> String {
+    let mut pointer = String::new();
+    for it in path {
+        match it {
+            Step::Field(name) if name.contains(['~', '/']) => pointer += &step(name),
+            Step::Field(name) => pointer.extend(["/", name]),
+            Step::Item(index) => pointer.extend(["/", &index.to_string()]),
+        }
+    }
+    pointer
+}

@@ -1,0 +1,205 @@
+//! `covenant scan` on custom resources and Helm values. Each YAML file here starts with its flags and its findings.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use crate::check::harness::run;
+use crate::scan::{external, found, scan, secret, taking, web, workload};
+
+const FORMATS: [&str; 6] = ["text", "json", "markdown", "sarif", "junit", "github"];
+
+fn custom(kind: &str, name: &str, spec: Value) -> Value {
+    json!({"apiVersion": "example.com/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
+}
+
+fn release(values: Value) -> Value {
+    json!({"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": {"name": "web"},
+        "spec": {"values": values}})
+}
+
+fn placed(mut object: Value, namespace: &str) -> Value {
+    object["metadata"]["namespace"] = json!(namespace);
+    object
+}
+
+/// The findings of these objects beside a workload, so that there is no note about that.
+fn findings(flags: &[&str], objects: &[Value]) -> String {
+    found(flags, &[objects, &[workload("Deployment", "other", taking("", &[]))]].concat())
+}
+
+#[test]
+fn each_case_has_its_findings() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/scan_references");
+    let files = std::fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
+    let files: Vec<_> = files.filter(|path| path.extension().unwrap() == "yaml").collect();
+    assert!(!files.is_empty());
+    for file in files {
+        let text = std::fs::read_to_string(&file).unwrap();
+        let header = |name| text.lines().find_map(|line| line.strip_prefix(name)).unwrap().trim();
+        let flags = ["scan", "-", "-o", "json"].into_iter().chain(header("# flags:").split_whitespace());
+        let report = run(&flags.collect::<Vec<_>>(), &folder, &text).json();
+        let findings =
+            report["findings"].as_array().unwrap().iter().filter(|it| it["reason"] != "NoPodTemplate");
+        let findings: Vec<_> = findings.map(|it| format!("{} {}", it["severity"], it["reason"])).collect();
+        assert_eq!(findings.join(", ").replace('"', ""), header("# findings:"), "{}", file.display());
+    }
+}
+
+#[test]
+fn no_value_and_no_weak_match_appears_in_any_format() {
+    // It is a valid name of a Secret, of a namespace and of a key.
+    const VALUE: &str = "hunter2";
+    let weak = json!({
+        "clientSecret": VALUE,
+        "secrets": [VALUE],
+        "existingSecretForLogin": VALUE,
+        "password": {"name": VALUE, "namespace": VALUE},
+        "source": {"name": VALUE, "key": VALUE},
+        "tls": {"create": true, "secretName": VALUE, "key": VALUE},
+        "auth": {"secret": {"create": true, "name": VALUE}, "secrets": [{"name": VALUE}]},
+        // These name a Secret that is made, beside fields that hold values.
+        "jwt": {"signingSecret": "mail", "key": VALUE, "passwordKey": VALUE},
+        "encryption": {"existingSecret": "mail", "key": VALUE, "password": VALUE},
+        "chart": {"secret": {"create": true, "name": "mail", "key": VALUE}},
+        "env": {"EXISTING_SECRET": VALUE},
+    });
+    let job = json!({"containers": [{"name": "a", "args": ["create", "secret", VALUE]}]});
+    let objects = [
+        secret("mail", json!({"token": VALUE})),
+        secret("hunter", json!({"token": VALUE})),
+        custom("App", "a", weak.clone()),
+        custom("App", "b", json!({"secretName": VALUE})),
+        release(weak),
+        workload("Job", "setup", job),
+        web(taking("mail", &["login"])),
+    ];
+    let formats = FORMATS.iter().map(|format| vec!["-o", format, "--all"]).chain([vec!["--contracts"]]);
+    for flags in formats {
+        for more in [&[][..], &["--complete"], &["--made-elsewhere", "*"]] {
+            let run = scan(&[&flags, more].concat(), &objects);
+            assert!(run.out.contains("mail"), "{flags:?}: {}", run.err);
+            assert!(!(run.out.clone() + &run.err).contains(VALUE), "{flags:?} {more:?}: {}", run.out);
+        }
+    }
+}
+
+#[test]
+fn a_weak_match_counts_if_a_secret_and_no_config_map_has_the_name() {
+    let user = || custom("App", "a", json!({"source": {"name": "mail", "key": "login"}}));
+    let maker = || external("mail", "token", json!({}));
+    let config_map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "mail"}});
+    assert_eq!(findings(&["--complete"], &[user()]), "");
+    assert_eq!(findings(&[], &[user(), maker()]), "warning KeyNotMade");
+    assert_eq!(findings(&[], &[user(), maker(), config_map]), "");
+}
+
+#[test]
+fn helm_values_give_warnings_at_most() {
+    assert_eq!(
+        findings(&["--complete"], &[release(json!({"existingSecret": "db"}))]),
+        "warning SecretNotMade"
+    );
+    let values = "auth:\n  existingSecret: db\n  existingSecretPasswordKey: pasword\n";
+    let application = json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Application",
+        "metadata": {"name": "web", "namespace": "argocd"},
+        "spec": {"destination": {"namespace": "default"}, "sources": [{"helm": {"values": values}}]}});
+    assert_eq!(findings(&[], &[application, external("db", "password", json!({}))]), "warning KeyNotMade");
+    // The chart may change an object that it gets in its values.
+    let extra = release(json!({"extraObjects": [external("db", "password", json!({}))]}));
+    assert_eq!(found(&["--complete"], &[extra, web(taking("db", &["user"]))]), "");
+}
+
+#[test]
+fn a_kind_without_a_namespace_finds_its_secret_in_any() {
+    let store = || custom("ClusterStore", "a", json!({"tokenSecretRef": {"name": "login", "key": "token"}}));
+    let maker = |namespace, key| placed(external("login", key, json!({})), namespace);
+    assert_eq!(findings(&[], &[store(), maker("a", "other"), maker("b", "token")]), "");
+    assert_eq!(findings(&[], &[store(), maker("a", "other")]), "error KeyNotMade");
+    assert_eq!(findings(&["--complete"], &[store()]), "error SecretNotMade");
+    assert_eq!(findings(&["--complete", "--made-elsewhere", "vault/login"], &[store()]), "");
+}
+
+#[test]
+fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
+    let user = |name, key| placed(web(taking(name, &[key])), "shop");
+    let maker = |name, key| placed(external(name, key, json!({})), "shop");
+    let hashed = placed(workload("Job", "a", taking("mail-7g2hk9t4bm", &["a"])), "shop");
+    let (warning, note) = ("warning SimilarSecret", "note MakerUnknown");
+    for (objects, expected) in [
+        (vec![user("mail", "tls.crt"), maker("mail-relay-login", "tls.crt")], warning),
+        (vec![user("old-smtp-mail", "tls.crt"), maker("mail", "tls.crt")], warning),
+        (vec![user("mail", "tls.crt"), maker("other", "tls.crt")], note),
+        (vec![user("mail", "a"), maker("mail-7g2hk9t4bm", "a"), hashed], warning),
+        (vec![user("mail", "a"), placed(maker("mail", "a"), "other")], warning),
+        // An object without a namespace may be applied to any.
+        (vec![user("mail", "a"), external("mail", "a", json!({}))], note),
+    ] {
+        assert_eq!(found(&[], &objects), expected, "{objects:?}");
+    }
+}
+
+#[test]
+fn a_presumed_maker_silences_warnings_and_proves_nothing() {
+    let rules = json!([{"resources": ["secrets"], "verbs": ["create"]},
+        {"resources": ["secrets"], "verbs": ["update"], "resourceNames": ["tokens"]}]);
+    let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "a"}, "rules": rules});
+    for (other, expected) in [
+        (role, ""),
+        (custom("Bucket", "tokens", json!({})), ""),
+        (custom("Signer", "a", json!({"secretName": "tokens"})), ""),
+        (custom("ServiceMonitor", "tokens", json!({})), "warning SimilarSecret"),
+        (custom("App", "tokens", json!({"secretRef": {"name": "tokens"}})), "warning SimilarSecret"),
+    ] {
+        let objects = [web(taking("tokens", &["a"])), external("token", "a", json!({})), other];
+        assert_eq!(found(&[], &objects), expected, "{}", objects[2]);
+        assert_eq!(found(&["--complete"], &objects), "error SecretNotMade");
+    }
+}
+
+#[test]
+fn only_what_was_compared_is_fine() {
+    let mut open = external("open", "listed", json!({}));
+    open["spec"]["dataFrom"] = json!([{}]);
+    let ingress = json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress",
+        "metadata": {"name": "a", "annotations": {"cert-manager.io/issuer": "acme"}},
+        "spec": {"tls": [{"hosts": ["a.example.com"], "secretName": "tls"}]}});
+    let mut objects = vec![open, ingress, custom("Bucket", "presumed", json!({}))];
+    let uses =
+        [("open", "listed"), ("open", "other"), ("optional", "a?"), ("presumed", "a"), ("unknown", "a")];
+    objects.extend(uses.map(|(name, key)| workload("Job", &format!("{name}-{key}"), taking(name, &[key]))));
+    let report = scan(&["-o", "json"], &objects).json();
+    let results: Vec<_> = report["secrets"].as_array().unwrap().iter().map(|it| &it["result"]).collect();
+    assert_eq!(results, ["KeysUnknown", "Optional", "MakerPresumed", "Ok", "NoMaker"]);
+    let line = "2 of 6 references evaluated; 1 to keys that are not known, 1 without a maker in the input, \
+                1 with a presumed maker, 1 optional and not made\n";
+    for format in ["text", "markdown"] {
+        let out = scan(&["-o", format], &objects).out;
+        assert!(out.contains(line) && out.contains(" 1 fine"), "{out}");
+    }
+}
+
+#[test]
+fn a_finding_is_on_the_line_of_its_field() {
+    let input = "\
+apiVersion: v1
+kind: Secret
+metadata: {name: mail}
+stringData: {token: x}
+---
+apiVersion: example.com/v1
+kind: App
+metadata: {name: a}
+spec:
+  a/b:
+    - passwordSecretRef:
+        name: mail
+        key: login
+    - secretName: mails
+";
+    let out = run(&["scan", "-", "--complete"], Path::new("."), input).out;
+    assert!(
+        out.contains("-:13: error: App \"a\" takes") && out.contains("-:14: error: nothing makes"),
+        "{out}"
+    );
+}
