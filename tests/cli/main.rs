@@ -9,6 +9,7 @@ mod program;
 #[path = "../support/registered_metrics.rs"]
 mod registered_metrics;
 
+mod builds;
 mod check;
 mod claims;
 mod demo;

@@ -97,8 +97,15 @@ impl<'a> Composer<'_, 'a> {
             return Err(self.at(&span, problem::DEPTH));
         }
         let line = self.line(&span);
-        let is_block = matches!(event, Event::Scalar(_, ScalarStyle::Literal, ..));
-        let here = Node::written(self.origin.clone(), line, if is_block { line } else { 0 });
+        let block_line = match &event {
+            // The span begins at the first line that is not empty.
+            Event::Scalar(text, ScalarStyle::Literal, ..) => {
+                let empty_lines = text.bytes().take_while(|byte| *byte == b'\n').count();
+                line.saturating_sub(u32::try_from(empty_lines).unwrap_or(u32::MAX))
+            }
+            _ => 0,
+        };
+        let here = Node::written(self.origin.clone(), line, block_line);
         let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = resolve::resolve(&text, style, tag.as_deref());

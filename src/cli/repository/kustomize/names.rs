@@ -154,7 +154,7 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
                 compared += candidates.len();
                 referent(candidates, referrer).map(str::to_owned)
             };
-            if let Some(node) = rename(&updated.node, &steps, &mut new_name) {
+            if let Some(node) = rename(&updated.node, &steps, referrer.namespace(), &mut new_name) {
                 updated.node = node;
             }
             build.steps.spend(1 + compared, &referrer.node)?;
@@ -186,16 +186,26 @@ fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool 
 }
 
 /// Changes the names at `path`; `None` if none changes. A name keeps its position.
-fn rename(node: &Node, path: &[String], new_name: &mut dyn FnMut(&str) -> Option<String>) -> Option<Node> {
+fn rename(
+    node: &Node,
+    path: &[String],
+    namespace: &str,
+    new_name: &mut dyn FnMut(&str) -> Option<String>,
+) -> Option<Node> {
     if node.is_list() {
-        return node.with_children(|item| rename(item, path, new_name));
+        return node.with_children(|item| rename(item, path, namespace, new_name));
     }
     match path.split_first() {
         Some((step, rest)) => {
             let key = step.trim_end_matches("[]");
-            Some(node.with(key, rename(node.get(key)?, rest, new_name)?))
+            Some(node.with(key, rename(node.get(key)?, rest, namespace, new_name)?))
         }
-        None if node.is_map() => rename(node, &["name".to_owned()], new_name),
+        // Where the field is a whole reference, kustomize also writes the namespace into it.
+        None if node.is_map() => {
+            let node = rename(node, &["name".to_owned()], namespace, new_name)?;
+            let lacks_namespace = node.get("namespace").is_none() && !namespace.is_empty();
+            Some(if lacks_namespace { node.with("namespace", node.with_text(namespace)) } else { node })
+        }
         None => new_name(node.text()?)
             .filter(|name| Some(name.as_str()) != node.text())
             .map(|name| node.with_text(&name)),

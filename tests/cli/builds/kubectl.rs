@@ -1,0 +1,81 @@
+//! The built objects are those of the real `kubectl kustomize`.
+
+use std::process::Command;
+use std::sync::LazyLock;
+
+use covenant::cli::input::yaml;
+use covenant::controlplane::Binaries;
+use serde_json::Value;
+
+use super::Fixture;
+
+/// Builds the folder `top` of `files` both ways. Asserts that the objects are the same, or that both fail. Returns
+/// whether it builds.
+#[track_caller]
+pub(super) fn compare(files: &str) -> bool {
+    static BINARIES: LazyLock<Binaries> = LazyLock::new(|| Binaries::obtain(None).unwrap());
+    let fixture = Fixture::new(files);
+    let real = Command::new(&BINARIES.kubectl).arg("kustomize").arg(fixture.path("top")).output().unwrap();
+    let repository = fixture.read_in("top", &[]);
+    let root = &repository.roots[0];
+    let error = String::from_utf8_lossy(&real.stderr);
+    assert_eq!(
+        root.problems.is_empty(),
+        real.status.success(),
+        "{files}\nkubectl: {error}\nours: {:#?}",
+        root.problems
+    );
+    if real.status.success() {
+        let text = String::from_utf8(real.stdout).unwrap();
+        let theirs = lines(yaml::documents(&text).map(|document| document.root.unwrap().value));
+        let ours = lines(root.objects().map(|object| object.value));
+        let only = |these: &[String], those: &[String]| -> String {
+            these.iter().filter(|line| !those.contains(line)).flat_map(|line| [line, "\n"]).collect()
+        };
+        assert!(
+            ours == theirs,
+            "{files}\nonly ours:\n{}only kubectl's:\n{}",
+            only(&ours, &theirs),
+            only(&theirs, &ours)
+        );
+    }
+    real.status.success()
+}
+
+fn lines(objects: impl Iterator<Item = Value>) -> Vec<String> {
+    let mut lines: Vec<_> = objects.map(|object| object.to_string()).collect();
+    lines.sort();
+    lines
+}
+
+#[test]
+fn generators_and_names_are_as_in_kustomize() {
+    assert!(compare(include_str!("overlays/generators.txt")));
+}
+
+#[test]
+fn patches_are_as_in_kustomize() {
+    assert!(compare(include_str!("overlays/patches.txt")));
+}
+
+#[test]
+fn one_base_under_two_prefixes_is_as_in_kustomize() {
+    assert!(compare(include_str!("overlays/tenants.txt")));
+}
+
+#[test]
+fn what_kustomize_refuses_is_a_problem() {
+    for fields in [
+        "resources: [web.yaml, web.yaml]",
+        "resources: web.yaml",
+        "resources: [../component]",
+        "resources: [web.yaml]\ncomponents: [../base]",
+        "resources: [web.yaml]\npatches: [{patch: '- {op: add, path: /spec, value: {}}'}]",
+        "resources: [web.yaml]\npatches: [{target: {kind: Pod}, patch: '- {op: test, path: /kind, value: Job}'}]",
+        "secretGenerator: [{name: a, behavior: merge, literals: [a=b]}]",
+        "secretGenerator: [{name: a, literals: [a=b]}, {name: a, literals: [c=d]}]",
+    ] {
+        let others = "== top/web.yaml\n@Pod web\n== base/kustomization.yaml\nnamespace: a\n== component/kustomization.yaml\nkind: Component\nnamespace: a";
+        assert!(!compare(&format!("== top/kustomization.yaml\n{fields}\n{others}")), "{fields}");
+    }
+}

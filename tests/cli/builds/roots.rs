@@ -1,0 +1,127 @@
+//! Which folders are roots, which are stray, and what `--exclude` takes away.
+
+use covenant::cli::repository::Location;
+
+use super::{Fixture, assert_outline};
+
+const OVERLAYS: &str = "
+== base/kustomization.yaml
+resources: [web.yaml]
+== base/web.yaml
+@Pod web
+== base/forgotten.yaml
+@Secret forgotten
+== base/example/kustomization.yaml
+resources: [example.yaml]
+== base/example/example.yaml
+@Pod example
+== mail/kustomization.yaml
+kind: Component
+resources: [../shared/mail.yaml]
+== shared/mail.yaml
+@Secret mail
+== envs/prod/kustomization.yaml
+namespace: prod
+resources: [../../base]
+components: [../../mail]
+== envs/test/Kustomization
+namespace: test
+bases: [../../base]
+== hack/job.yaml
+@Pod job
+== hack/settings.yaml
+colour: [unclosed
+";
+
+#[test]
+fn roots_are_unincluded_kustomizations_and_plain_folders() {
+    let fixture = Fixture::new(OVERLAYS);
+    let repository = fixture.read();
+    assert_eq!(
+        fixture.outline(&repository),
+        [
+            "base/example stray: example",
+            "envs/prod: prod/web, prod/mail",
+            "envs/test: test/web",
+            "hack stray: job"
+        ]
+    );
+    assert_eq!(repository.left_out, [fixture.path("base/forgotten.yaml")]);
+    assert_eq!(repository.plain_files, [fixture.path("hack/job.yaml"), fixture.path("hack/settings.yaml")]);
+}
+
+#[test]
+fn a_subfolder_is_built_with_its_bases_outside() {
+    let fixture = Fixture::new(OVERLAYS);
+    assert_eq!(fixture.outline(&fixture.read_in("envs/prod", &[])), ["envs/prod: prod/web, prod/mail"]);
+    assert_eq!(fixture.outline(&fixture.read_in("mail", &[])), ["mail: mail"]);
+}
+
+#[test]
+fn an_excluded_folder_holds_no_root_but_can_be_included() {
+    let fixture = Fixture::new(OVERLAYS);
+    let repository = fixture.read_in("", &["base/", "envs/t*", "job.*", "/prod", "mail.yaml/"]);
+    assert_eq!(fixture.outline(&repository), ["envs/prod: prod/web, prod/mail"]);
+    assert!(repository.left_out.is_empty());
+    assert_eq!(repository.unused_excludes, ["/prod", "mail.yaml/"]);
+    assert_eq!(fixture.outline(&fixture.read_in("envs", &["**/prod"])), ["envs/test: test/web"]);
+    // The folder on the command line is read, whatever the patterns say.
+    assert_eq!(fixture.outline(&fixture.read_in("hack", &["hack/"])), ["hack stray: job"]);
+}
+
+#[test]
+fn invalid_exclude_patterns_are_refused() {
+    let fixture = Fixture::new("");
+    let location = Location::of(&fixture.path("")).unwrap();
+    for pattern in ["", "/", "!hack", "../other", "[z-a]"] {
+        assert!(location.exclude(pattern, None).is_err(), "{pattern:?}");
+    }
+}
+
+#[test]
+fn chart_templates_are_skipped_and_listed_once() {
+    let fixture = Fixture::new(
+        "
+== chart/Chart.yaml
+apiVersion: v2
+name: web
+== chart/values.yaml
+kind: Deployment
+== chart/templates/a.yaml
+kind: {{ .Values.kind }}
+== chart/templates/sub/b.yaml
+@Pod {{ .Release.Name }}
+== chart/templates/plain.yaml
+@Secret plain
+",
+    );
+    let repository = fixture.read();
+    assert_eq!(fixture.outline(&repository), ["chart/templates stray: plain"]);
+    assert_eq!(repository.charts, [fixture.path("chart").to_str().unwrap()]);
+}
+
+#[test]
+fn unsupported_steps_are_reported_and_the_rest_is_built() {
+    assert_outline(
+        "
+== app/kustomization.yaml
+resources:
+- web.yaml
+- https://example.com/release.yaml
+- github.com/example/operator/config?ref=v1
+helmCharts: [{name: redis, releaseName: cache}]
+generators: [ksops.yaml]
+transformers: [labels.yaml]
+replacements: [{path: names.yaml}]
+patches:
+- patch: '{apiVersion: v1, kind: Pod, metadata: {name: from-the-remote-base}}'
+== app/web.yaml
+@Pod web
+== app/ksops.yaml
+@ksops secrets
+",
+        &["app: web, cache, Remote at app/kustomization.yaml:3, Remote at app/kustomization.yaml:4, \
+           Chart at app/kustomization.yaml:5, Plugin at app/kustomization.yaml:6, \
+           Plugin at app/kustomization.yaml:7, Replacements at app/kustomization.yaml:8"],
+    );
+}
