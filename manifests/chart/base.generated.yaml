@@ -645,6 +645,12 @@ crds/postgresqldatabases.yaml: |
                           type: string
                       type: object
                   type: object
+                loginWasOpen:
+                  description: >-
+                    True from when a revocation finds an open login while the credential store
+                    fails, until the new password is verified. Covenant closes the logins meanwhile, and
+                    opens the owner again only if this is set.
+                  type: boolean
                 observedGeneration:
                   description: >-
                     The generation of the Database that this status describes. A deletion
@@ -652,6 +658,20 @@ crds/postgresqldatabases.yaml: |
                   format: int64
                   minimum: 0
                   type: integer
+                pendingRequests:
+                  description: >-
+                    The requests for a new password that are not answered yet. They are carried out
+                    even if the annotation is changed or removed.
+                  properties:
+                    revoke:
+                      description: Asks for a new password, and for the end of all sessions.
+                      maxLength: 256
+                      type: string
+                    rotate:
+                      description: Asks for a new password.
+                      maxLength: 256
+                      type: string
+                  type: object
                 phase:
                   description: >-
                     Current phase: Pending, Validating, Available, Bound, Releasing, Released or
@@ -727,6 +747,10 @@ crds/postgresqldatabases.yaml: |
                       maxLength: 128
                       type: string
                   type: object
+                twinRole:
+                  description: The second login role, once a rotation with overlap has created it.
+                  maxLength: 63
+                  type: string
               type: object
           required:
           - spec
@@ -1621,6 +1645,20 @@ crds/postgresqltenants.yaml: |
                   format: int64
                   minimum: 0
                   type: integer
+                pendingRequests:
+                  description: >-
+                    The requests of the Tenant's annotations that the Secret does not answer yet.
+                    They are carried out even if the annotation is changed or removed.
+                  properties:
+                    revoke:
+                      description: Asks for a new password, and for the end of all sessions.
+                      maxLength: 256
+                      type: string
+                    rotate:
+                      description: Asks for a new password.
+                      maxLength: 256
+                      type: string
+                  type: object
                 phase:
                   description: >-
                     Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.

@@ -480,6 +480,20 @@ spec:
                 format: int64
                 minimum: 0
                 type: integer
+              pendingRequests:
+                description: >-
+                  The requests of the Tenant's annotations that the Secret does not answer yet.
+                  They are carried out even if the annotation is changed or removed.
+                properties:
+                  revoke:
+                    description: Asks for a new password, and for the end of all sessions.
+                    maxLength: 256
+                    type: string
+                  rotate:
+                    description: Asks for a new password.
+                    maxLength: 256
+                    type: string
+                type: object
               phase:
                 description: >-
                   Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.

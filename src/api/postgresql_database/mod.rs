@@ -12,6 +12,7 @@ use self::effective::{ReclaimPolicy, Source};
 use super::cel;
 use super::cel::database as rules;
 use super::conditions::Condition;
+use super::postgresql_tenant::rotation::Requests;
 use super::refs::{InstanceRef, TenantIdentity, TenantRef};
 
 /// The encodings that a database can have and that a UTF-8 client can connect to.
@@ -215,6 +216,18 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revocation: Option<String>,
+    /// The requests for a new password that are not answered yet. They are carried out even if the annotation is changed or
+    /// removed.
+    #[serde(skip_serializing_if = "Requests::is_empty")]
+    pub pending_requests: Requests,
+    /// True from when a revocation finds an open login while the credential store fails, until the new password is verified.
+    /// Covenant closes the logins meanwhile, and opens the owner again only if this is set.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub login_was_open: bool,
+    /// The second login role, once a rotation with overlap has created it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub twin_role: Option<String>,
     /// The connection limit that Covenant has set on the login role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connection_limit: Option<i32>,

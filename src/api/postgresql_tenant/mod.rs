@@ -2,6 +2,7 @@
 
 pub mod delivery;
 pub mod effective;
+pub(crate) mod requests;
 pub mod rotation;
 
 use kube::{CustomResource, KubeSchema};
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub use effective::EffectiveTenant;
 
 use self::delivery::DeliverySpec;
-use self::rotation::{LoginStatus, RotationSpec};
+use self::rotation::{LoginStatus, Requests, RotationSpec};
 use super::cel;
 use super::cel::tenant as rules;
 use super::conditions::Condition;
@@ -170,6 +171,10 @@ pub struct PostgreSQLTenantStatus {
     /// The delivered login and its rotation. Present with `spec.rotation`, and after the Tenant has asked for a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginStatus>,
+    /// The requests of the Tenant's annotations that the Secret does not answer yet. They are carried out even if the
+    /// annotation is changed or removed.
+    #[serde(skip_serializing_if = "Requests::is_empty")]
+    pub pending_requests: Requests,
     /// The extensions that were installed for the Tenant; at most 256, each once.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]

@@ -116,14 +116,16 @@ pub fn duration_in(spec: &Value, name: &str) -> Option<SignedDuration> {
 
 /// The values of the annotations `rotate` and `revoke` of a Database or a Tenant: those that it has, or those that were
 /// answered last. Each new value is a request.
-#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default)]
 pub struct Requests {
     /// Asks for a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
     pub rotate: Option<String>,
     /// Asks for a new password, and for the end of all sessions.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
     pub revoke: Option<String>,
 }
 

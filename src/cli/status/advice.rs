@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::Subject;
 use super::report::{Problem, Remedy};
 use crate::api::conditions::{ConditionStatus, ContractReason, PodsCondition, PodsReason, READY};
+use crate::api::postgresql_tenant::requests::Request;
 use crate::api::secret_contract::{EffectiveContract, WorkloadStatus};
 use crate::api::{Kind, names, raw};
 use crate::cli::server::Server;
@@ -155,19 +156,12 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
         ),
         R::MaxAgeExceeded if tenant.pointer("/spec/rotation").is_some() => (
             "Covenant delivers this Secret to a PostgreSQLTenant; ask for a rotation, and set its spec.rotation.every",
-            format!(
-                "kubectl --namespace {namespace} annotate --overwrite pgt {} {}=$(date +%s)",
-                quote(text_at(tenant, "/metadata/name")),
-                names::ROTATE_ANNOTATION
-            ),
+            Request::Rotate
+                .on_tenant(text_at(tenant, "/metadata/namespace"), text_at(tenant, "/metadata/name")),
         ),
         R::MaxAgeExceeded => (
             "Covenant delivers this Secret to a PostgreSQLTenant; an administrator can ask for a new password",
-            format!(
-                "kubectl annotate --overwrite pgdb {} {}=$(date +%s)",
-                quote(text_at(tenant, "/status/databaseRef/name")),
-                names::ROTATE_ANNOTATION
-            ),
+            Request::Rotate.on_database(text_at(tenant, "/status/databaseRef/name")),
         ),
         R::SecretNotFound => (
             "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why it is missing",

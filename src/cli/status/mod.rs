@@ -6,6 +6,7 @@ mod commands;
 mod events;
 mod namespace;
 mod report;
+mod requests;
 mod text;
 mod wait;
 

@@ -170,7 +170,7 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
     }
 }
 
-/// The conditions of a re-opening, and of the removal of what was put there past the rules.
+/// Validates removing tenantRef, including one that was set without admission.
 fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =
@@ -187,9 +187,31 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     } else if !only_tenant_ref_differs(object, old) {
         "must be removed alone: make the other changes in an edit of their own".into()
     } else {
-        return None;
+        return released.then(|| kept_access(old)).flatten();
     };
     Some(refused_binding(text))
+}
+
+/// Warns that a re-opening leaves the former Tenant its password. The controller revokes it only where there is a twin, and a
+/// hand-back keeps it on purpose.
+fn kept_access(old: &Value) -> Option<Finding> {
+    let has = |field| raw::field(stored::status(old), field).is_some();
+    let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
+        "change it on the server and where spec.credentialRef points before another tenant binds"
+    } else {
+        "set the annotation database.ayatori.ddupan.top/revoke before another tenant binds"
+    };
+    let text = Message::new(
+        "re-opening does not replace the password, so the former tenant may still log in",
+        remedy,
+    );
+    let finding = Finding::invalid(
+        RuleId::DatabaseBinding,
+        FieldPath::dotted("spec.tenantRef"),
+        Shown::omitted(),
+        text,
+    );
+    (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
 }
 
 /// Whether `spec.tenantRef`, with this UID, was put there past the rules: another Tenant has the Database on a record, its own

@@ -75,7 +75,10 @@ fn a_database_is_reopened_only_with_a_record_of_its_release_and_when_its_tenant_
     cluster.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
     let more = json!({"spec": {"tenantRef": null, "reclaimPolicy": "Delete"}});
     cluster.patch(&legacy, &more, &[]).failure();
-    eventually("the database is re-opened", || reopen().is_success().then_some(()));
+    let reopened = eventually("the database is re-opened", || {
+        Some(reopen()).filter(covenant::controlplane::Output::is_success)
+    });
+    assert!(reopened.stderr.contains("the former tenant may still log in"), "{}", reopened.stderr);
 }
 
 /// `spec.tenantRef` was moved to another Tenant while the webhook was away. The way back that the Conflict names is open.

@@ -11,6 +11,7 @@ mod overlap;
 mod overlap_blocked;
 mod overlap_crashes;
 mod readiness;
+mod requests;
 mod revocation;
 mod rotation;
 mod rules;

@@ -54,10 +54,11 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
         until_blocked(world, "3", "with the user +shop");
         stands();
 
-        // A request that is taken back leaves no second login open.
+        // Opting out gives the request up, and leaves no second login open.
         world.ask(TENANT, "shop", "rotate", "");
-        world.until_rotation("shop", "Complete", "");
-        assert_eq!(world.open_logins(), "shop");
+        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
+        crate::support::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));
+        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
         until_blocked(world, "4", "pg_hba.conf");
         admit("+shop");
         assert!(world.logs_in(&world.until_rotated("shop", "4")));

@@ -52,6 +52,12 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
             assert!(is_marked_as_revoked(world));
             world.until_rotation("shop", "Complete", "");
         }
+        let is_advice = |event: &Value| {
+            event["reason"] == "LoginClosed"
+                && event.to_string().contains("pooler")
+                && event.to_string().contains("KILL shop")
+        };
+        assert!(world.lab.events_in("default").iter().any(is_advice));
     });
 }
 

@@ -56,7 +56,8 @@ fn a_rotation_that_is_not_done_says_why() {
         )
     };
     let told = status("old");
-    assert!(told.code == 0 && told.out.contains("ddupan.top/rotate"), "{}", told.out);
+    assert!(told.code == 1 && told.err.contains("is not carried out"), "{}", told.err);
+    assert!(told.out.contains("ddupan.top/rotate"), "{}", told.out);
     ask("old", Value::Null);
     lab.until(DATABASE, "old", "without the note", |database| !message(database).contains("no effect"));
 
@@ -104,6 +105,8 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     let told = run(&mut status, "");
     let command = format!("kubectl annotate --overwrite pgdb {}", world.database_of("shop"));
     assert!(told.code == 0 && told.out.contains(&command), "{}", told.out);
+    let told = world.wait_for_shop("2m");
+    assert!(told.code == 1 && told.err.contains("has no spec.rotation"), "{}", told.err);
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));

@@ -4,6 +4,7 @@ mod crashes;
 pub mod operator;
 mod proxy;
 mod replies;
+mod revocation;
 mod rotation;
 mod tenants;
 pub mod vault;

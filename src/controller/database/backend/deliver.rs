@@ -1,15 +1,18 @@
 //! Delivers a Tenant's Secret. It needs no server: the credential that was verified is the one that is delivered.
 
 use super::access::Access;
+use super::requests::current_rotation;
 use super::{Change, ChangeKind, Job, PostgresBackend};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::effective::delivery_name;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret;
 use crate::controller::database::binding::{Database, Delivery, Instance, Tenant};
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
+use crate::controller::database::provision::Endpoint;
 use crate::controller::database::rotation::Method;
 use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
@@ -37,9 +40,10 @@ impl PostgresBackend {
             // The Database has not met this error, so it will not enqueue the Tenant when the error is over.
             Err(error) if is_verified => return unavailable(error.to_string()),
             Ok(None) if tenant.status.binding.is_some() && self.lacks_secret(tenant).await => {
-                let message = "The Secret is gone, and so is the stored password. A new value of the annotation \
-                               database.ayatori.ddupan.top/revoke on this Tenant sets a new one.";
-                return failed(TenantReason::DeliveryFailed, message.to_owned());
+                let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
+                let message =
+                    format!("The Secret is gone, and so is the stored password. To set a new one: {command}");
+                return failed(TenantReason::DeliveryFailed, message);
             }
             Ok(None) | Err(_) => return Ok(None),
         };
@@ -50,22 +54,9 @@ impl PostgresBackend {
                 Err(_) => return Ok(None),
             },
         };
-        let place = &tenant.metadata;
-        let name = delivery_name(&instance.metadata.name, &place.name);
+        let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
         let secret = secret_name(tenant, instance);
-        let delivery = delivery::Delivery {
-            namespace: &place.namespace,
-            tenant: &place.name,
-            tenant_uid: &place.uid,
-            former_tenant_uid: database.former_tenant_uid(),
-            secret: &secret,
-            database_uid: &database.metadata.uid,
-            endpoint: &access.endpoint,
-            database: &database.database,
-            login_role: &database.login_role,
-            credential: &stored.credential,
-            spec: &tenant.delivery,
-        };
+        let delivery = delivery_to(tenant, &secret, database, &access.endpoint, &stored.credential);
         match self.write_secret(tenant, &ExternalSecret { name: &name, delivery: &delivery }, &stored).await {
             Ok(is_new) => {
                 if is_new {
@@ -132,6 +123,29 @@ impl PostgresBackend {
     }
 }
 
+/// What a Tenant gets in the Secret of this name.
+pub(super) fn delivery_to<'a>(
+    tenant: &'a Tenant,
+    secret: &'a str,
+    database: &'a Database,
+    endpoint: &'a Endpoint,
+    credential: &'a Credential,
+) -> delivery::Delivery<'a> {
+    delivery::Delivery {
+        namespace: &tenant.metadata.namespace,
+        tenant: &tenant.metadata.name,
+        tenant_uid: &tenant.metadata.uid,
+        former_tenant_uid: database.former_tenant_uid(),
+        secret,
+        database_uid: &database.metadata.uid,
+        endpoint,
+        database: &database.database,
+        login_role: &database.login_role,
+        credential,
+        spec: &tenant.delivery,
+    }
+}
+
 /// The name of the Secret that a Tenant gets.
 pub(super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
     tenant
@@ -146,7 +160,7 @@ fn rotation_status(
     database: &Database,
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
-    let rotation = &credential.rotation;
+    let rotation = current_rotation(&credential.rotation, database, Some(tenant));
     // A reset records its requests when it begins. Until it ends, the password answers those before.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {
         (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),

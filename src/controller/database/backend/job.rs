@@ -65,6 +65,7 @@ impl<'a> Worker<'a> {
         RotationPlanner {
             database: &self.database.requests,
             tenant: self.tenant.map(|tenant| &tenant.requests),
+            tenant_uid: self.tenant.map(|tenant| tenant.metadata.uid.as_str()),
             policy: self.tenant.and_then(|tenant| tenant.rotation),
             is_taken: self.database.tenant_ref.is_some(),
             stored: credential.map_or(&self.reported, |credential| &credential.rotation),
@@ -103,8 +104,13 @@ impl<'a> Worker<'a> {
     }
 
     /// Notes a change on the server. `what` is a sentence without the place.
-    pub(crate) fn changed(&self, kind: ChangeKind, what: String) {
-        let message = format!("{what} on PostgreSQLInstance {:?}.", self.instance.metadata.name);
+    pub(crate) fn changed(&self, kind: ChangeKind, what: impl AsRef<str>) {
+        self.changed_with_advice(kind, what.as_ref(), "");
+    }
+
+    /// The same, followed by more sentences.
+    pub(crate) fn changed_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
+        let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
         self.changes.lock().push(Change { kind, message });
     }
 

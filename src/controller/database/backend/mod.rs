@@ -13,6 +13,7 @@ mod job;
 mod namespace;
 mod pool;
 mod provision;
+mod requests;
 mod settings;
 mod stop;
 mod verify;
@@ -34,7 +35,7 @@ use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
 use super::provision::{Endpoint, ServerInfo};
-use crate::api::conditions::InstanceReason;
+use crate::api::conditions::{DatabaseReason, InstanceReason};
 use crate::cluster::fence::Fence;
 use crate::cluster::request::RequestError;
 use crate::rules::Installation;
@@ -153,6 +154,9 @@ impl Backend for PostgresBackend {
         let worker = Worker::new(self, job);
         let result = if job.database.is_import() { worker.import().await } else { worker.ensure().await };
         let result = match result {
+            Err(Stop::Failed(DatabaseReason::CredentialStoreFailed, cause)) if worker.is_revoking() => {
+                worker.revoke_without_store(&cause).await
+            }
             Err(stop) => Err(worker.with_delivered_login_checked(stop).await),
             observed => observed,
         };

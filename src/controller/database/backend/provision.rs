@@ -10,7 +10,7 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::provision::{Action, StoredState, Wanted, marked_uid, marker};
+use crate::controller::database::provision::{Action, Found, StoredState, Wanted, marked_uid, marker};
 use crate::controller::database::rotation::twin_name;
 use crate::process::clock;
 use crate::rules::facts::Lookup;
@@ -27,6 +27,7 @@ impl Worker<'_> {
         let mut stored = store.read(self.uid()).await?;
         let mut former_uid = database.former_uid.clone();
         for _ in 0..MAX_STEPS {
+            stored = self.drop_foreign_answers(stored).await?;
             let (mut connection, found) = self.inspect().await?;
             // After a restore, only the role's marker still has the UID that the Database had.
             if database.is_being_handed_back() {
@@ -34,7 +35,7 @@ impl Worker<'_> {
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
             }
             let former_uid = former_uid.as_deref();
-            let state = self.stored_state(stored.as_ref());
+            let state = self.stored_state(stored.as_ref(), &found);
             let action = Wanted { former_uid, ..wanted }.next(&state, &found);
             let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
             self.check_locale(&mut connection, &found).await?;
@@ -166,11 +167,11 @@ impl Worker<'_> {
         }
     }
 
-    fn stored_state<'a>(&'a self, stored: Option<&'a Stored>) -> StoredState<'a> {
+    fn stored_state<'a>(&'a self, stored: Option<&'a Stored>, found: &Found) -> StoredState<'a> {
         let credential = stored.map(|stored| &stored.credential);
         StoredState {
             has_credential: credential.is_some(),
-            reset: self.planner(credential).reset(),
+            reset: self.reset_planner(credential, found).reset(),
             is_rotating: self.planner(credential).is_rotating(),
             // The identity in the status outlives the loss of the credential.
             evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(self

@@ -2,6 +2,7 @@
 
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::Database;
 use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
 use crate::controller::database::postgres::{PgError, PgErrorKind};
@@ -100,8 +101,5 @@ impl Stop {
 }
 
 fn set_a_new_one(name: &str) -> String {
-    format!(
-        "To set a new one: kubectl annotate --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} \
-         database.ayatori.ddupan.top/rotate=\"$(date +%s)\""
-    )
+    format!("To set a new one: {}", Request::Rotate.on_database(name))
 }

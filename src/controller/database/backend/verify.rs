@@ -8,6 +8,7 @@ use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::controller::database::provision::Found;
+use crate::controller::database::rotation::twin_name;
 
 impl Worker<'_> {
     /// Logs in, adds what extensions are missing, and records what identifies the database.
@@ -38,6 +39,9 @@ impl Worker<'_> {
         Ok(Verification {
             identity,
             answered: stored.credential.rotation.database.clone(),
+            tenant_revocation: stored.credential.rotation.tenant.revoke.clone(),
+            is_password_inherited: self.is_password_inherited(&stored.credential),
+            twin_role: found.own_twin().map(|_| twin_name(&self.database.login_role)),
             credential_url: stored.url(),
             connection_limit: self.database.connection_limit,
             ..verification

@@ -111,12 +111,15 @@ impl Graph {
     }
 
     /// Stores a version of an object, unless a newer one is known. Returns the others whose plans may change.
-    pub fn put(&mut self, object: Object) -> BTreeSet<ObjectKey> {
+    pub fn put(&mut self, mut object: Object) -> BTreeSet<ObjectKey> {
         if !self.is_unseen(object.metadata()) {
             return BTreeSet::new();
         }
         let key = object.metadata().key();
         let before = self.objects.get(&key);
+        if let Some(before) = before {
+            object.inherit_requests(before);
+        }
         let concerned = match (&object, before) {
             // The name of a Lease is a hash, which does not tell which objects need it.
             (Object::Lease(lease), Some(Object::Lease(before))) if lease.holder != before.holder => {

@@ -46,6 +46,7 @@ mod observation;
 mod outcome;
 mod read;
 mod report;
+mod requests;
 mod restore;
 mod step;
 mod tenant;

@@ -130,8 +130,10 @@ pub struct Tenant {
     pub delivery: DeliverySpec,
     /// `spec.rotation`.
     pub rotation: Option<RotationPolicy>,
-    /// The annotations that ask for a new password.
+    /// The requests for a new password that are in force, by annotation or by `status.pendingRequests`.
     pub requests: Requests,
+    /// The requests of earlier versions of the object that the status has not recorded yet.
+    pub unrecorded: Requests,
     /// What SHAPE refuses of it, as one text.
     pub fault: Option<String>,
     /// The stored status; one that cannot be read counts as empty.
@@ -165,8 +167,10 @@ pub struct Database {
     pub fault: Option<String>,
     /// The UID of the Instance that an administrator has confirmed for it, by an annotation.
     pub confirmed_instance: Option<String>,
-    /// The annotations that ask for a new password.
+    /// The requests for a new password that are in force, by annotation or by `status.pendingRequests`.
     pub requests: Requests,
+    /// The requests of earlier versions of the object that the status has not recorded yet.
+    pub unrecorded: Requests,
     /// The UID that it had before the cluster was restored, by an annotation.
     pub former_uid: Option<String>,
     /// Whether an administrator leaves the database on its server, by an annotation.

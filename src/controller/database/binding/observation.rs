@@ -23,6 +23,8 @@ pub enum Observation {
     Due,
     /// Nothing on the server stands in the way, and nothing was begun there: once that beginning is recorded, it is made.
     Clear,
+    /// A revocation cannot use the credential store, and a login is open. Once the status records that, the logins are closed.
+    LoginOpen,
     /// Its server cannot be used now.
     Unreachable {
         /// Why, for a person.
@@ -76,6 +78,12 @@ pub struct Verification {
     pub identity: Option<ServerIdentity>,
     /// The Database's requests for a new password that the present one answers.
     pub answered: Requests,
+    /// The Tenant's last revocation that the present password answers.
+    pub tenant_revocation: Option<String>,
+    /// Whether the password is still the one that a former Tenant got.
+    pub is_password_inherited: bool,
+    /// The name of the twin, if there is one.
+    pub twin_role: Option<String>,
     /// What a rotation with overlap waits for.
     pub rotation_waits: Option<Waiting>,
     /// When a rotation needs the next check.

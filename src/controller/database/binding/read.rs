@@ -5,9 +5,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::objects::{Database, Instance, Metadata, Resource, Target, Tenant};
-use crate::api::postgresql_database::CredentialRef;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
+use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus};
 use crate::api::postgresql_instance::effective::EffectiveInstance;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
@@ -59,6 +60,7 @@ impl Tenant {
         };
         let unread =
             || (target == Target::Invalid).then(|| "spec: Invalid value: names no target".to_owned());
+        let status: PostgreSQLTenantStatus = status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Tenant, object)?,
             extensions: effective.extensions.iter().map(|extension| extension.value.to_owned()).collect(),
@@ -73,10 +75,11 @@ impl Tenant {
                 .and_then(|spec| Deserialize::deserialize(spec).ok())
                 .unwrap_or_default(),
             rotation: RotationPolicy::of_object(object),
-            requests: Requests::of_object(object),
+            requests: status.requests(object),
+            unrecorded: Requests::default(),
             fault: fault(findings).or_else(unread),
             target,
-            status: status(object),
+            status,
         })
     }
 }
@@ -91,6 +94,7 @@ impl Database {
             name: text(tenant.name),
             uid: text(tenant.uid),
         });
+        let status: PostgreSQLDatabaseStatus = status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Database, object)?,
             instance: text(effective.instance),
@@ -110,12 +114,13 @@ impl Database {
             tenant_ref,
             fault: fault(findings),
             confirmed_instance: annotation(object, names::CONFIRMED_INSTANCE_ANNOTATION),
-            requests: Requests::of_object(object),
+            requests: status.requests(object),
+            unrecorded: Requests::default(),
             former_uid: annotation(object, names::FORMER_UID_ANNOTATION),
             is_abandoned: annotation(object, names::ABANDON_ANNOTATION).is_some(),
             wants_hand_back: annotation(object, names::HAND_BACK_ANNOTATION).is_some(),
             confirmed_database: annotation(object, names::CONFIRMED_DATABASE_ANNOTATION),
-            status: status(object),
+            status,
         })
     }
 }

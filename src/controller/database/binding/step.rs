@@ -101,6 +101,8 @@ closed_words! {
         AddInstanceFinalizer,
         /// Removes the finalizer from an Instance.
         RemoveInstanceFinalizer,
+        /// Updates `status.pendingRequests` or `status.loginWasOpen`.
+        RecordRequest,
         /// Any other update of a status.
         ReportStatus,
     }

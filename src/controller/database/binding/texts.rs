@@ -257,6 +257,9 @@ pub(super) fn delivered(secret: &str) -> String {
 pub(super) const PASSWORD_NOT_DELIVERED: &str =
     "The password was replaced on the server, and the new one is not in the Secret yet. It is tried again.";
 
+pub(super) const REVOCATION_UNCONFIRMED: &str =
+    "A revocation was requested, and the Secret has no new password yet.";
+
 pub(super) const SERVER_REACHED: &str = "The server of the database answers.";
 
 pub(super) const RELEASING: &str = "The tenant is being deleted: what was delivered is removed, then its database is released. If \

@@ -72,6 +72,11 @@ impl<'a> Delivery<'a> {
         Ok(content)
     }
 
+    /// Fails if `spec.delivery.keys` cannot be rendered.
+    pub(crate) fn check(&self) -> Result<(), DeliveryError> {
+        self.content().map(drop)
+    }
+
     /// The content with the password filled in.
     pub(super) fn data(&self) -> Result<Data<'a>, DeliveryError> {
         let password = self.credential.password.expose();

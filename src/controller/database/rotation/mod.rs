@@ -15,7 +15,8 @@
 //! | File | Decides |
 //! |---|---|
 //! | `state` | what is stored with the credential |
-//! | `plan` | whether a reset or a step of an overlap is due |
+//! | `reset` | whether a reset is due |
+//! | `plan` | which requests are new, and whether a step of an overlap is due |
 //! | `blockers` | whether it is safe to switch to the other login |
 //! | `retirement` | whether the old login can be closed |
 //! | `consumers` | which Pods are outdated, and which cannot take another user name |
@@ -25,13 +26,15 @@ mod consumers;
 #[cfg(feature = "controller")]
 mod execute;
 mod plan;
+mod reset;
 mod retirement;
 mod state;
 mod waiting;
 
 pub use blockers::{name_blocker, switch_blockers};
 pub use consumers::Consumer;
-pub use plan::{OverlapStep, Reset, RotationPlanner};
+pub use plan::{OverlapStep, RotationPlanner};
+pub use reset::{Reset, ResetPlanner};
 pub use retirement::Retirement;
 pub use state::{Method, Overlap, Rotation};
 pub use waiting::Waiting;

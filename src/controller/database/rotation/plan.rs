@@ -5,18 +5,6 @@ use jiff::Timestamp;
 use super::{Method, Overlap, Rotation};
 use crate::api::postgresql_tenant::rotation::{OverlapLimits, Requests, RotationPolicy};
 
-/// How far a reset is.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub enum Reset {
-    /// None is asked for.
-    #[default]
-    NotRequested,
-    /// One is asked for.
-    Requested,
-    /// Its password is stored.
-    Begun,
-}
-
 /// The next step of a rotation with overlap.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum OverlapStep {
@@ -40,10 +28,12 @@ pub enum OverlapStep {
 /// What is asked for and what is stored: all that decides whether a password changes.
 #[derive(Clone, Copy, Debug)]
 pub struct RotationPlanner<'a> {
-    /// The annotations of the Database.
+    /// The requests on the Database.
     pub database: &'a Requests,
     /// Those of its Tenant, if it has one that exists.
     pub tenant: Option<&'a Requests>,
+    /// The UID of that Tenant.
+    pub tenant_uid: Option<&'a str>,
     /// The Tenant's `spec.rotation`.
     pub policy: Option<RotationPolicy>,
     /// Whether the Database has a `spec.tenantRef`.
@@ -68,40 +58,17 @@ impl RotationPlanner<'_> {
         self.wants_revocation() || self.database.wants_rotation(&self.stored.database)
     }
 
-    fn pending(&self) -> Option<Method> {
+    pub(super) fn pending(&self) -> Option<Method> {
         self.has_next.then_some(self.stored.method)
-    }
-
-    /// Whether a reset is asked for or under way. It goes before a rotation with overlap.
-    pub fn reset(&self) -> Reset {
-        match self.pending() {
-            // A session with the leaked password may be what holds up the reset that has begun.
-            _ if self.wants_revocation() => Reset::Requested,
-            Some(Method::Reset { .. }) => Reset::Begun,
-            // The next Tenant may not be able to take a second user name.
-            _ if self.wants_reset() || (!self.is_taken && self.has_two_logins()) => Reset::Requested,
-            _ => Reset::NotRequested,
-        }
     }
 
     /// The stored state with every request answered.
     pub fn answered(&self) -> Rotation {
-        let Rotation { database, tenant, .. } = self.stored;
-        Rotation {
-            database: self.database.or(database),
-            tenant: self.tenant.map_or_else(|| tenant.clone(), |requests| requests.or(tenant)),
-            ..self.stored.clone()
-        }
-    }
-
-    /// The state to store with the password of a reset. `is_open` says whether one of the logins may log in.
-    pub fn begin_reset(&self, is_open: bool) -> Rotation {
-        let method = Method::Reset {
-            // Without a Tenant, a session can only be the former team's, and it could set the old password again.
-            ends_sessions: self.wants_revocation() || self.tenant.is_none(),
-            opens_owner: is_open || matches!(self.pending(), Some(Method::Reset { opens_owner: true, .. })),
+        let stored = match self.tenant {
+            Some(requests) => self.stored.with_answers(self.tenant_uid, requests.or(&self.stored.tenant)),
+            None => self.stored.clone(),
         };
-        Rotation { method, ..self.answered() }
+        Rotation { database: self.database.or(&self.stored.database), ..stored }
     }
 
     /// Whether rotation with overlap applies: the Tenant has opted in, or a second login is still in use.
@@ -109,7 +76,7 @@ impl RotationPlanner<'_> {
         self.policy.is_some() || self.has_two_logins()
     }
 
-    const fn has_two_logins(&self) -> bool {
+    pub(super) const fn has_two_logins(&self) -> bool {
         self.uses_twin || self.stored.overlap.is_some() || self.has_next
     }
 
@@ -150,12 +117,11 @@ impl RotationPlanner<'_> {
         let rotate =
             self.tenant.and_then(|requests| requests.rotate.clone()).or_else(|| tenant.rotate.clone());
         Rotation {
-            tenant: Requests { rotate, ..tenant.clone() },
             method: Method::default(),
             overlap: Some(Overlap { previous: previous.to_owned(), delivered_at: None }),
             limits: self.limits(),
             is_reset: false,
-            ..self.stored.clone()
+            ..self.stored.with_answers(self.tenant_uid, Requests { rotate, ..tenant.clone() })
         }
     }
 }

@@ -13,6 +13,12 @@ pub struct Rotation {
     pub database: Requests,
     /// The same for its Tenant.
     pub tenant: Requests,
+    /// The UID of the Tenant that made those requests. Earlier releases did not store it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tenant_uid: Option<String>,
+    /// The UID of the former Tenant whose password a reset has replaced.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub locked_out: Option<String>,
     /// How the next password comes into use, if there is one.
     pub method: Method,
     /// The old login, as long as it is open.
@@ -56,6 +62,32 @@ pub struct Overlap {
 }
 
 impl Rotation {
+    /// The state with these answered requests of a Tenant.
+    #[must_use]
+    pub fn with_answers(&self, tenant_uid: Option<&str>, tenant: Requests) -> Self {
+        let tenant_uid = tenant_uid.filter(|_| !tenant.is_empty()).map(str::to_owned);
+        Self { tenant, tenant_uid, ..self.clone() }
+    }
+
+    /// The state for the Tenant with this UID, without the answers that another Tenant got.
+    ///
+    /// During a hand-back, `handed_back` has the new Tenant's requests. It comes from the manifest of the former one, so the
+    /// values that both have are no new requests.
+    #[must_use]
+    pub fn for_tenant(&self, uid: &str, handed_back: Option<&Requests>) -> Self {
+        let Requests { rotate, revoke } = self.tenant.clone();
+        let answers = match (self.tenant_uid.as_deref(), handed_back) {
+            (Some(asker), _) if asker == uid => return self.clone(),
+            (_, Some(requests)) => Requests {
+                rotate: rotate.filter(|value| requests.rotate.as_ref() == Some(value)),
+                revoke: revoke.filter(|value| requests.revoke.as_ref() == Some(value)),
+            },
+            (None, None) => Requests { rotate, revoke },
+            (Some(_), None) => Requests::default(),
+        };
+        self.with_answers(Some(uid), answers)
+    }
+
     /// The state once the password of a reset is in use.
     #[must_use]
     pub fn after_reset(&self) -> Self {

@@ -50,6 +50,7 @@ struct Request {
     tenant_requests: Requests,
     rotation: Option<RotationPolicy>,
     has_begun: bool,
+    login_was_open: bool,
 }
 
 impl Request {
@@ -64,6 +65,7 @@ impl Request {
             tenant_requests: tenant.map(|tenant| tenant.requests.clone()).unwrap_or_default(),
             rotation: tenant.and_then(|tenant| tenant.rotation),
             has_begun: database.status.attempt.is_some(),
+            login_was_open: database.status.login_was_open,
         }
     }
 }

@@ -51,10 +51,19 @@ fn a_reopening_must_be_true_and_alone() {
         new
     };
     let objects = [instance("postgres")];
-    assert!(found(DATABASE, &open(&old), Some(&old), &objects).is_empty());
+    let kept_access = ["warning spec.tenantRef: Invalid value"];
+    assert_eq!(found(DATABASE, &open(&old), Some(&old), &objects), kept_access);
+    for status in [json!({"twinRole": "_a"}), json!({"handBackPending": true})] {
+        let old = with(old.clone(), json!({"status": status}));
+        assert!(found(DATABASE, &open(&old), Some(&old), &objects).is_empty());
+    }
     let names = json!({"provision": {"instanceRef": {"name": "main"}, "database": "a", "loginRole": "a"}});
     let waiting = [instance("postgres"), old.clone(), tenant("next", names)];
-    assert!(found(DATABASE, &open(&old), Some(&old), &waiting).is_empty(), "it keeps the name that it had");
+    assert_eq!(
+        found(DATABASE, &open(&old), Some(&old), &waiting),
+        kept_access,
+        "it keeps the name that it had"
+    );
     let forbidden = ["error spec.tenantRef: Forbidden"];
     let unreleased = with(old.clone(), json!({"status": {"release": null}}));
     assert_eq!(found(DATABASE, &open(&unreleased), Some(&unreleased), &objects), forbidden);

@@ -55,7 +55,7 @@ fn released(
     completed: Option<bool>,
 ) -> Decided {
     let _ = planner.claimed()?;
-    Break(record_release(planner.database, tenant, policy, completed, planner.now))
+    Break(record_release(planner.graph, planner.database, tenant, policy, completed, planner.now))
 }
 
 /// Whether other records contradict `spec.tenantRef`.
@@ -160,12 +160,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {
-            let message = texts::released(
-                database,
-                tenant,
-                fields.rotation.as_deref().or(fields.revocation.as_deref()),
-                is_awaited,
-            );
+            let message = texts::released(database, tenant, &fields, is_awaited);
             Ready::no(DatabaseReason::Released, planner.with_rotation(&message))
         }
     };

@@ -39,7 +39,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         (Party::Live(live), _) if may_be_bound_to_it(planner, live) => blocked(planner),
         (Party::Live(live), _) if !has_noticed(live) => Step::Idle,
         (Party::Gone, None) if was_begun => {
-            record_release(database, tenant, planner.policy_of_release(), None, planner.now)
+            record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
         }
         (Party::Gone, Some(release)) => finalize(planner, release.policy.as_deref()),
         (Party::Live(_) | Party::Deleting(_) | Party::Gone, _) => finalize(planner, None),

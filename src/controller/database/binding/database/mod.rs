@@ -23,6 +23,7 @@ use super::graph::Graph;
 use super::objects::{Database, Instance, Tenant};
 use super::observation::Observation;
 use super::report::Ready;
+use super::requests;
 use super::step::{Act, Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::{DatabaseReason, TenantReason};
@@ -40,6 +41,7 @@ pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestam
     let planner = Planner { database, graph, context, now };
     let Break(step) = match (&database.tenant_ref, database.metadata.is_deleting) {
         (_, true) => Break(deleting::plan(&planner)),
+        _ if let Some(step) = requests::record_on_database(database, &context.observation) => Break(step),
         _ if database.wants_hand_back => Break(hand_back::plan(&planner)),
         (Some(tenant), false) => bound::plan(&planner, tenant),
         (None, false) => unbound::plan(&planner),
@@ -196,6 +198,8 @@ impl<'a> Planner<'a> {
                 rotation: verification.answered.rotate.clone().or(fields.rotation),
                 revocation: verification.answered.revoke.clone().or(fields.revocation),
                 credential_url: verification.credential_url.clone(),
+                login_was_open: false,
+                twin_role: verification.twin_role.clone(),
                 hand_back_pending: None,
                 connection_limit: verification.connection_limit,
                 ..fields
@@ -228,18 +232,25 @@ impl<'a> Planner<'a> {
     /// Whether a new password was asked for and not set yet.
     fn wants_rotation(&self) -> bool {
         self.database.requests.is_pending(&self.database.status.answered())
+            || self.database.status.login_was_open
     }
 
     /// A message, with a note on why the new password that was asked for is not set.
     fn with_rotation(&self, message: &str) -> String {
-        let message = &self.context.observation.with_note(message);
+        let mut message = self.context.observation.with_note(message);
+        if let Observation::Verified { verification, .. } = &self.context.observation
+            && verification.is_password_inherited
+        {
+            message =
+                format!("{message} Note: {}", texts::password_is_inherited(&self.database.metadata.name));
+        }
         let note = match &self.context.observation {
-            _ if !self.wants_rotation() => return message.to_owned(),
+            _ if !self.wants_rotation() => return message,
             _ if self.database.credential.is_some() => texts::IMPORT_IS_NOT_ROTATED.to_owned(),
             Observation::Unreachable { message } | Observation::Failed { message, .. } => {
                 texts::rotation_waits(message)
             }
-            _ => return message.to_owned(),
+            _ => return message,
         };
         format!("{message} Note: {note}.")
     }
@@ -278,6 +289,7 @@ fn contested_phase(database: &Database) -> DatabasePhase {
 /// Records a release. Phase and condition are those that the Database's own reconcile would write, which saves a write.
 /// `completed` says whether the Tenant had recorded this Database, if that is known.
 pub(super) fn record_release(
+    graph: &Graph,
     database: &Database,
     tenant: &TenantRef,
     policy: ReclaimPolicy<'_>,
@@ -293,6 +305,7 @@ pub(super) fn record_release(
     let fields = PostgreSQLDatabaseStatus {
         release: Some(release),
         hand_back_pending: None,
+        pending_requests: requests::after_release(database, graph.bound_tenant(database)),
         ..on_record(database, tenant)
     };
     let (phase, ready) = releasing(tenant, database);

@@ -7,8 +7,9 @@ use super::bind::{bound_fields, complete, trusted_instance};
 use super::{Planner, differences, rotation};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
+use crate::api::postgresql_database::effective::is_rotation_pending;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
-use crate::controller::database::binding::objects::{Database, Tenant};
+use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
@@ -87,17 +88,28 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     {
         return bound(reason, planner.tenant.message().unwrap_or_default().to_owned());
     }
-    let undelivered =
-        || bound(TenantReason::DeliveryPending, texts::PASSWORD_NOT_DELIVERED.to_owned()).or_wait();
+    let undelivered = |message: String| bound(TenantReason::DeliveryPending, message).or_wait();
+    let is_replaced = is_replaced(planner, database);
     let (secret, credential_url, answered, login) = match &context.delivery {
         Delivery::Due => return Step::Act(Act::Deliver),
-        Delivery::Unknown if is_outdated(planner.tenant, database) => return undelivered(),
+        Delivery::Unknown if is_replaced => return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned()),
+        Delivery::Unknown if planner.tenant.awaits_revocation() && !database.is_import() => {
+            let note = rotation::note(planner, database, &planner.tenant.status);
+            let note = note.map(|note| format!(" Note: {note}")).unwrap_or_default();
+            return undelivered(format!("{}{note}", texts::REVOCATION_UNCONFIRMED));
+        }
         Delivery::Unknown => {
             let conditions = rotation::conditions(planner, database, &planner.tenant.status);
             return planner.tenant.report_conditions(conditions).or_wait();
         }
         Delivery::Delivered { answered, .. } if database.status.answered().is_pending(answered) => {
-            return undelivered();
+            return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned());
+        }
+        Delivery::Failed { reason, message } if is_replaced => {
+            return bound(
+                *reason,
+                format!("{}. {}", message.trim_end_matches('.'), texts::PASSWORD_NOT_DELIVERED),
+            );
         }
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
         Delivery::NotYet => {
@@ -144,10 +156,11 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     planner.report(StepName::ReportStatus, phase, delivered, ready)
 }
 
-/// Whether the password that the Tenant has was replaced at once, or is about to be.
-fn is_outdated(tenant: &Tenant, database: &Database) -> bool {
-    let status = &tenant.status;
-    let is_revoked = !database.is_import() && tenant.requests.wants_revocation(&status.answered());
+/// Whether the password in the Tenant's Secret is known to have been replaced at once.
+fn is_replaced(planner: &Planner<'_>, database: &Database) -> bool {
+    let status = &planner.tenant.status;
+    let is_revoked = matches!(&planner.context.observation, Observation::Verified { verification, .. }
+        if is_rotation_pending(verification.tenant_revocation.as_deref(), status.answered().revoke.as_deref()));
     status.binding.is_some()
         && (is_revoked || database.status.answered().is_pending(&status.answered_of_database()))
 }

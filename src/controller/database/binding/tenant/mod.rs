@@ -24,6 +24,7 @@ use super::objects::{Database, Target, Tenant};
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
+use super::requests;
 use super::step::{Decided, Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::TenantReason;
@@ -48,6 +49,9 @@ fn decide(planner: &Planner<'_>) -> Decided {
     let tenant = planner.tenant;
     if tenant.metadata.is_deleting {
         return Break(release::plan(planner));
+    }
+    if let Some(step) = requests::record_on_tenant(tenant, planner.graph) {
+        return Break(step);
     }
     if let Some(fault) = &tenant.fault {
         return Break(planner.wrong(planner.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));

@@ -97,5 +97,5 @@ fn record(planner: &Planner<'_>, database: &Database) -> Step {
         Crds::Deleted => ReclaimPolicy::Retain,
         Crds::NotRead | Crds::Unreadable => return going(planner, texts::CRDS_UNREADABLE).or_wait(),
     };
-    record_release(database, &planner.tenant.identity(), policy, completed, planner.now)
+    record_release(planner.graph, database, &planner.tenant.identity(), policy, completed, planner.now)
 }

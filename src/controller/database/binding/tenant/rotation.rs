@@ -4,6 +4,7 @@ use super::Planner;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, RotationReason};
 use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::texts;
@@ -14,6 +15,8 @@ const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
 
 const IMPORT: &str = "Covenant never changes the password of an imported database. Ask the platform team to set it on \
     the server and where the PostgreSQLDatabase points.";
+
+const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
 /// The conditions of `status`, with RotationComplete as it is now. A Tenant has it only with `spec.rotation`, or until it is
 /// back on its one login.
@@ -70,7 +73,7 @@ pub(super) fn conditions(
     merged(&status.conditions, [wanted], tenant.metadata.generation, planner.now)
 }
 
-/// A note on an annotation of the Tenant that has had no effect. The webhook is not asked about annotations, so it cannot warn.
+/// A note on a request of the Tenant that has had no effect. The webhook is not asked about annotations, so it cannot warn.
 pub(super) fn note(
     planner: &Planner<'_>,
     database: &Database,
@@ -82,21 +85,19 @@ pub(super) fn note(
         return is_asked
             .then(|| format!("{ROTATE_ANNOTATION} and {REVOKE_ANNOTATION} have no effect here. {IMPORT}"));
     }
-    if let Observation::Unreachable { message } | Observation::Failed { message, .. } =
-        &planner.context.observation
-        && tenant.requests.wants_revocation(&answered)
-    {
-        return Some(format!(
-            "the revocation is not done, and the old password may still work: {}",
-            texts::foreign(message)
-        ));
+    if tenant.requests.wants_revocation(&answered) {
+        return Some(match &planner.context.observation {
+            Observation::Unreachable { message } | Observation::Failed { message, .. } => {
+                format!("{NOT_REVOKED}: {}", texts::foreign(message))
+            }
+            _ => format!("{NOT_REVOKED}. If this stays, the status of the PostgreSQLDatabase says why."),
+        });
     }
     (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {
         format!(
             "the annotation {ROTATE_ANNOTATION} has no effect on a tenant without spec.rotation. Add spec.rotation: {{}} for a \
-             rotation without failed logins, or an administrator replaces the password at once: kubectl annotate --overwrite \
-             pgdb {} {ROTATE_ANNOTATION}=$(date +%s)",
-            database.metadata.name
+             rotation without failed logins, or an administrator replaces the password at once: {}",
+            Request::Rotate.on_database(&database.metadata.name)
         )
     })
 }

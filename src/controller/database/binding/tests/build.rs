@@ -69,6 +69,7 @@ pub(super) fn tenant() -> Tenant {
         delivery: DeliverySpec::default(),
         rotation: None,
         requests: Requests::default(),
+        unrecorded: Requests::default(),
         fault: None,
         status: PostgreSQLTenantStatus::default(),
     }
@@ -159,6 +160,7 @@ pub(super) fn made() -> Database {
         locale: Locale::default(),
         connection_limit: None,
         requests: Requests::default(),
+        unrecorded: Requests::default(),
         former_uid: None,
         is_abandoned: false,
         wants_hand_back: false,

@@ -3,6 +3,8 @@
 use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, hand_back_command, tenant};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::names;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
@@ -60,6 +62,13 @@ pub(crate) fn rotation_waits(cause: &str) -> String {
     format!(
         "the new password is not verified yet, and is tried again: {}",
         foreign(cause).trim_end_matches('.')
+    )
+}
+
+pub(crate) fn password_is_inherited(name: &str) -> String {
+    format!(
+        "the former tenant can still log in, because the re-opening has kept its password. To replace it and end all sessions: {}",
+        Request::Revoke.on_database(name)
     )
 }
 
@@ -184,17 +193,19 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
     format!("{} is going; the release is recorded and ends when the tenant is gone.", tenant(bound))
 }
 
-/// `rotation` is the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
+/// `status` has the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
 /// `is_awaited` says that a new Tenant of the same name asks for the database.
 pub(crate) fn released(
     database: &Database,
     bound: &TenantRef,
-    rotation: Option<&str>,
+    status: &PostgreSQLDatabaseStatus,
     is_awaited: bool,
 ) -> String {
     let kept = if database.is_import() {
         "the database was kept. Its password still works until it is changed on the server".to_owned()
-    } else if let Some(request) = rotation {
+    } else if !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open {
+        "the database was kept. A new password was requested".to_owned()
+    } else if let Some(request) = status.rotation.as_ref().or(status.revocation.as_ref()) {
         format!(
             "the database was kept. Passwords from before the rotation \"{}\" no longer work. If the tenant still existed then, \
              give the annotation {} a new value to lock it out",

@@ -2,3 +2,4 @@
 
 mod overlap;
 mod reset;
+mod revoke;

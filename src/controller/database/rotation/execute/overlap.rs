@@ -34,6 +34,12 @@ impl Worker<'_> {
         Ok(Verification {
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,
+            // The twin may have been created just now.
+            twin_role: self
+                .uses_twin(credential)
+                .then(|| credential.username.clone())
+                .or(verification.twin_role),
+            is_password_inherited: self.is_password_inherited(credential),
             credential_url: stored.url(),
             ..verification
         })

@@ -1,9 +1,10 @@
 //! Replaces the owner's password at once: for `rotate` on a Database, and for `revoke`.
 
-use crate::api::conditions::DatabaseReason;
+use super::revoke::half_done;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::backend::{ChangeKind, Connection, Stop, Worker};
-use crate::controller::database::credentials::{Credential, Password, StoreError, StoreKind, Stored};
-use crate::controller::database::postgres::{LoginChange, PgErrorKind};
+use crate::controller::database::credentials::{Credential, Password, StoreError, Stored};
+use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
 use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{Method, twin_name};
 use crate::process::clock;
@@ -12,8 +13,7 @@ impl Worker<'_> {
     /// Stores the password of a reset before the server gets it, so that it is never lost.
     pub(crate) async fn begin_reset(&self, stored: Option<&Stored>, found: &Found) -> Result<Stored, Stop> {
         let before = stored.map(|stored| &stored.credential);
-        let is_open = found.is_open(before.is_some_and(|credential| self.uses_twin(credential)));
-        let (rotation, next) = (self.planner(before).begin_reset(is_open), Some(Password::random()?));
+        let (rotation, next) = (self.reset_planner(before, found).begin(), Some(Password::random()?));
         let Some(stored) = stored else {
             let lost = self.new_credential(self.database.status.identity.clone())?;
             return self
@@ -21,27 +21,15 @@ impl Worker<'_> {
                 .await;
         };
         if !self.is_urgent(rotation.method) {
-            self.check_delivery().await?;
+            self.check_delivery(&stored.credential).await?;
         }
         self.store(stored, Credential { next, rotation, ..stored.credential.clone() }).await
     }
 
-    /// Fails if a new password could not be delivered now: the reset would lock the application out.
-    async fn check_delivery(&self) -> Result<(), Stop> {
-        let backend = self.backend;
-        backend.credentials.check_delivery().await?;
-        if self.tenant.is_none() || backend.credentials.place() == StoreKind::OpenBao {
-            return Ok(());
-        }
-        backend.check_guard().await.map_err(|error| {
-            let text = format!("The rotation waits, and the old password stays valid, because nothing can be delivered: {error}");
-            Stop::Failed(DatabaseReason::CredentialStoreFailed, text)
-        })
-    }
-
     /// A leaked password must stop working even if the next one cannot be delivered or moved to another store.
     fn is_urgent(&self, method: Method) -> bool {
-        matches!(method, Method::Reset { ends_sessions: true, .. }) && self.planner(None).wants_revocation()
+        matches!(method, Method::Reset { ends_sessions: true, .. })
+            && (self.planner(None).wants_revocation() || self.is_revoking())
     }
 
     /// Gives the owner the stored next password, and closes the twin.
@@ -66,19 +54,39 @@ impl Worker<'_> {
         let twin = found.own_twin().map(|_| twin_name(owner));
         if ends_sessions {
             let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
-            self.close_logins(connection, stored, &roles).await?;
+            self.close(connection, &roles, Some(stored)).await?;
+            self.revoked(&roles);
         }
         let password = before.next.clone().unwrap_or_else(|| before.password.clone());
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
         changes.extend(opens_owner.then_some(LoginChange::Open(owner)));
         changes.extend(twin.as_deref().map(LoginChange::Close));
-        self.change_logins(connection, stored, &changes).await?;
+        match connection.administrator().await?.change_logins(&changes, self.is_current(Some(stored))).await {
+            Ok(true) => {}
+            Ok(false) => return Err(StoreError::Conflict.into()),
+            Err(error) => return Err(self.password_not_set(error, ends_sessions)),
+        }
         self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {owner:?}"));
         // The old password is gone, so the new one is stored for delivery whatever a login would say. That comes next.
         let rotation = before.rotation.after_reset();
         let (username, changed_at) = (owner.to_owned(), clock::now());
         self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before })
             .await
+    }
+
+    /// Says how far a reset has come whose password the server did not take.
+    fn password_not_set(&self, mut error: PgError, is_closed: bool) -> Stop {
+        if is_closed {
+            error.message = half_done(&error.message);
+        } else if error.kind == PgErrorKind::Locked {
+            error.message = format!(
+                "{}. The old password still works. An open transaction has changed the role: wait for its end, or end all \
+                 sessions: {}",
+                error.message,
+                Request::Revoke.on_database(&self.database.metadata.name)
+            );
+        }
+        error.into()
     }
 
     /// Changes logins on the server, unless the stored credential is no longer the one that calls for it.
@@ -89,16 +97,36 @@ impl Worker<'_> {
         changes: &[LoginChange<'_>],
     ) -> Result<(), Stop> {
         let is_done =
-            connection.administrator().await?.change_logins(changes, self.is_current(stored)).await?;
+            connection.administrator().await?.change_logins(changes, self.is_current(Some(stored))).await?;
         if is_done { Ok(()) } else { Err(StoreError::Conflict.into()) }
     }
 
-    /// Closes logins, and ends their sessions.
+    /// Closes logins that are no longer in use, and ends their sessions.
     pub(super) async fn close_logins(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
         roles: &[&str],
+    ) -> Result<(), Stop> {
+        self.close(connection, roles, Some(stored)).await?;
+        self.changed(ChangeKind::LoginClosed, closed(roles));
+        Ok(())
+    }
+
+    /// Reports the logins that a revocation has closed.
+    pub(super) fn revoked(&self, roles: &[&str]) {
+        let advice = "Clients that are connected to a pooler stay logged in there, and must be disconnected. In PgBouncer:";
+        let database = &self.database.database;
+        let advice = format!(" {advice} KILL {database}; RESUME {database};");
+        self.changed_with_advice(ChangeKind::LoginClosed, &closed(roles), &advice);
+    }
+
+    /// Closes logins and ends their sessions, for the `stored` credential if it could be read.
+    pub(super) async fn close(
+        &self,
+        connection: &mut Connection<'_>,
+        roles: &[&str],
+        stored: Option<&Stored>,
     ) -> Result<(), Stop> {
         let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
         let session = connection.administrator().await?;
@@ -113,17 +141,25 @@ impl Worker<'_> {
         if !closed? {
             return Err(StoreError::Conflict.into());
         }
-        session.end_sessions_of_closed(roles).await?;
-        let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
-        self.changed(
-            ChangeKind::LoginClosed,
-            format!("Closed {} and ended all sessions", roles.join(" and ")),
-        );
-        Ok(())
+        session.end_sessions_of_closed(roles).await.map_err(|error| {
+            let message = format!(
+                "The login is closed, but {}. An administrator of the server finds them in pg_stat_activity, and ends them with \
+                 pg_terminate_backend(pid)",
+                error.message
+            );
+            PgError { message, ..error }.into()
+        })
     }
 
-    async fn is_current(&self, stored: &Stored) -> bool {
+    /// Whether a change is still wanted: the credential that calls for it is unchanged. Without one, only the Lease can tell.
+    async fn is_current(&self, stored: Option<&Stored>) -> bool {
+        let Some(stored) = stored else { return self.check_leadership().is_ok() };
         let read = self.backend.credentials.read(self.uid()).await;
         matches!(read, Ok(Some(current)) if current.credential == stored.credential)
     }
+}
+
+fn closed(roles: &[&str]) -> String {
+    let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
+    format!("Closed {} and ended all sessions", roles.join(" and "))
 }

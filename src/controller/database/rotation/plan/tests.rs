@@ -11,10 +11,6 @@ fn rotate(value: &str) -> Requests {
     Requests { rotate: Some(value.to_owned()), revoke: None }
 }
 
-fn revoke(value: &str) -> Requests {
-    Requests { rotate: None, revoke: Some(value.to_owned()) }
-}
-
 fn hours(hours: i64) -> Timestamp {
     START + SignedDuration::from_hours(hours)
 }
@@ -24,6 +20,7 @@ fn planner(stored: &Rotation) -> RotationPlanner<'_> {
     RotationPlanner {
         database: &NONE,
         tenant: Some(&NONE),
+        tenant_uid: Some("t1"),
         policy: Some(RotationPolicy::default()),
         is_taken: true,
         stored,
@@ -33,56 +30,10 @@ fn planner(stored: &Rotation) -> RotationPlanner<'_> {
 }
 
 #[test]
-fn a_reset_needs_a_new_request() {
-    let (stored, one, leak) = (Rotation::default(), rotate("1"), revoke("1"));
-    let idle = planner(&stored);
-    assert_eq!(idle.reset(), Reset::NotRequested);
-    assert_eq!(RotationPlanner { tenant: Some(&one), ..idle }.reset(), Reset::NotRequested);
-    for asking in [
-        RotationPlanner { database: &one, ..idle },
-        RotationPlanner { database: &leak, ..idle },
-        RotationPlanner { tenant: Some(&leak), policy: None, ..idle },
-    ] {
-        assert_eq!(asking.reset(), Reset::Requested);
-        let begun = asking.begin_reset(true);
-        assert_eq!(RotationPlanner { stored: &begun, has_next: true, ..asking }.reset(), Reset::Begun);
-        assert_eq!(RotationPlanner { stored: &begun.after_reset(), ..asking }.reset(), Reset::NotRequested);
-    }
-}
-
-#[test]
-fn sessions_end_for_a_revocation_and_where_there_is_no_tenant() {
-    let (stored, one, leak) = (Rotation::default(), rotate("1"), revoke("1"));
-    let rotating = RotationPlanner { database: &one, ..planner(&stored) };
-    for (planner, ends_sessions) in [
-        (rotating, false),
-        (RotationPlanner { tenant: None, ..rotating }, true),
-        (RotationPlanner { tenant: Some(&leak), ..rotating }, true),
-    ] {
-        for opens_owner in [false, true] {
-            assert_eq!(planner.begin_reset(opens_owner).method, Method::Reset { ends_sessions, opens_owner });
-        }
-    }
-}
-
-#[test]
-fn a_second_revocation_opens_what_the_first_has_closed() {
-    let (stored, first, second) = (Rotation::default(), revoke("1"), revoke("2"));
-    let begun = RotationPlanner { tenant: Some(&first), ..planner(&stored) }.begin_reset(true);
-    let again = RotationPlanner { tenant: Some(&second), has_next: true, ..planner(&begun) };
-    assert_eq!(again.reset(), Reset::Requested);
-    assert_eq!(again.begin_reset(false).method, Method::Reset { ends_sessions: true, opens_owner: true });
-}
-
-#[test]
-fn a_released_database_keeps_its_twin_and_a_reopened_one_does_not() {
+fn a_released_database_keeps_its_twin() {
     let stored = Rotation::default();
     let released = RotationPlanner { tenant: None, policy: None, uses_twin: true, ..planner(&stored) };
-    assert_eq!(
-        (released.reset(), released.overlap_step(START, START)),
-        (Reset::NotRequested, OverlapStep::Done)
-    );
-    assert_eq!(RotationPlanner { is_taken: false, ..released }.reset(), Reset::Requested);
+    assert_eq!(released.overlap_step(START, START), OverlapStep::Done);
 }
 
 #[test]
@@ -99,13 +50,6 @@ fn requests_wait_for_the_overlap_and_become_one() {
     assert_eq!(second.overlap_step(START, START), OverlapStep::Switch);
     let done = Rotation { overlap: None, ..second.switched("_shop") };
     assert_eq!(RotationPlanner { stored: &done, ..second }.overlap_step(START, START), OverlapStep::Done);
-}
-
-#[test]
-fn a_switch_does_not_answer_a_revocation() {
-    let (stored, leak) = (Rotation::default(), revoke("1"));
-    let asking = RotationPlanner { tenant: Some(&leak), ..planner(&stored) };
-    assert_eq!(RotationPlanner { stored: &asking.switched("shop"), ..asking }.reset(), Reset::Requested);
 }
 
 #[test]

@@ -1,0 +1,207 @@
+//! Follows the requests for a new password during `covenant status --wait`. An annotation raises no generation, so Ready says
+//! nothing about it, and a GitOps tool may take it back at any time.
+
+use std::ops::ControlFlow::{self, Break, Continue};
+
+use serde_json::Value;
+
+use crate::api::Kind;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::requests::Request;
+use crate::api::postgresql_tenant::rotation::Requests;
+use crate::cli::text_at;
+use crate::status::stored;
+
+/// How many readings a vanished request is waited for. The controller may have seen it, and be about to record it.
+const GRACE: u32 = 5;
+
+/// What one reading shows of the requests on a Tenant or a Database.
+pub(super) struct Reading {
+    uid: String,
+    title: String,
+    in_force: Requests,
+    recorded: Requests,
+    answered: Requests,
+    is_import: bool,
+    /// False for a Tenant without `spec.rotation`.
+    can_rotate: bool,
+}
+
+impl Reading {
+    /// `database` is the Tenant's, if it may be read.
+    pub(super) fn of_tenant(tenant: &Value, database: Option<&Value>) -> Self {
+        let status: PostgreSQLTenantStatus = stored(tenant);
+        Self {
+            uid: text_at(tenant, "/metadata/uid").to_owned(),
+            title: format!("{} {}", Kind::PostgreSQLTenant, text_at(tenant, "/metadata/name")),
+            in_force: status.requests(tenant),
+            answered: status.answered(),
+            is_import: database.is_some_and(is_import),
+            // The first password of a new Tenant answers every annotation.
+            can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
+            recorded: status.pending_requests,
+        }
+    }
+
+    pub(super) fn of_database(database: &Value) -> Self {
+        let status: PostgreSQLDatabaseStatus = stored(database);
+        Self {
+            uid: text_at(database, "/metadata/uid").to_owned(),
+            title: format!("{} {}", Kind::PostgreSQLDatabase, text_at(database, "/metadata/name")),
+            in_force: status.requests(database),
+            answered: status.answered(),
+            is_import: is_import(database),
+            can_rotate: true,
+            recorded: status.pending_requests,
+        }
+    }
+
+    /// Why a request of this kind is never carried out.
+    fn refusal(&self, request: Request) -> Option<&'static str> {
+        if self.is_import {
+            Some("the password of an imported database is never changed; remove the annotation")
+        } else {
+            (request == Request::Rotate && !self.can_rotate)
+                .then_some("the Tenant has no spec.rotation; add that, or remove the annotation")
+        }
+    }
+}
+
+fn is_import(database: &Value) -> bool {
+    database.pointer("/spec/credentialRef").is_some()
+}
+
+const fn value(requests: &Requests, request: Request) -> Option<&String> {
+    match request {
+        Request::Rotate => requests.rotate.as_ref(),
+        Request::Revoke => requests.revoke.as_ref(),
+    }
+}
+
+/// A request that was seen unanswered.
+struct Awaited {
+    uid: String,
+    title: String,
+    request: Request,
+    value: String,
+    is_recorded: bool,
+    /// In how many readings in a row it was neither pending nor answered.
+    missed: u32,
+}
+
+impl Awaited {
+    /// Takes in a reading of its object, and returns whether the request is done.
+    fn update(&mut self, reading: Option<&Reading>) -> bool {
+        let has = |requests: &Requests| value(requests, self.request) == Some(&self.value);
+        match reading {
+            Some(reading) if has(&reading.answered) => return true,
+            Some(reading) if has(&reading.recorded) || has(&reading.in_force) => {
+                self.is_recorded |= has(&reading.recorded);
+                self.missed = 0;
+            }
+            // The controller gives up a record only for an answer, or for a later request, which is awaited in its place.
+            Some(reading) if self.is_recorded && reading.refusal(self.request).is_none() => return true,
+            _ => self.missed += 1,
+        }
+        false
+    }
+
+    fn describe(&self) -> String {
+        format!("the request {}={:?} on {}", self.request.annotation(), self.value, self.title)
+    }
+}
+
+/// The requests that one `--wait` has seen and that are not done.
+#[derive(Default)]
+pub(super) struct Tracker(Vec<Awaited>);
+
+impl Tracker {
+    /// Takes in the newest readings. Continues with the first request that is not done; breaks with the reason if one never
+    /// will be.
+    pub(super) fn update(&mut self, readings: &[Reading]) -> ControlFlow<String, Option<String>> {
+        for reading in readings {
+            self.add(reading);
+        }
+        let reading_of = |awaited: &Awaited| readings.iter().find(|reading| reading.uid == awaited.uid);
+        self.0.retain_mut(|awaited| !awaited.update(reading_of(awaited)));
+        for awaited in &self.0 {
+            if let Some(refusal) = reading_of(awaited).and_then(|reading| reading.refusal(awaited.request)) {
+                return Break(format!("{} is not carried out: {refusal}", awaited.describe()));
+            }
+            if awaited.missed >= GRACE {
+                return Break(format!(
+                    "{} has vanished unanswered, so the old password may still work; ask again with a new value, and with \
+                     --field-manager if a GitOps tool manages the object",
+                    awaited.describe()
+                ));
+            }
+        }
+        Continue(
+            self.0.first().map(|first| format!("the new password for {} is not there yet", first.describe())),
+        )
+    }
+
+    fn add(&mut self, reading: &Reading) {
+        let pending = reading.in_force.unanswered(&reading.answered);
+        for request in [Request::Revoke, Request::Rotate] {
+            let Some(value) = value(&pending, request) else { continue };
+            if !self
+                .0
+                .iter()
+                .any(|one| one.uid == reading.uid && one.request == request && one.value == *value)
+            {
+                let (uid, title, value) = (reading.uid.clone(), reading.title.clone(), value.clone());
+                self.0.push(Awaited { uid, title, request, value, is_recorded: false, missed: 0 });
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The annotation `revoke` of a Database, its record and its answer.
+    type State = (Option<&'static str>, Option<&'static str>, Option<&'static str>);
+
+    /// Whether the wait succeeds or fails with the last state; `None` if it goes on. It must not end before.
+    fn outcome(states: &[State]) -> Option<bool> {
+        let (mut tracker, mut last) = (Tracker::default(), Continue(Some(String::new())));
+        for (annotated, recorded, answered) in states {
+            assert!(matches!(last, Continue(Some(_))), "{last:?}");
+            last = tracker.update(&[Reading::of_database(&json!({
+                "metadata": {"uid": "1", "annotations": {Request::Revoke.annotation(): annotated}},
+                "status": {"pendingRequests": {"revoke": recorded}, "revocation": answered},
+            }))]);
+        }
+        match last {
+            Continue(awaited) => awaited.is_none().then_some(true),
+            Break(_) => Some(false),
+        }
+    }
+
+    #[test]
+    fn a_request_that_is_taken_back_counts_only_if_it_was_recorded() {
+        let (git, leak) = (Some("git"), Some("leak"));
+        let (asked, reverted, recorded) = ((leak, None, git), (git, None, git), (git, leak, git));
+        assert_eq!(outcome(&[asked, reverted, reverted, reverted, reverted, reverted]), Some(false));
+        assert_eq!(outcome(&[asked, reverted, recorded]), None);
+        assert_eq!(outcome(&[asked, recorded, (git, None, leak), reverted]), Some(true));
+        assert_eq!(outcome(&[(None, leak, None), (None, None, leak)]), Some(true));
+    }
+
+    #[test]
+    fn a_later_request_takes_the_place_of_a_recorded_one() {
+        let (first, second) = (Some("1"), Some("2"));
+        assert_eq!(outcome(&[(first, first, None), (None, second, None), (None, None, second)]), Some(true));
+    }
+
+    #[test]
+    fn the_answer_to_an_earlier_request_is_not_taken_for_this_one() {
+        let (earlier, leak) = (Some("earlier"), Some("leak"));
+        assert_eq!(outcome(&[(leak, earlier, None), (None, None, earlier)]), None);
+    }
+}

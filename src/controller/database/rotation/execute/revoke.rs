@@ -1,0 +1,49 @@
+//! The first half of a revocation when the credential store fails: ending access needs only the server.
+
+use crate::api::conditions::DatabaseReason;
+use crate::controller::database::backend::{Stop, Worker};
+use crate::controller::database::binding::{Observation, Tenant};
+use crate::controller::database::provision::marker;
+use crate::controller::database::rotation::twin_name;
+
+impl Worker<'_> {
+    /// Whether the statuses show a revocation that is not finished.
+    pub(crate) fn is_revoking(&self) -> bool {
+        let database = self.database;
+        !database.is_import()
+            && (database.awaits_revocation()
+                || database.status.login_was_open
+                || self.tenant.is_some_and(Tenant::awaits_revocation))
+    }
+
+    /// Closes both logins and ends their sessions. `cause` is the store's error.
+    ///
+    /// Closed roles look like an administrator's lock, which Covenant never lifts. So if a login is open, this first returns
+    /// [`Observation::LoginOpen`] to have that recorded in the status.
+    pub(crate) async fn revoke_without_store(&self, cause: &str) -> Result<Observation, Stop> {
+        let (owner, status) = (self.database.login_role.as_str(), &self.database.status);
+        let (mut connection, found) = self.inspect().await?;
+        if found.role.as_ref().is_none_or(|role| role.comment != Some(marker(self.uid()))) {
+            return Err(Stop::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
+        }
+        let login = self.tenant.and_then(|tenant| tenant.status.login.as_ref());
+        if found.is_open(login.is_some_and(|login| login.username != owner)) && !status.login_was_open {
+            return Ok(Observation::LoginOpen);
+        }
+        let twin = found.own_twin().map(|_| twin_name(owner));
+        let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
+        self.close(&mut connection, &roles, None).await?;
+        // This is repeated until the store is back, and only the first time is news.
+        if found.role.iter().chain(found.own_twin()).any(|role| role.can_login) {
+            self.revoked(&roles);
+        }
+        Err(Stop::Failed(DatabaseReason::CredentialRefused, half_done(cause)))
+    }
+}
+
+/// The message of a revocation that has ended access, and cannot set the new password.
+pub(super) fn half_done(cause: &str) -> String {
+    format!(
+        "The revocation has closed the logins and ended their sessions. The new password is still to come: {cause}"
+    )
+}

@@ -1,0 +1,254 @@
+//! A request for a new password is carried out or visibly fails, whatever becomes of its annotation and its Tenant.
+
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::team::rotating_database;
+use super::world::{World, majors, new_database};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use crate::fault::{Fault, Write};
+use crate::support::program::{Run, run};
+use crate::support::{COVENANT, eventually};
+
+fn world(id: &str) -> World {
+    World::new(id, *majors().last().unwrap())
+}
+
+impl World {
+    /// `covenant status --wait` for the Tenant `shop`. It reads through the fault rig.
+    pub fn wait_for_shop(&self, limit: &str) -> Run {
+        let arguments = ["status", "pgt/shop", "-n", &self.lab.namespace, "--wait", limit];
+        run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", &self.lab.rig.kubeconfig), "")
+    }
+
+    fn take_back(&self, kind: &str, name: &str, annotation: &str) {
+        let annotations = json!({format!("database.ayatori.ddupan.top/{annotation}"): null});
+        self.lab.patch(kind, name, &json!({"metadata": {"annotations": annotations}})).unwrap();
+    }
+
+    #[track_caller]
+    fn until_recorded(&self, kind: &str, name: &str, annotation: &str, value: &str) {
+        self.lab
+            .until(kind, name, "recorded", |object| object["status"]["pendingRequests"][annotation] == value);
+    }
+
+    /// Deletes a Tenant, and returns its UID once its Database is Released.
+    fn release(&self, tenant: &str) -> String {
+        let (database, uid) = (self.database_of(tenant), uid(&self.lab.get(TENANT, tenant)));
+        self.lab.delete(TENANT, tenant);
+        self.lab.until_reason(DATABASE, &database, "Released");
+        uid
+    }
+
+    /// Deletes a Tenant and re-opens its Database, which is returned once it is Available.
+    fn reopen(&self, tenant: &str) -> Value {
+        let (database, uid) = (self.database_of(tenant), self.release(tenant));
+        eventually("the webhook has seen the deletion", || self.lab.reopen(&database, &uid).ok());
+        self.lab.until_reason(DATABASE, &database, "Available")
+    }
+
+    /// Revokes the password of a Tenant, and returns the new Secret.
+    #[track_caller]
+    fn revoke(&self, tenant: &str, value: &str) -> Value {
+        let before = self.secret(tenant);
+        self.ask(TENANT, tenant, "revoke", value);
+        self.lab.until(TENANT, tenant, "revoked", |tenant| tenant["status"]["login"]["revoked"] == value);
+        let after = self.secret(tenant);
+        assert!(!self.logs_in(&before) && self.logs_in(&after));
+        after
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
+    let world = world("taken-back");
+    world.tenant("shop", &rotating_database());
+    let database = world.database_of("shop");
+    world.revoke("shop", "git");
+    for (kind, name, annotation, in_git) in [
+        (TENANT, "shop", "revoke", Some("git")),
+        (TENANT, "shop", "rotate", None),
+        (DATABASE, &database, "revoke", None),
+        (DATABASE, &database, "rotate", None),
+    ] {
+        let leaked = world.secret("shop");
+        world.server.stop().unwrap();
+        world.ask(kind, name, annotation, "leak");
+        world.until_recorded(kind, name, annotation, "leak");
+        match in_git {
+            Some(value) => world.ask(kind, name, annotation, value),
+            None => world.take_back(kind, name, annotation),
+        }
+        world.kill();
+        let told = world.wait_for_shop("0s");
+        assert!(told.code == 1 && told.err.contains(&format!("{annotation}=\"leak\"")), "{}", told.err);
+        world.server.restart().unwrap();
+        world.start();
+        assert_eq!(world.wait_for_shop("2m").code, 0, "{kind} {annotation}");
+        assert!(world.logs_in(&world.secret("shop")) && world.secret("shop") != leaked);
+        eventually("the old login is closed", || (!world.logs_in(&leaked)).then_some(()));
+        world.lab.until(kind, name, "cleared", |object| object["status"]["pendingRequests"].is_null());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
+    let world = world("fleeting");
+    let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    world.lab.quiet();
+    let is_record = |write: &Write| write.target.contains("/postgresqldatabases/");
+    let rule = world.lab.rig.on(usize::MAX, Fault::Answer(503), is_record);
+    world.ask(DATABASE, &database, "revoke", "leak");
+    eventually("the record fails", || (world.lab.rig.hits(rule) > 0).then_some(()));
+    world.take_back(DATABASE, &database, "revoke");
+    world.lab.rig.clear();
+    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["revocation"] == "leak");
+    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn waiting_fails_if_the_request_vanishes_unseen() {
+    let world = world("vanished");
+    let secret = world.tenant("shop", &new_database());
+    world.kill();
+    world.ask(TENANT, "shop", "revoke", "leak");
+    // The command reads the Database after the Tenant.
+    let is_read = |read: &Write| read.target.contains("/postgresqldatabases/");
+    let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
+    let told = std::thread::scope(|scope| {
+        let waiting = scope.spawn(|| world.wait_for_shop("2m"));
+        eventually("the command has seen the request", || (world.lab.rig.hits(rule) == 1).then_some(()));
+        world.take_back(TENANT, "shop", "revoke");
+        waiting.join().unwrap()
+    });
+    assert!(told.code == 1 && told.err.contains("has vanished unanswered"), "{}", told.err);
+    assert!(world.logs_in(&secret));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_outlives_the_tenant_that_asked_for_it() {
+    let world = world("outlived");
+    let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    world.server.stop().unwrap();
+    world.ask(TENANT, "shop", "revoke", "leak");
+    let uid = world.release("shop");
+    world.server.restart().unwrap();
+    world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == uid);
+    assert!(!world.logs_in(&leaked));
+}
+
+#[test]
+#[ignore = "slow"]
+fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
+    let world = world("reopen-twin");
+    let mut tenant = "shop";
+    world.tenant(tenant, &rotating_database());
+    let database = world.database_of(tenant);
+    // After two rotations the owner is in use again. The second team never rotates.
+    for request in ["1", "2"] {
+        world.ask(TENANT, tenant, "rotate", request);
+        world.until_rotated(tenant, request);
+    }
+    assert_eq!(world.lab.get(DATABASE, &database)["status"]["twinRole"], "_shop");
+    for next in ["second", "third"] {
+        let former = world.secret(tenant);
+        let _session = world.session(&former, "shop", "SELECT 1");
+        let available = world.reopen(tenant);
+        assert!(!world.logs_in(&former) && world.sessions() == "0", "{tenant}");
+        assert!(!message(&available).contains("former tenant"));
+        assert!(world.logs_in(&world.tenant(next, &json!({"databaseRef": {"name": database}}))));
+        tenant = next;
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
+    let world = world("reopen-note");
+    let (former, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let note = "the former tenant can still log in";
+    assert!(message(&world.reopen("shop")).contains(note) && world.logs_in(&former));
+    world.tenant("next", &json!({"databaseRef": {"name": database}}));
+    let bound = message(&world.lab.until_reason(DATABASE, &database, "Bound"));
+    let command = bound.split_once("end all sessions: ").expect(&bound).1;
+    let (plane, mut shell) = (world.lab.plane(), Command::new("sh"));
+    shell.args(["-c", &format!("kubectl() {{ \"$0\" \"$@\"; }}; {command}")]).arg(plane.kubectl_binary());
+    shell.env("KUBECONFIG", plane.kubeconfig()).env("KUBECACHEDIR", plane.folder().join("kubectl-cache"));
+    let ran = run(&mut shell, "");
+    assert_eq!(ran.code, 0, "{command}: {}", ran.err);
+    assert!(!world.logs_in(&former) && !message(&world.lab.get(DATABASE, &database)).contains(note));
+}
+
+#[test]
+#[ignore = "slow"]
+fn another_tenant_can_use_the_same_value() {
+    let world = world("same-value");
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.revoke("shop", "1");
+    world.reopen("shop");
+    world.tenant("next", &json!({"databaseRef": {"name": database}}));
+    assert!(world.lab.get(TENANT, "next")["status"]["login"].is_null());
+    world.revoke("next", "1");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_replays_no_request_and_blocks_no_value() {
+    let world = world("no-replay");
+    world.tenant("shop", &new_database());
+    let (database, secret) = (world.database_of("shop"), world.revoke("shop", "1"));
+    for is_in_manifest in [true, false] {
+        world.release("shop");
+        world.lab.create(TENANT, "shop", &new_database());
+        if is_in_manifest {
+            world.ask(TENANT, "shop", "revoke", "1");
+        }
+        world.until_says(DATABASE, &database, "hand-back");
+        world.ask(DATABASE, &database, "hand-back", "now");
+        world.lab.until_reason(DATABASE, &database, "Bound");
+        assert_eq!(world.wait_for_shop("2m").code, 0);
+        assert!(world.secret("shop") == secret && world.logs_in(&secret));
+    }
+    world.revoke("shop", "1");
+}
+
+#[test]
+#[ignore = "slow"]
+fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
+    let world = world("unrendered");
+    let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let set_key = |value: Value| {
+        world
+            .lab
+            .patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"ADDRESS": value}}}}))
+            .unwrap();
+    };
+    // Only an Instance that pins its address has this value.
+    let endpoint = json!({"addressPolicy": "Resolve", "hostaddr": null});
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+    set_key(json!("${hostaddr}"));
+    world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    world.ask(DATABASE, &database, "rotate", "1");
+    assert!(
+        world.until_says(DATABASE, &database, "The rotation waits").contains("spec.delivery.keys[ADDRESS]")
+    );
+    assert!(world.logs_in(&first));
+    set_key(Value::Null);
+    let rotated = world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    let second = world.secret("shop");
+    assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
+
+    set_key(json!("${hostaddr}"));
+    world.ask(TENANT, "shop", "revoke", "1");
+    assert!(
+        world.until_says(TENANT, "shop", "The password was replaced").contains("spec.delivery.keys[ADDRESS]")
+    );
+    assert!(!world.logs_in(&second));
+}

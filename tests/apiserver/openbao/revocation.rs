@@ -1,0 +1,73 @@
+//! Revocations while Vault is sealed.
+
+use serde_json::json;
+
+use super::Platform;
+use crate::binding::lab::{DATABASE, TENANT, ready};
+use crate::dataplane::team::rotating_database;
+use crate::dataplane::world::new_database;
+
+const HALF_DONE: &str = "closed the logins and ended their sessions. The new password is still to come";
+
+#[test]
+#[ignore = "slow"]
+fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
+    let platform = Platform::new("bao-sealed");
+    let (world, _operator) = (&platform.world, platform.operator());
+    world.tenant("shop", &rotating_database());
+    let database = world.database_of("shop");
+    for (kind, name, round) in [(TENANT, "shop", "first"), (DATABASE, &database, "second")] {
+        let before = world.secret("shop");
+        world.pod(round, &["uri"]);
+        world.ask(TENANT, "shop", "rotate", round);
+        world.until_rotation("shop", "PodsOutdated", round);
+        let logins = [before, world.secret("shop")];
+        let _sessions = logins.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
+        platform.vault.seal();
+        world.ask(kind, name, "revoke", "leak");
+        assert!(world.until_says(TENANT, "shop", HALF_DONE).contains("sealed"));
+        assert_eq!((world.open_logins().as_str(), world.sessions().as_str()), ("", "0"));
+        assert_eq!(world.wait_for_shop("0s").code, 1);
+        // Neither the annotation nor the controller's memory is needed for the second half.
+        world.ask(kind, name, "revoke", "");
+        world.kill();
+        platform.vault.unseal();
+        world.start();
+        assert_eq!(world.wait_for_shop("2m").code, 0);
+        assert!(world.logs_in(&world.secret("shop")) && !logins.iter().any(|login| world.logs_in(login)));
+        world.lab.until(DATABASE, &database, "cleared", |found| found["status"]["loginWasOpen"].is_null());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
+    let platform = Platform::new("bao-locked");
+    let (world, _operator) = (&platform.world, platform.operator());
+    let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let _session = world.session(&leaked, "shop", "SELECT 1");
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    platform.vault.seal();
+    world.ask(DATABASE, &database, "revoke", "leak");
+    world.until_says(DATABASE, &database, HALF_DONE);
+    assert_eq!(world.sessions(), "0");
+    platform.vault.unseal();
+    world.until_says(TENANT, "shop", "not permitted to log in");
+    assert_eq!(world.open_logins(), "");
+    world.sql("postgres", "ALTER ROLE shop LOGIN");
+    assert_eq!(world.wait_for_shop("2m").code, 0);
+    let current = world.secret("shop");
+    assert!(world.logs_in(&current) && !world.logs_in(&leaked));
+
+    // Without a status, only the store knows that the annotation is answered.
+    world.kill();
+    platform.vault.seal();
+    world.lab.patch_status(DATABASE, &database, &json!({"revocation": null, "identity": null}));
+    world.start();
+    world.lab.until_reason(DATABASE, &database, "CredentialStoreFailed");
+    assert!(world.logs_in(&current));
+    platform.vault.unseal();
+    let bound =
+        world.lab.until(DATABASE, &database, "answered", |found| found["status"]["revocation"] == "leak");
+    assert!(ready(&bound).unwrap().0 == "True" && world.logs_in(&current));
+}
