@@ -59,7 +59,8 @@ data:
     local degraded = {
       DatabaseLost = true, CredentialLost = true, CredentialRefused = true, CredentialStoreFailed = true,
       ImportRefused = true, Released = true, Conflict = true, ConflictOnDelete = true,
-      DeletionBlocked = true, InstanceIdentityChanged = true, InvalidSpec = true
+      DropBlocked = true, DropBlockedBySessions = true, DeletionBlocked = true, InstanceIdentityChanged = true,
+      InvalidSpec = true
     }
     local ready = nil
     for _, condition in ipairs((obj.status or {}).conditions or {}) do

@@ -50,7 +50,8 @@ spec:
         status.conditions.exists(c, c.type == 'Ready' && c.reason in [
           'DatabaseLost', 'CredentialLost', 'CredentialRefused', 'CredentialStoreFailed',
           'ImportRefused', 'Released', 'Conflict', 'ConflictOnDelete',
-          'DeletionBlocked', 'InstanceIdentityChanged', 'InvalidSpec'
+          'DropBlocked', 'DropBlockedBySessions', 'DeletionBlocked', 'InstanceIdentityChanged',
+          'InvalidSpec'
         ])
       current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
     - apiVersion: database.ayatori.ddupan.top/v1alpha1

@@ -63,22 +63,21 @@ async fn nothing_is_parked_that_is_not_what_was_recorded() {
 }
 
 #[tokio::test]
-async fn whoever_is_in_the_way_is_named() {
+async fn logins_are_closed_only_if_all_have_the_marker() {
     for server in servers() {
         let administrator = server.administrator().await;
-        let names @ Names { database, role, uid, .. } = &Names::of("occupied");
-        let evidence = server.provision(&administrator, names).await;
-        let superuser = server.superuser(database).await;
+        let names @ Names { database, role, uid, password } = &Names::of("closed");
+        let other = Names::of("closed for another");
+        server.provision(&administrator, names).await;
+        administrator.create_role(&other.role, &other.password, &marker(&other.uid)).await.unwrap();
 
-        let fault = administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap_err();
-        assert_eq!(fault.kind, PgErrorKind::InUse);
-        assert!(fault.message.ends_with("; connected as: postgres"), "{fault}");
-        let found = administrator.inspect(database, role, uid).await.unwrap();
-        assert!(!found.database.unwrap().allows_connections, "nobody else gets in meanwhile");
+        assert_eq!(kind(administrator.close_for_drop(&[role, &other.role], uid).await), PgErrorKind::Exists);
+        assert_eq!(kind(administrator.drop_marked_role(&other.role, uid).await), PgErrorKind::Exists);
+        server.login(role, password, database).await.unwrap();
+        server.login(&other.role, &other.password, "postgres").await.unwrap();
 
-        drop(superuser);
-        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
-        administrator.drop_renamed_database(uid).await.unwrap();
+        administrator.close_for_drop(&[role], uid).await.unwrap();
+        assert_eq!(kind(server.login(role, password, "postgres").await), PgErrorKind::PasswordRefused);
     }
 }
 
@@ -96,26 +95,6 @@ async fn a_database_whose_drop_broke_off_can_still_be_parked_and_dropped() {
         assert!(found.database.unwrap().is_half_dropped);
         administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
         administrator.drop_renamed_database(uid).await.unwrap();
-        administrator.drop_renamed_role(uid).await.unwrap();
-    }
-}
-
-#[tokio::test]
-async fn a_role_that_owns_something_elsewhere_stays() {
-    for server in servers() {
-        let administrator = server.administrator().await;
-        let names @ Names { database, role, uid, .. } = &Names::of("owner");
-        let evidence = server.provision(&administrator, names).await;
-        server.sql("postgres", "CREATE SCHEMA elsewhere");
-        server.sql("postgres", &format!("ALTER SCHEMA elsewhere OWNER TO \"{}\"", role.replace('"', "\"\"")));
-
-        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
-        administrator.drop_renamed_database(uid).await.unwrap();
-        let fault = administrator.drop_renamed_role(uid).await.unwrap_err();
-        assert_eq!(fault.kind, PgErrorKind::DependedOn);
-        assert!(fault.message.contains("owner of schema elsewhere"), "{fault}");
-
-        server.sql("postgres", "DROP SCHEMA elsewhere");
         administrator.drop_renamed_role(uid).await.unwrap();
     }
 }
@@ -141,6 +120,11 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
     for server in servers() {
         server.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'legacy-secret'");
         server.sql("postgres", "CREATE DATABASE \"Legacy\" OWNER legacy");
+        // Its sessions act as a role that may not drop the database.
+        server.sql(
+            "postgres",
+            "CREATE ROLE legacy_group ROLE legacy; ALTER ROLE legacy SET role = legacy_group",
+        );
         let own = server.login("legacy", "legacy-secret", "postgres").await.unwrap();
         let found = own.inspect("Legacy", "legacy", "uid-import").await.unwrap();
         let (role, database) = (found.role.unwrap(), found.database.unwrap());

@@ -4,14 +4,18 @@
 #![cfg(all(feature = "controller", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
+mod blocked_drops;
 mod certificates;
 mod dropping;
 mod extensions;
 mod logins;
 mod provisioning;
+mod refusals;
 mod server;
 mod server_states;
 mod starter;
+#[path = "../support/statements.rs"]
+mod statements;
 #[path = "../support/postgresql.rs"]
 mod support;
 

@@ -2,7 +2,8 @@ use covenant::controller::database::postgres::PgErrorKind;
 use covenant::controller::database::provision::Locale;
 use covenant::controller::database::provision::marker;
 
-use crate::server::{Names, kind, servers};
+use crate::server::{Names, Server, kind, servers};
+use crate::{majors, start};
 
 #[tokio::test]
 async fn a_database_is_made_closed_and_opened_to_its_owner_alone() {
@@ -98,6 +99,7 @@ async fn a_survey_tells_what_the_server_is_and_holds() {
         );
 
         assert_eq!(survey.databases[&names.database], evidence.database_oid);
+        assert_eq!(survey.database_owners[&evidence.database_oid], evidence.role_oid);
         let role = survey.roles.iter().find(|found| found.name == names.role).unwrap();
         assert_eq!(role.comment, marker(&names.uid));
         assert!(role.is_manageable);
@@ -128,5 +130,34 @@ async fn the_servers_log_has_no_password() {
             "every statement is logged"
         );
         assert!(!log.contains(first) && !log.contains(second));
+    }
+}
+
+#[tokio::test]
+async fn a_locale_takes_effect_on_a_server_whose_template_uses_icu() {
+    for major in majors().into_iter().filter(|major| *major >= 15) {
+        let server = Server { major, server: start(major, "") };
+        // The template0 that initdb creates for ICU.
+        server.sql(
+            "postgres",
+            "CREATE DATABASE icu TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en' IS_TEMPLATE true; \
+             UPDATE pg_database SET datcollversion = NULL WHERE datname = 'icu'; \
+             ALTER DATABASE template0 RENAME TO former; ALTER DATABASE icu RENAME TO template0",
+        );
+        let order = |database| {
+            server.sql(
+                database,
+                "SELECT string_agg(word, '' ORDER BY word) FROM unnest('{a,B,c}'::text[]) AS word",
+            )
+        };
+        assert_eq!(order("template0"), "aBc");
+
+        let administrator = server.administrator().await;
+        let locale = Locale { name: Some("C".to_owned()), encoding: None };
+        administrator.check_locale(&locale).await.unwrap();
+        administrator.create_role("bytes", "secret", &marker("uid-bytes")).await.unwrap();
+        administrator.create_database("bytes", "bytes", &locale).await.unwrap();
+        administrator.open_database("bytes", "bytes").await.unwrap();
+        assert_eq!(order("bytes"), "Bac");
     }
 }

@@ -19,7 +19,7 @@ static SERVERS: LazyLock<Vec<Server>> = LazyLock::new(|| {
     let rules = "host all trusted 127.0.0.1/32 trust\n\
                  host all in_clear 127.0.0.1/32 password\n\
                  host all hashed 127.0.0.1/32 md5\n\
-                 host all without_tls 127.0.0.1/32 scram-sha-256\n\
+                 host all without_tls,translated 127.0.0.1/32 scram-sha-256\n\
                  hostssl all all 127.0.0.1/32 scram-sha-256\n";
     let start = |major| {
         let server = Server { major, server: start(major, settings) };

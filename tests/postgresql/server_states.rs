@@ -22,7 +22,7 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
         let (user, password) = (&server.administrator, &server.administrator_password);
         let login = Login { user, password, database: "postgres" };
         let session = Session::open(&endpoint, &login).await.unwrap();
-        assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::Full);
+        assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::ConnectionLimit);
         session.close().await;
         let session = Session::open(&endpoint, &login).await.expect("its place is free at once");
 
@@ -32,7 +32,7 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
         assert!(stop.unwrap().success());
         let refusal = loop {
             match Session::open(&endpoint, &login).await.err().map(|fault| fault.kind) {
-                None | Some(PgErrorKind::Full) => {}
+                None | Some(PgErrorKind::ConnectionLimit) => {}
                 Some(other) => break other,
             }
         };

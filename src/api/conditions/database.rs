@@ -89,7 +89,8 @@ ready_reasons! {
         Provisioning: Progressing => "wait a moment; provisioning continues automatically",
         /// False: the server cannot be used now; the Instance says why. The controller retries automatically.
         ServerUnreachable: Progressing => "check its Instance, which says what is wrong with the server",
-        /// False: the database or its role, which existed before, is gone from the server. It is not recreated.
+        /// False: the database or its role, which existed before, is gone from the server, or the database has another owner
+        /// now. Covenant does not undo that.
         DatabaseLost: Degraded => "restore the database on the server, or give it up as the message says",
         /// False: the stored credential of the role is gone. It is never replaced automatically; the message prints the
         /// command.
@@ -116,9 +117,15 @@ ready_reasons! {
         /// administrator must decide; the message says what is known.
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
-        /// False: the Database is being deleted, but the server does not match the recorded identity. Nothing is dropped.
+        /// False: the Database is being deleted, but the server does not match the recorded identity. Nothing more is dropped.
         ConflictOnDelete: Degraded
-            => "compare what the message says with the server, and correct the record; nothing is dropped until then",
+            => "compare what the message says with the server; nothing more is dropped until they match",
+        /// False: the drop has begun, and the server refuses its next step, for example because the role has privileges in another
+        /// database. The message says what is done and what is left.
+        DropBlocked: Degraded => "run the statement in the message; the drop then continues automatically",
+        /// False: the drop waits for sessions of other roles in the database, which Covenant may not end.
+        DropBlockedBySessions: Degraded
+            => "disconnect the sessions that the message names, or run its statement; the drop then continues automatically",
         /// False: the Database is being deleted but is in use; the message says by what.
         DeletionBlocked: Degraded => "delete what the message names first",
         /// False: the Instance that `spec.instanceRef` names does not exist.
@@ -161,7 +168,8 @@ ready_reasons! {
         /// False: the Database that the tenant is bound to is being deleted.
         DatabaseDeleting: Degraded
             => "save what you need: the Database is being deleted; then delete this Tenant",
-        /// False: the database that the tenant was bound to is gone. A new one of the same name is not adopted.
+        /// False: the database that the tenant was bound to is gone, or has another owner now. A new one of the same name is not
+        /// adopted.
         DatabaseLost: Degraded
             => "ask the platform team to restore the database, or give it up as the message says",
         /// False: the database could not be created or verified; the message says why.

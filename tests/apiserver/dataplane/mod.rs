@@ -5,6 +5,7 @@
 
 mod accidents;
 pub mod crashes;
+mod drops;
 mod neighbours;
 mod observability;
 mod overlap;
@@ -17,6 +18,8 @@ mod rotation;
 mod rules;
 mod scale;
 mod settings;
+#[path = "../../support/statements.rs"]
+mod statements;
 pub mod team;
 mod upgrade;
 mod user_errors;

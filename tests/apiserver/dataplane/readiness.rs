@@ -5,9 +5,11 @@ use covenant::process::clock;
 use jiff::SignedDuration;
 use serde_json::json;
 
+use super::rules::import;
+use super::statements::statements;
 use super::team::rotating_database;
 use super::world::{World, majors, new_database};
-use crate::binding::lab::{DATABASE, INSTANCE, TENANT, ready};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use crate::fault::{Fault, Write};
 
 fn world(id: &str) -> World {
@@ -173,4 +175,35 @@ fn an_extension_that_an_administrator_has_installed_is_noticed() {
     world.until_says(TENANT, "shop", statement);
     world.sql("shop", statement);
     until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_that_passes_to_another_owner_ends_readiness() {
+    let world = world("reassigned");
+    import(&world);
+    world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
+    world.tenant("copy", &new_database());
+    // Both logins go on working, so only the owner shows it.
+    world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO PUBLIC");
+    world.sql("copy", "REASSIGN OWNED BY shop, old TO copy");
+    for tenant in ["shop", "old"] {
+        let lost = world.lab.until_reason(TENANT, tenant, "DatabaseLost");
+        world.sql("postgres", &statements(&message(&lost)).concat());
+        world.lab.until_reason(TENANT, tenant, "Ready");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_owner_that_acts_as_another_role_stays_ready() {
+    let world = world("set-role");
+    world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
+    // An error before the verification makes the controller try the delivered login.
+    world.on_credential("shop", "delete", &[]);
+    world.kill();
+    world.start();
+    world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
+    world.lab.quiet();
+    assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "Ready");
 }

@@ -1,5 +1,7 @@
-//! Drops a database. One that Covenant created is first renamed, with its role, so that the drop cannot hit a successor. An
-//! imported one is dropped by the login of its own role.
+//! Drops a database. [`Worker::drop_database`] is the only way in, and it demands a [`DropCause`].
+//!
+//! A database that Covenant created loses its logins first, so access ends even if a later step is blocked. It is then renamed,
+//! with its role, so that the drop cannot hit a successor. An imported one is dropped by the login of its own role.
 
 use super::ChangeKind;
 use super::job::Worker;
@@ -7,54 +9,74 @@ use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::provision::{DropAction, Found, drop_name, marker, next_drop_action};
+use crate::controller::database::provision::{
+    DropAction, DropBlockers, DropCause, Remains, drop_name, lost_marker, next_drop_action,
+};
 use crate::controller::database::rotation::twin_name;
 
-/// The most steps: a drop takes four, and two more with a twin.
+/// The most steps: a drop takes five, one more with a twin, and one may be repeated.
 const MAX_STEPS: usize = 8;
 
 impl Worker<'_> {
-    /// Drops until nothing is left, then forgets the credential.
-    pub(super) async fn drop_provisioned(&self) -> Result<Observation, Stop> {
+    /// Drops the database, after checking that `cause` is true.
+    pub(super) async fn drop_database(&self, cause: DropCause) -> Result<Observation, Stop> {
+        match cause {
+            DropCause::Deletion if !self.database.is_to_be_dropped() => Err(unrequested()),
+            DropCause::Deletion if self.database.is_import() => self.drop_imported().await,
+            _ => self.drop_provisioned(cause).await,
+        }
+    }
+
+    /// Drops until nothing is left, then removes the credential.
+    async fn drop_provisioned(&self, cause: DropCause) -> Result<Observation, Stop> {
         let uid = self.uid();
-        let Database { database: name, login_role: role, .. } = self.database;
-        let twin = twin_name(role);
+        let Database { database: name, login_role: role, status, .. } = self.database;
+        let (mut has_ended_sessions, mut has_repeated) = (false, false);
         for _ in 0..MAX_STEPS {
             let (connection, found) = self.inspect().await?;
             let Some(session) = connection.session() else { continue };
-            self.check_leadership()?;
-            let unlocked = async |result| self.unlock_after(result, session, &found).await;
-            match next_drop_action(uid, role, &found) {
-                DropAction::CloseTwin => {
-                    unlocked(session.remove_twin(role, uid, false).await).await?;
-                    self.changed(ChangeKind::LoginClosed, format!("Closed {twin:?}"));
-                }
-                DropAction::DropTwin => {
-                    session.end_sessions_of_closed(&[&twin]).await.map_err(not_dropped)?;
-                    session.remove_twin(role, uid, true).await.map_err(not_dropped)?;
-                    self.changed(ChangeKind::RoleDropped, format!("Dropped role {twin:?}"));
-                }
-                DropAction::Rename { with_database, evidence } => {
-                    let renamed =
-                        session.rename_for_drop(with_database.then_some(name), role, uid, &evidence).await;
-                    unlocked(renamed).await?;
-                    let what = format!("Renamed role {role:?} and its database to {:?}", drop_name(uid));
-                    self.changed(ChangeKind::RenamedForDrop, what);
-                }
-                DropAction::DropDatabase => {
-                    session.drop_renamed_database(uid).await.map_err(not_dropped)?;
-                    self.changed(ChangeKind::DatabaseDropped, format!("Dropped database {name:?}"));
-                }
-                DropAction::DropRole => {
-                    session.drop_renamed_role(uid).await.map_err(not_dropped)?;
-                    self.changed(ChangeKind::RoleDropped, format!("Dropped role {role:?}"));
-                }
-                DropAction::Done => {
-                    drop(connection);
-                    self.backend.credentials.remove(uid).await?;
-                    return Ok(Observation::Dropped { kept_role: None });
-                }
+            if !cause.covers(&found) {
+                return Err(unrequested());
             }
+            if let Some(message) = lost_marker(uid, role, status.identity.as_ref(), &found) {
+                return Err(Stop::Failed(DatabaseReason::ConflictOnDelete, message));
+            }
+            self.check_leadership()?;
+            let remains = Remains::of_provisioned(uid, name, role, &found);
+            let action = next_drop_action(uid, role, &found);
+            if action == DropAction::Done {
+                drop(connection);
+                self.backend.credentials.remove(uid).await.map_err(|error| {
+                    let message = format!("{} It cannot be removed: {error}", remains.progress());
+                    Stop::Failed(DatabaseReason::CredentialStoreFailed, message)
+                })?;
+                return Ok(Observation::Dropped { kept_role: None, kept_database: found.database.is_some() });
+            }
+            let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
+            let step = async {
+                // An earlier try may have stopped between closing the logins and ending their sessions.
+                if !has_ended_sessions && action != DropAction::CloseLogins {
+                    session.end_sessions_of_closed(&roles).await?;
+                }
+                self.take_drop_step(session, &action, &roles).await
+            };
+            let Err(error) = step.await else {
+                has_ended_sessions = true;
+                continue;
+            };
+            if session.is_closed() {
+                return Err(error.into());
+            }
+            // The step may have closed the database before it failed.
+            let found = session.inspect(name, role, uid).await?;
+            let remains = Remains::of_provisioned(uid, name, role, &found);
+            let blockers = session.drop_blockers(&remains).await?;
+            // The session that was in the way may have ended just now.
+            if error.kind == PgErrorKind::InUse && blockers.all.is_empty() && !has_repeated {
+                has_repeated = true;
+                continue;
+            }
+            return Err(blocked(&remains, &blockers, error));
         }
         Err(Stop::Failed(
             DatabaseReason::ConflictOnDelete,
@@ -62,54 +84,99 @@ impl Worker<'_> {
         ))
     }
 
-    /// A team's transaction can hold the lock on its role or database for ever. Ends the team's sessions if a step met such a
-    /// lock, so that the next try passes.
-    async fn unlock_after(
+    async fn take_drop_step(
         &self,
-        result: Result<(), PgError>,
         session: &Session,
-        found: &Found,
-    ) -> Result<(), Stop> {
-        if result.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
-            let owner = &self.database.login_role;
-            let (twin, marker) = (twin_name(owner), Some(marker(self.uid())));
-            for (name, role) in [(owner, &found.role), (&twin, &found.twin)] {
-                if role.as_ref().is_some_and(|role| role.comment == marker) {
-                    session.end_sessions(&[name]).await?;
+        action: &DropAction,
+        roles: &[&str],
+    ) -> Result<(), PgError> {
+        let uid = self.uid();
+        let Database { database: name, login_role: role, .. } = self.database;
+        match action {
+            DropAction::CloseLogins => {
+                let mut closed = session.close_for_drop(roles, uid).await;
+                // A team's open transaction can hold the lock on its own role for ever.
+                if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
+                    session.end_sessions(roles).await?;
+                    closed = session.close_for_drop(roles, uid).await;
                 }
+                closed?;
+                session.end_sessions_of_closed(roles).await?;
+                let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
+                let what = format!("Closed {} and ended all sessions", roles.join(" and "));
+                self.changed(ChangeKind::LoginClosed, what);
             }
+            DropAction::Rename { with_database, evidence } => {
+                session.rename_for_drop(with_database.then_some(name), role, uid, evidence).await?;
+                let what = format!("Renamed role {role:?} and its database to {:?}", drop_name(uid));
+                self.changed(ChangeKind::RenamedForDrop, what);
+            }
+            DropAction::DropDatabase => {
+                session.drop_renamed_database(uid).await?;
+                self.changed(ChangeKind::DatabaseDropped, format!("Dropped database {name:?}"));
+            }
+            DropAction::DropTwin => {
+                let twin = twin_name(role);
+                session.drop_marked_role(&twin, uid).await?;
+                self.changed(ChangeKind::RoleDropped, format!("Dropped role {twin:?}"));
+            }
+            DropAction::DropRole => {
+                session.drop_renamed_role(uid).await?;
+                self.changed(ChangeKind::RoleDropped, format!("Dropped role {role:?}"));
+            }
+            DropAction::Done => {}
         }
-        result.map_err(not_dropped)
+        Ok(())
     }
 
-    pub(super) async fn drop_imported(&self) -> Result<Observation, Stop> {
+    async fn drop_imported(&self) -> Result<Observation, Stop> {
         let database = self.database;
         let (Some(place), Some(evidence)) = (&database.credential, &database.status.identity) else {
-            return Ok(Observation::Dropped { kept_role: None });
+            return Err(unrequested());
         };
-        let credential = self.backend.credentials.imported(&place.mount, &place.path).await?.credential;
+        let dropped = |kept_database| {
+            Ok(Observation::Dropped { kept_role: Some(database.login_role.clone()), kept_database })
+        };
         let (mut connection, found) = self.inspect().await?;
-        // What has the name by now is another database.
-        if found.database.is_some_and(|found| found.oid == evidence.database_oid) {
-            self.check_leadership()?;
-            let (user, password) = (credential.username.as_str(), credential.password.expose());
-            let login = Login { user, password, database: &connection.access.database.clone() };
-            let session = connection.log_in(&login).await;
-            let session = session.map_err(|error| Stop::login(error, database))?;
-            session.drop_own_database(&database.database, evidence).await.map_err(not_dropped)?;
-            self.changed(ChangeKind::DatabaseDropped, format!("Dropped database {:?}", database.database));
+        let Some(found) = found.database else { return dropped(false) };
+        if found.oid != evidence.database_oid || found.owner != database.login_role {
+            return dropped(true);
         }
-        Ok(Observation::Dropped { kept_role: Some(database.login_role.clone()) })
+        let credential = self.backend.credentials.imported(&place.mount, &place.path).await?.credential;
+        self.check_leadership()?;
+        let (user, password) = (credential.username.as_str(), credential.password.expose());
+        let login = Login { user, password, database: &connection.access.database.clone() };
+        let session = connection.log_in(&login).await.map_err(|error| Stop::login(error, database))?;
+        if let Err(error) = session.drop_own_database(&database.database, evidence).await {
+            if session.is_closed() {
+                return Err(error.into());
+            }
+            let remains = Remains::of_import(&database.database, &found);
+            return Err(blocked(&remains, &session.drop_blockers(&remains).await?, error));
+        }
+        self.changed(ChangeKind::DatabaseDropped, format!("Dropped database {:?}", database.database));
+        dropped(false)
     }
 }
 
-fn not_dropped(error: PgError) -> Stop {
-    match error.kind {
-        PgErrorKind::NotPermitted
-        | PgErrorKind::InUse
-        | PgErrorKind::Locked
-        | PgErrorKind::DependedOn
-        | PgErrorKind::Other => Stop::Failed(DatabaseReason::ConflictOnDelete, error.message),
-        _ => error.into(),
+fn unrequested() -> Stop {
+    let message = "No deletion with reclaimPolicy Delete asks for this drop, so nothing is dropped.";
+    Stop::Failed(DatabaseReason::ConflictOnDelete, message.to_owned())
+}
+
+/// Explains a step that has failed.
+fn blocked(remains: &Remains, blockers: &DropBlockers, error: PgError) -> Stop {
+    let is_mismatch = matches!(error.kind, PgErrorKind::Exists | PgErrorKind::Missing);
+    match Stop::from(error) {
+        Stop::Failed(_, error) if is_mismatch => {
+            let message =
+                format!("{} The server has changed, and is inspected again: {error}.", remains.progress());
+            Stop::Failed(DatabaseReason::ConflictOnDelete, message)
+        }
+        Stop::Failed(_, error) => {
+            let (reason, message) = remains.report(blockers, &error);
+            Stop::Failed(reason, message)
+        }
+        unreachable @ Stop::Unreachable(_) => unreachable,
     }
 }

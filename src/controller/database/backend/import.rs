@@ -6,7 +6,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
-use crate::controller::database::provision::{import_faults, import_note, is_still_imported};
+use crate::controller::database::provision::{import_faults, import_note, is_still_imported, reassigned};
 
 impl Worker<'_> {
     pub(super) async fn import(&self) -> Result<Observation, Stop> {
@@ -42,6 +42,12 @@ impl Worker<'_> {
                 ));
             }
         }
+        if database.status.identity.is_some()
+            && let Some(found) = found.database.as_ref().filter(|found| found.owner != database.login_role)
+        {
+            let text = reassigned(&database.database, &database.login_role, found);
+            return Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
+        }
         let mut faults =
             import_faults(&database.database, &database.login_role, &connection.access.user, &found);
         if credential.username != database.login_role {
@@ -53,7 +59,7 @@ impl Worker<'_> {
         if !faults.is_empty() {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
-        let verification = self.log_in(&mut connection, credential, false).await?;
+        let verification = self.log_in(&mut connection, credential, &found).await?.verification;
         Ok(self.verified(Verification {
             identity: Some(found.identity()),
             note: verification.note.or_else(|| import_note(&database.database, &found)),

@@ -111,9 +111,10 @@ fn refused(error: PgError) -> Unusable {
             "let the administrator connect to spec.endpoint.database and read the catalogues",
         ),
         PgErrorKind::Starting => (InstanceReason::ServerUnreachable, "it is tried again by itself"),
-        PgErrorKind::Full => {
-            (InstanceReason::ServerUnreachable, "raise max_connections, or end sessions; two are needed")
-        }
+        PgErrorKind::Full | PgErrorKind::ConnectionLimit => (
+            InstanceReason::ServerUnreachable,
+            "raise max_connections or the role's limit, or end sessions; two are needed",
+        ),
         _ => (
             InstanceReason::ServerUnreachable,
             "correct spec.endpoint, and see that the server runs and the network lets the controller reach it",

@@ -34,7 +34,7 @@ pub(crate) use self::stop::Stop;
 use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
-use super::provision::{Endpoint, ServerInfo};
+use super::provision::{DropCause, Endpoint, ServerInfo};
 use crate::api::conditions::{DatabaseReason, InstanceReason};
 use crate::cluster::fence::Fence;
 use crate::cluster::request::RequestError;
@@ -165,11 +165,7 @@ impl Backend for PostgresBackend {
 
     async fn drop_database(&self, job: &Job) -> Report<Observation> {
         let worker = Worker::new(self, job);
-        let result = if job.database.is_import() {
-            worker.drop_imported().await
-        } else {
-            worker.drop_provisioned().await
-        };
+        let result = worker.drop_database(DropCause::Deletion).await;
         worker.report(result)
     }
 

@@ -84,6 +84,8 @@ impl Worker<'_> {
         let (user, password) = (delivered.username.as_str(), delivered.password.expose());
         let is_refused =
             match connection.log_in(&Login { user, password, database: &self.database.database }).await {
+                // The owner may have a setting `role` of its own.
+                Ok(_) if user == owner => false,
                 // A twin that cannot act as its owner gets in, and may do nothing.
                 Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
                 Err(error) => is_refusal(error.kind),

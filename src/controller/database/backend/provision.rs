@@ -10,7 +10,7 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::provision::{Action, Found, StoredState, Wanted, marked_uid, marker};
+use crate::controller::database::provision::{Action, DropCause, Found, StoredState, Wanted, marked_uid, marker};
 use crate::controller::database::rotation::twin_name;
 use crate::process::clock;
 use crate::rules::facts::Lookup;
@@ -26,9 +26,14 @@ impl Worker<'_> {
         let wanted = Wanted { uid: self.uid(), former_uid: None, database: name, role };
         let mut stored = store.read(self.uid()).await?;
         let mut former_uid = database.former_uid.clone();
+        let (mut has_created, mut created) = (false, None);
         for _ in 0..MAX_STEPS {
             stored = self.drop_foreign_answers(stored).await?;
             let (mut connection, found) = self.inspect().await?;
+            if std::mem::take(&mut has_created) {
+                created =
+                    found.database.as_ref().map(|found| DropCause::Creation { database_oid: found.oid });
+            }
             // After a restore, only the role's marker still has the UID that the Database had.
             if database.is_being_handed_back() {
                 let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
@@ -73,6 +78,7 @@ impl Worker<'_> {
                 }
                 (Action::CreateDatabase, _) => {
                     connection.administrator().await?.create_database(name, role, &database.locale).await?;
+                    has_created = true;
                     self.changed(
                         ChangeKind::DatabaseCreated,
                         format!("Created database {name:?} for role {role:?}"),
@@ -89,7 +95,6 @@ impl Worker<'_> {
                     stored = Some(self.reset(&mut connection, before, &found).await?);
                 }
                 (Action::LogIn | Action::RotateLogin, Some(stored)) => {
-                    let is_new = stored.credential.evidence.is_none();
                     let verified = match self.verify(&mut connection, stored, &found, former_uid).await {
                         Ok(verification) if action == Action::RotateLogin => {
                             self.rotate_login(&mut connection, stored, &found, verification).await
@@ -97,9 +102,10 @@ impl Worker<'_> {
                         verified => verified,
                     };
                     drop(connection);
-                    // Another leader deleted the Database while it was being created here, so nothing else would drop it.
-                    if is_new && verified.is_err() && store.read(self.uid()).await?.is_none() {
-                        return self.drop_provisioned().await;
+                    if let (Err(_), Some(cause)) = (&verified, created)
+                        && self.was_dropped_meanwhile().await?
+                    {
+                        return self.drop_database(cause).await;
                     }
                     return verified.map(|verification| self.verified(verification));
                 }
@@ -117,23 +123,31 @@ impl Worker<'_> {
     /// Stores the first credential, unless the Database is being deleted: the deletion has already looked for a credential, so
     /// this one would never be removed.
     pub(crate) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
-        let (store, client) = (&self.backend.credentials, &self.backend.client);
+        let store = &self.backend.credentials;
         let stored = store.create(&self.owner(), credential).await?;
-        let databases = objects::collection(Kind::PostgreSQLDatabase, None);
-        let is_here = match objects::read(client, &databases, &self.database.metadata.name).await {
-            Lookup::Found(found) => {
-                let text = |field: &str| raw::text(raw::object(Some(&found), "metadata"), field);
-                text("uid") == Some(self.uid()) && text("deletionTimestamp").is_none()
-            }
-            Lookup::Absent => false,
-            // What cannot be read is not gone.
-            _ => true,
-        };
-        if is_here {
+        if !self.is_deleted().await {
             return Ok(stored);
         }
         store.remove(self.uid()).await?;
         Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
+    }
+
+    /// Whether another leader has carried out the Database's deletion. Then nothing else would drop what this call has created.
+    async fn was_dropped_meanwhile(&self) -> Result<bool, Stop> {
+        Ok(self.backend.credentials.read(self.uid()).await?.is_none() && self.is_deleted().await)
+    }
+
+    /// Whether a live read shows the Database as gone or being deleted. A read that fails does not.
+    async fn is_deleted(&self) -> bool {
+        let databases = objects::collection(Kind::PostgreSQLDatabase, None);
+        match objects::read(&self.backend.client, &databases, &self.database.metadata.name).await {
+            Lookup::Found(found) => {
+                let text = |field: &str| raw::text(raw::object(Some(&found), "metadata"), field);
+                text("uid") != Some(self.uid()) || text("deletionTimestamp").is_some()
+            }
+            Lookup::Absent => true,
+            _ => false,
+        }
     }
 
     /// Takes over the credential that was stored under the former UID, unless a Database with that UID exists.

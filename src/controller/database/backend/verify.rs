@@ -6,9 +6,18 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
-use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
+use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::twin_name;
+
+/// The result of a login.
+#[derive(Default)]
+pub(super) struct LoginCheck {
+    /// The wanted extensions that are installed, a message about the others, and a note.
+    pub(super) verification: Verification,
+    /// Whether the role was seen to lack the permission to create a table.
+    cannot_create_tables: bool,
+}
 
 impl Worker<'_> {
     /// Logs in, adds what extensions are missing, and records what identifies the database.
@@ -21,11 +30,11 @@ impl Worker<'_> {
     ) -> Result<Verification, Stop> {
         self.apply_connection_limit(connection, found).await?;
         self.restore_twin_membership(connection, found).await?;
-        let mut verification = self.log_in(connection, &stored.credential, true).await?;
+        let mut check = self.log_in(connection, &stored.credential, found).await?;
         let is_new = stored.credential.evidence.is_none() && self.database.status.identity.is_none();
-        if is_new && verification.note.is_some() {
+        if is_new && check.cannot_create_tables {
             self.grant_public_schema(connection).await?;
-            verification = self.log_in(connection, &stored.credential, true).await?;
+            check = self.log_in(connection, &stored.credential, found).await?;
         }
         let identity = Some(found.identity());
         if stored.credential.evidence != identity {
@@ -44,7 +53,7 @@ impl Worker<'_> {
             twin_role: found.own_twin().map(|_| twin_name(&self.database.login_role)),
             credential_url: stored.url(),
             connection_limit: self.database.connection_limit,
-            ..verification
+            ..check.verification
         })
     }
 
@@ -56,86 +65,98 @@ impl Worker<'_> {
         }
     }
 
-    /// Verifies the credential. Returns the wanted extensions that are installed, and a message about the others. The note
-    /// is set if the role cannot create a table.
+    /// Logs in with the credential, and checks what the application needs there. An import is not changed.
     pub(super) async fn log_in(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
-        adds: bool,
-    ) -> Result<Verification, Stop> {
+        found: &Found,
+    ) -> Result<LoginCheck, Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
+        let has_limit = found.has_connection_limit() || self.database.connection_limit.is_some();
         let session = match connection.log_in(&login).await {
-            // This is the normal state of a busy pool, and the password was accepted.
-            Err(error) if error.is_connection_limit() => return Ok(self.at_connection_limit()),
+            // This is the normal state of a busy pool. Without a limit, it is the server that is full.
+            Err(error) if error.is_connection_limit() && has_limit => return Ok(self.at_connection_limit()),
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };
+        let cannot_create_tables = !session.can_create_tables(&self.database.login_role).await?;
+        let note = cannot_create_tables.then(|| self.cannot_create_tables());
         let wanted = self.tenant.map_or(&[][..], |tenant| &tenant.extensions);
-        let note = (!session.can_create_tables(&self.database.login_role).await?)
-            .then(|| self.cannot_create_tables());
-        if wanted.is_empty() {
-            return Ok(Verification { note, ..Verification::default() });
-        }
-        let installed = session.installed_extensions().await?;
-        let is_missing = |name: &&String| !installed.contains(*name);
-        let mut errors: Vec<(&String, PgError)> = Vec::new();
-        let created = |name: &str| {
-            self.changed(
-                ChangeKind::ExtensionCreated,
-                format!("Created extension {name:?} in database {database:?}"),
-            );
-        };
-        for name in wanted.iter().filter(is_missing) {
-            if adds {
-                self.check_leadership()?;
-                match session.create_extension(name).await {
-                    Ok(()) => created(name),
-                    Err(error) => errors.push((name, error)),
-                }
-            } else {
-                let message = "an imported database is not changed".to_owned();
-                errors.push((name, PgError { kind: PgErrorKind::Other, message }));
-            }
-        }
-        // The team controls what runs inside its database, so the administrator logs in only for what the role may not do.
-        if errors.iter().any(|(_, error)| error.kind == PgErrorKind::NotPermitted) {
-            let access = connection.access.clone();
-            let session = connection.log_in(&access.administrator(database)).await?;
-            for (name, error) in &mut errors {
-                if error.kind == PgErrorKind::NotPermitted {
-                    match session.create_extension(name).await {
-                        Ok(()) => {
-                            created(name);
-                            error.kind = PgErrorKind::Exists;
-                        }
-                        Err(again) => *error = again,
-                    }
-                }
-            }
-            errors.retain(|(_, error)| error.kind != PgErrorKind::Exists);
-        }
+        let errors = self.create_extensions_as_role(session, wanted).await?;
+        let errors = self.create_extensions_as_administrator(connection, errors).await?;
         let is_there = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
-        let there = wanted.iter().filter(is_there).cloned().collect();
         let text = errors.iter().map(|(name, error)| missing_extension(name, error, database));
         let text = text.collect::<Vec<_>>().join("; ");
-        Ok(Verification {
-            extensions: there,
+        let verification = Verification {
+            extensions: wanted.iter().filter(is_there).cloned().collect(),
             missing_extensions: (!text.is_empty()).then_some(text),
             note,
             ..Verification::default()
-        })
+        };
+        Ok(LoginCheck { verification, cannot_create_tables })
+    }
+
+    /// Installs the wanted extensions that are missing, and returns those that still are.
+    async fn create_extensions_as_role<'e>(
+        &self,
+        session: &Session,
+        wanted: &'e [String],
+    ) -> Result<Vec<(&'e String, PgError)>, Stop> {
+        let mut errors = Vec::new();
+        if wanted.is_empty() {
+            return Ok(errors);
+        }
+        let installed = session.installed_extensions().await?;
+        for name in wanted.iter().filter(|name| !installed.contains(*name)) {
+            if self.database.is_import() {
+                let message = "an imported database is not changed".to_owned();
+                errors.push((name, PgError { kind: PgErrorKind::Other, message }));
+            } else {
+                self.check_leadership()?;
+                errors.extend(self.create_extension(session, name).await.err().map(|error| (name, error)));
+            }
+        }
+        Ok(errors)
+    }
+
+    /// The team controls what runs inside its database, so the administrator logs in only for what the role may not do.
+    async fn create_extensions_as_administrator<'e>(
+        &self,
+        connection: &mut Connection<'_>,
+        errors: Vec<(&'e String, PgError)>,
+    ) -> Result<Vec<(&'e String, PgError)>, Stop> {
+        if errors.iter().all(|(_, error)| error.kind != PgErrorKind::NotPermitted) {
+            return Ok(errors);
+        }
+        let access = connection.access.clone();
+        let session = connection.log_in(&access.administrator(&self.database.database)).await?;
+        let mut left = Vec::new();
+        for (name, error) in errors {
+            let is_denied = error.kind == PgErrorKind::NotPermitted;
+            let result = if is_denied { self.create_extension(session, name).await } else { Err(error) };
+            left.extend(result.err().map(|error| (name, error)));
+        }
+        Ok(left)
+    }
+
+    async fn create_extension(&self, session: &Session, name: &str) -> Result<(), PgError> {
+        session.create_extension(name).await?;
+        let what = format!("Created extension {name:?} in database {:?}", self.database.database);
+        self.changed(ChangeKind::ExtensionCreated, what);
+        Ok(())
     }
 
     /// All that can be said without a session. The extensions stay as they were last seen.
-    fn at_connection_limit(&self) -> Verification {
+    fn at_connection_limit(&self) -> LoginCheck {
         let extensions = self.tenant.map(|tenant| tenant.status.installed_extensions.clone());
         let note = "The password was accepted, but the role or its database is at its connection limit.";
-        Verification {
+        let verification = Verification {
             extensions: extensions.unwrap_or_default(),
             note: Some(note.to_owned()),
             ..Verification::default()
-        }
+        };
+        LoginCheck { verification, ..LoginCheck::default() }
     }
 }
 

@@ -50,6 +50,8 @@ pub enum Observation {
     Dropped {
         /// The role that stays there, as it was not made for the database.
         kept_role: Option<String>,
+        /// Whether a database of its name stays there, because it was recreated or has another owner.
+        kept_database: bool,
     },
 }
 

@@ -174,7 +174,9 @@ impl Database {
         }
         let event = match ready.reason {
             DatabaseReason::Conflict | DatabaseReason::ConflictOnDelete => Some(EventReason::Conflict),
-            DatabaseReason::DeletionBlocked => Some(EventReason::DeletionBlocked),
+            DatabaseReason::DeletionBlocked
+            | DatabaseReason::DropBlocked
+            | DatabaseReason::DropBlockedBySessions => Some(EventReason::DeletionBlocked),
             DatabaseReason::Released => Some(EventReason::Released),
             _ => None,
         };

@@ -1,4 +1,6 @@
 //! Why a connection or a statement failed: a closed list of kinds, because what to do next depends on the kind alone.
+//!
+//! A kind never depends on the text of a message, which is in the language of the server.
 
 use std::error::Error;
 use std::io;
@@ -31,8 +33,11 @@ pub enum PgErrorKind {
     LoginNotAllowed,
     /// The server starts, stops or recovers.
     Starting,
-    /// No connection is free: on the server, for the role or for the database.
+    /// The server has no free connection, and has not looked at the password.
     Full,
+    /// After a login: the password is correct, but the role or the database is at its connection limit, or the server has only
+    /// reserved connections left.
+    ConnectionLimit,
     /// The server takes no writes: it is a standby, or was set to read-only.
     ReadOnly,
     /// The server denies permission. After a login: the password is correct, but the role may not connect to the database.
@@ -79,10 +84,25 @@ impl PgError {
         Self { kind, message: clean }
     }
 
-    /// Whether a login was refused by the connection limit of its role or database. The password was accepted before that,
-    /// unlike on a server that is full.
+    /// Whether a login was refused for lack of a connection after its password was accepted.
     pub fn is_connection_limit(&self) -> bool {
-        self.kind == PgErrorKind::Full && self.message.contains("too many connections for")
+        self.kind == PgErrorKind::ConnectionLimit
+    }
+
+    /// The failure of a login. `has_sent_password` says whether the server had asked for the password.
+    pub(super) fn of_login(error: tokio_postgres::Error, has_sent_password: bool) -> Self {
+        // How PgBouncer and RDS Proxy refuse the options that each session starts with. PostgreSQL accepts them.
+        let pooler_codes = [SqlState::PROTOCOL_VIOLATION, SqlState::FEATURE_NOT_SUPPORTED];
+        let is_pooler = error.code().is_some_and(|code| pooler_codes.contains(code));
+        let error = Self::from(error);
+        let kind = match error.kind {
+            _ if is_pooler => PgErrorKind::Pooler,
+            PgErrorKind::Closed => PgErrorKind::Unreachable,
+            // A full server refuses before it asks for the password. It checks the limits after it has accepted that.
+            PgErrorKind::Full if has_sent_password => PgErrorKind::ConnectionLimit,
+            kind => kind,
+        };
+        Self { kind, ..error }
     }
 
     /// The same failure with what was tried in front.

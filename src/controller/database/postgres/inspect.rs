@@ -50,6 +50,7 @@ impl Session {
                 ca_expiry: self.ca_expiry.and_then(|seconds| Timestamp::from_second(seconds).ok()),
                 extensions: extensions.iter().map(available_extension).collect::<Result<_, _>>()?,
                 databases: databases.iter().map(listed_database).collect::<Result<_, _>>()?,
+                database_owners: databases.iter().map(database_owner).collect::<Result<_, _>>()?,
                 roles: roles.iter().map(marked_role).collect::<Result<_, _>>()?,
             })
         };
@@ -123,7 +124,7 @@ pub(super) async fn find(
     })
 }
 
-pub(super) async fn texts(client: &Client, query: &str, parameters: &[&str]) -> Result<Vec<String>, PgError> {
+async fn texts(client: &Client, query: &str, parameters: &[&str]) -> Result<Vec<String>, PgError> {
     let parameters: Vec<_> =
         parameters.iter().map(|text| (text as &(dyn ToSql + Sync), Type::TEXT)).collect();
     let rows = client.query_typed(query, &parameters).await?;
@@ -136,6 +137,10 @@ fn available_extension(row: &Row) -> Result<AvailableExtension, tokio_postgres::
 
 fn listed_database(row: &Row) -> Result<(String, i64), tokio_postgres::Error> {
     Ok((row.try_get(0)?, row.try_get(1)?))
+}
+
+fn database_owner(row: &Row) -> Result<(i64, i64), tokio_postgres::Error> {
+    Ok((row.try_get(1)?, row.try_get(2)?))
 }
 
 fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {
@@ -170,5 +175,6 @@ fn found_database(row: &Row) -> Result<Option<FoundDatabase>, tokio_postgres::Er
         is_public: row.try_get(9)?,
         is_template: row.try_get(10)?,
         is_half_dropped: row.try_get(11)?,
+        has_connection_limit: row.try_get("has_connection_limit")?,
     }))
 }

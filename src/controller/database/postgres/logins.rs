@@ -3,10 +3,8 @@
 use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::types::{ToSql, Type};
 
-use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
-use crate::controller::database::provision::marker;
 use crate::controller::database::rotation::twin_name;
 
 /// How often the sessions of a closed role are ended. One that was logging in is missed by the first round.
@@ -81,28 +79,6 @@ impl Session {
         let twin = twin_name(owner);
         let action = format!("cannot grant role \"{owner}\" to role \"{twin}\"");
         self.run(SHORT, &action, &statements::grant_role(owner, &twin, false)).await
-    }
-
-    /// Closes the twin of `owner`, and then `drops` it or not. Nothing changes unless it has the marker of this UID, which is read
-    /// once the role is locked.
-    pub async fn remove_twin(&self, owner: &str, uid: &str, drops: bool) -> Result<(), PgError> {
-        let (twin, mut client) = (twin_name(owner), self.client.lock().await);
-        let work = async {
-            let transaction = client.transaction().await?;
-            transaction.batch_execute(&statements::close_login(&twin)).await?;
-            if find(&transaction, "", owner, uid)
-                .await?
-                .twin
-                .is_none_or(|found| found.comment != Some(marker(uid)))
-            {
-                return Ok(transaction.rollback().await?);
-            }
-            if drops {
-                transaction.batch_execute(&statements::drop_role(&twin)).await?;
-            }
-            Ok(transaction.commit().await?)
-        };
-        self.within(SHORT, &format!("cannot remove role \"{twin}\""), work).await
     }
 
     /// Ends the sessions that these roles have now, in any database.

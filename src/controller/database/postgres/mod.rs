@@ -5,6 +5,7 @@
 //! the server asks for the password itself, or for none at all.
 
 mod certificate;
+mod drop;
 mod error;
 mod inspect;
 mod logins;

@@ -22,9 +22,6 @@ pub(super) const SHORT: Duration = Duration::from_secs(10);
 /// How long a statement may take that copies or deletes files.
 pub(super) const LONG: Duration = Duration::from_mins(2);
 
-/// How PgBouncer and RDS Proxy refuse the options that each session starts with.
-const POOLER_REPLIES: [&str; 2] = ["unsupported startup parameter", "RDS Proxy"];
-
 /// A connection that is logged in. It ends when it is dropped.
 ///
 /// Callers may share it: their statements run one after another.
@@ -64,17 +61,10 @@ impl Session {
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;
-        let (peer, ca_expiry) = (stream.peer, stream.ca_expiry);
-        let (client, connection) = config.connect_raw(stream, Connected).await.map_err(|error| {
-            let error = PgError::from(error);
-            if error.kind == PgErrorKind::Closed {
-                PgError { kind: PgErrorKind::Unreachable, ..error }
-            } else if POOLER_REPLIES.iter().any(|reply| error.message.contains(reply)) {
-                PgError { kind: PgErrorKind::Pooler, ..error }
-            } else {
-                error
-            }
-        })?;
+        let (peer, ca_expiry, asked) = (stream.peer, stream.ca_expiry, stream.has_asked_for_password.clone());
+        let connected = config.connect_raw(stream, Connected).await;
+        let (client, connection) =
+            connected.map_err(|error| PgError::of_login(error, asked.load(Ordering::Relaxed)))?;
         let cancel = client.cancel_token();
         // It ends when the client is dropped. Its error reaches the client as well.
         let connection = tokio::spawn(async move { drop(connection.await) });

@@ -10,10 +10,23 @@ impl Session {
     /// Fails if the server would refuse a database with this locale and encoding. It creates nothing.
     pub async fn check_locale(&self, locale: &Locale) -> Result<(), PgError> {
         let action = "the server refuses the locale or the encoding";
-        match self.run(LONG, action, &statements::probe_locale(locale)).await {
+        match self.run(LONG, action, &statements::probe_locale(&self.locale_options(locale).await?)).await {
             Err(error) if error.kind != PgErrorKind::Exists => Err(error),
             _ => Ok(()),
         }
+    }
+
+    /// The options of CREATE DATABASE that give this locale and encoding on this server.
+    pub(super) async fn locale_options(&self, locale: &Locale) -> Result<String, PgError> {
+        if locale.name.is_none() {
+            return Ok(statements::locale_options(locale, false));
+        }
+        let client = self.client.lock().await;
+        let work = async {
+            let row = client.query_typed_one(statements::HAS_LOCALE_PROVIDERS, &[]).await?;
+            Ok(statements::locale_options(locale, row.try_get(0)?))
+        };
+        self.within(SHORT, "cannot read the server's version", work).await
     }
 
     /// Sets the connection limit of a role, or removes it.

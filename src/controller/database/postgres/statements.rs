@@ -42,8 +42,11 @@ SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
 /// The names of the extensions of the connected database.
 pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 
-/// Every database.
-pub const DATABASES: &str = "SELECT datname::text, oid::int8 FROM pg_database";
+/// Every database, with its owner.
+pub const DATABASES: &str = "SELECT datname::text, oid::int8, datdba::int8 FROM pg_database";
+
+/// Whether CREATE DATABASE has the option `LOCALE_PROVIDER`.
+pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_num')::int4 >= 150000";
 
 /// The roles whose comment starts with `$1`, and whether the connected role may manage them. From PostgreSQL 16 on, that
 /// takes the ADMIN OPTION. The last column says whether it is a member without that option.
@@ -62,7 +65,8 @@ SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coales
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
        d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
        coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2,
-       nullif(r.rolconnlimit, -1), EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) = $2)
+       nullif(r.rolconnlimit, -1), EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) = $2),
+       d.datconnlimit >= 0 AS has_connection_limit
   FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
@@ -104,17 +108,43 @@ pub const RESET_SESSION: &str = "DISCARD ALL";
 /// The role that the session acts as.
 pub const CURRENT_ROLE: &str = "SELECT current_user::text";
 
-/// For each prepared transaction in the database `$1`, the statement that ends it.
-pub const PREPARED_TRANSACTIONS: &str = "SELECT 'ROLLBACK PREPARED ' || quote_literal(gid) FROM pg_prepared_xacts WHERE database = $1 ORDER BY 1 LIMIT 3";
+/// Undoes a setting `role` for this session.
+pub const ACT_AS_LOGIN: &str = "SET ROLE NONE";
 
-/// The replication slots of the database `$1` that are being read.
-pub const ACTIVE_SLOTS: &str =
-    "SELECT quote_literal(slot_name) FROM pg_replication_slots WHERE database = $1 AND active ORDER BY 1";
+/// What keeps the connected role from closing the roles `$2` or from dropping the database `$1`: a kind, a name and a detail.
+/// The sessions are those that [`END_SESSIONS`] leaves.
+pub const DROP_BLOCKERS: &str = "
+WITH me AS (SELECT rolsuper AS is_superuser, current_setting('server_version_num')::int4 < 160000 AS is_old
+              FROM pg_roles WHERE rolname = current_user),
+     ours AS (SELECT pg_roles.*, is_old FROM pg_roles, me WHERE rolname = ANY ($2) AND NOT is_superuser)
+SELECT 'membership', rolname::text, NULL FROM ours
+ WHERE NOT pg_has_role(oid, 'USAGE') OR NOT (is_old OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION'))
+UNION SELECT 'privileged', rolname, NULL FROM ours WHERE rolsuper OR (is_old AND rolreplication)
+UNION SELECT 'prepared', database, gid FROM pg_prepared_xacts WHERE database = $1 OR owner = ANY ($2)
+UNION SELECT 'subscription', subname, NULL FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = $1
+UNION SELECT 'slot', slot_name, NULL FROM pg_replication_slots WHERE database = $1 AND active
+UNION SELECT 'session', rolname, CASE WHEN rolsuper THEN 'superuser' END
+  FROM pg_stat_activity JOIN pg_roles r ON r.oid = usesysid, me
+ WHERE datname = $1 AND NOT is_superuser
+   AND (rolsuper OR NOT (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))
+ORDER BY 1, 2, 3";
 
-/// The roles that are connected to the database `$1`.
-pub const CONNECTED_ROLES: &str = "
-SELECT DISTINCT quote_ident(usename) FROM pg_stat_activity
- WHERE datname = $1 AND usename IS NOT NULL AND pid <> pg_backend_pid() ORDER BY 1";
+/// What keeps the roles `$2` from being dropped, in the same form: the databases that they own, and those in which they have
+/// privileges or objects. If they own objects, the detail is the database's owner. DROP OWNED in any database also covers
+/// tablespaces and parameters.
+pub const ROLE_DEPENDENCIES: &str = "
+WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2))
+SELECT 'database', datname::text, NULL FROM pg_database WHERE datdba IN (TABLE ours)
+UNION ALL
+SELECT 'dependency', datname, CASE WHEN NOT bool_or(deptype = 'o') THEN NULL
+                                   WHEN datdba IN (TABLE ours) THEN current_user::text
+                                   ELSE pg_get_userbyid(datdba)::text END
+  FROM pg_shdepend JOIN pg_database d ON CASE WHEN dbid <> 0 THEN d.oid = dbid
+                                              WHEN classid = d.tableoid THEN d.oid = objid AND deptype <> 'o'
+                                              ELSE datname = current_database() END
+ WHERE refclassid = 'pg_authid'::regclass AND refobjid IN (TABLE ours)
+ GROUP BY datname, datdba
+ORDER BY 1, 2";
 
 /// The connected role, and whether it needs to be granted the ADMIN OPTION: from PostgreSQL 16 on, it has that option on the
 /// roles that it creates, and the server refuses to grant it again.
@@ -168,30 +198,28 @@ pub fn grant_role(role: &str, grantee: &str, with_admin_option: bool) -> String 
     format!("GRANT {} TO {}{option}", name(role), name(grantee))
 }
 
-/// Creates a database that accepts no connections yet. It cannot run in a transaction.
-pub fn create_database(database: &str, role: &str, locale: &Locale) -> String {
-    format!(
-        "CREATE DATABASE {} OWNER {} ALLOW_CONNECTIONS false{}",
-        name(database),
-        name(role),
-        locale_options(locale)
-    )
+/// Creates a database that accepts no connections yet. It cannot run in a transaction. `options` come from [`locale_options`].
+pub fn create_database(database: &str, role: &str, options: &str) -> String {
+    format!("CREATE DATABASE {} OWNER {} ALLOW_CONNECTIONS false{options}", name(database), name(role))
 }
 
 /// Always fails. The server validates locale and encoding before the name, so "already exists" means that they are valid.
-pub fn probe_locale(locale: &Locale) -> String {
-    format!("CREATE DATABASE template0{}", locale_options(locale))
+pub fn probe_locale(options: &str) -> String {
+    format!("CREATE DATABASE template0{options}")
 }
 
 /// Only `template0` can be copied with another locale or encoding. Otherwise `template1` is used, which the server's
 /// administrator may have prepared.
-fn locale_options(locale: &Locale) -> String {
+///
+/// A locale is one of the C library. Unless the provider is named, a database inherits ICU from the template and sorts by that.
+pub fn locale_options(locale: &Locale, names_provider: bool) -> String {
     let option = |keyword, value: Option<&str>| {
         value.map(|value| format!(" {keyword} {}", text(value))).unwrap_or_default()
     };
     let template = if locale.is_default() { "" } else { " TEMPLATE template0" };
     format!(
-        "{template}{}{}",
+        "{template}{}{}{}",
+        option("LOCALE_PROVIDER", names_provider.then_some("libc")),
         option("LOCALE", locale.name.as_deref()),
         option("ENCODING", locale.encoding.as_deref())
     )

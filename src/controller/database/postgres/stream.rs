@@ -5,6 +5,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -42,6 +43,8 @@ pub struct Stream {
     binding: Option<Vec<u8>>,
     /// The start of the server's first answer.
     answer: Vec<u8>,
+    /// Whether that answer asked for the password. It is shared, because a failed login consumes the stream.
+    pub has_asked_for_password: Arc<AtomicBool>,
     /// The address that answered.
     pub peer: SocketAddr,
     /// When the CA that the server was verified with expires, in seconds since 1970.
@@ -97,7 +100,14 @@ impl Stream {
     }
 
     fn plain(transport: Box<dyn Transport>, peer: SocketAddr) -> Self {
-        Self { transport, binding: None, answer: Vec::new(), peer, ca_expiry: None }
+        Self {
+            transport,
+            binding: None,
+            answer: Vec::new(),
+            has_asked_for_password: Arc::default(),
+            peer,
+            ca_expiry: None,
+        }
     }
 
     /// Checks the first bytes that the server sends in the protocol.
@@ -107,6 +117,7 @@ impl Stream {
             return Ok(());
         }
         self.answer.extend(bytes.iter().take(missing));
+        self.has_asked_for_password.store(self.answer.starts_with(b"R"), Ordering::Relaxed);
         let asks = match self.answer.as_slice() {
             [b'R', _, _, _, _, 0, 0, 0, 0] => "lets everybody in without a password",
             [b'R', _, _, _, _, 0, 0, 0, 3] => "asks for the password in clear text",

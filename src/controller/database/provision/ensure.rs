@@ -1,8 +1,9 @@
-//! The next thing to do for a database that Covenant makes.
+//! Plans the next step for a database that Covenant creates.
 
 use super::{Found, FoundDatabase, FoundRole, marked_uid, marker};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::rotation::Reset;
+use crate::format::sql::identifier;
 
 /// What a PostgreSQLDatabase asks for.
 #[derive(Clone, Copy, Debug, Default)]
@@ -26,12 +27,12 @@ pub struct StoredState<'a> {
     pub reset: Reset,
     /// Whether rotation with overlap applies.
     pub is_rotating: bool,
-    /// What identifies the database, once it was seen whole.
+    /// The identity of the database, once it was verified.
     pub evidence: Option<&'a ServerIdentity>,
 }
 
 impl StoredState<'_> {
-    /// Whether a database was not seen whole yet: it was just made, or restored by an administrator. Later its owner decides who
+    /// Whether a database was not verified yet: it was just created, or restored by an administrator. Later its owner decides who
     /// may connect.
     fn is_new(&self, database: &FoundDatabase) -> bool {
         self.evidence.is_none_or(|evidence| evidence.database_oid != database.oid)
@@ -69,12 +70,12 @@ impl Action {
     pub const Rotate: Self = Self::FinishReset;
 }
 
-/// What stands in the way. Nothing is changed then.
+/// Why no step can be taken.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Blocker {
     /// A role or database of that name was not created for this Database.
     Foreign(String),
-    /// What was there is gone, and is never recreated.
+    /// The database or its role is gone, or the database has another owner now. Covenant never undoes that.
     Lost(String),
     /// The password is gone. A new one is set only where that is asked for.
     CredentialLost,
@@ -102,8 +103,10 @@ impl Wanted<'_> {
             return Err(self.foreign_role(role, stored.evidence));
         }
         if let Some(database) = database.filter(|database| !self.owns(role, database)) {
-            let was_ours = stored.evidence.is_some();
-            return Err(if was_ours { self.reassigned(database) } else { self.foreign_database(database) });
+            return Err(match stored.evidence {
+                Some(_) => Blocker::Lost(reassigned(self.database, self.role, database)),
+                None => self.foreign_database(database),
+            });
         }
         if database.is_some_and(|database| database.is_half_dropped) {
             return Err(lost("database", self.database));
@@ -128,7 +131,7 @@ impl Wanted<'_> {
             return Blocker::Foreign(format!(
                 "the role {name:?} has lost the comment that says whose it is. If it is the one that this PostgreSQLDatabase was \
                  given, an administrator of the server puts it back: {}",
-                self.adoption()
+                adoption(name, self.uid)
             ));
         }
         let remedy = match role.comment.as_deref().and_then(marked_uid) {
@@ -136,7 +139,7 @@ impl Wanted<'_> {
                 return Blocker::Foreign(format!(
                     "the role {name:?} was created again. If it is meant for this PostgreSQLDatabase, an administrator of the \
                      server runs: {}",
-                    self.adoption()
+                    adoption(name, self.uid)
                 ));
             }
             Some(uid) => format!(
@@ -150,19 +153,6 @@ impl Wanted<'_> {
         ))
     }
 
-    /// The statement that gives a role to this Database.
-    fn adoption(&self) -> String {
-        format!("COMMENT ON ROLE {:?} IS '{}'", self.role, marker(self.uid))
-    }
-
-    fn reassigned(&self, database: &FoundDatabase) -> Blocker {
-        let (name, role, owner) = (self.database, self.role, &database.owner);
-        Blocker::Foreign(format!(
-            "the database {name:?} now belongs to the role {owner:?}. If it has the data of this PostgreSQLDatabase, an \
-             administrator of the server gives it and its objects back: ALTER DATABASE {name:?} OWNER TO {role:?}"
-        ))
-    }
-
     fn foreign_database(&self, database: &FoundDatabase) -> Blocker {
         let (name, owner) = (self.database, &database.owner);
         Blocker::Foreign(format!(
@@ -170,6 +160,20 @@ impl Wanted<'_> {
              PostgreSQLDatabase: {OTHER_NAMES}, or import it"
         ))
     }
+}
+
+/// The statement that gives a role to the Database with this UID.
+pub(super) fn adoption(role: &str, uid: &str) -> String {
+    format!("COMMENT ON ROLE {role:?} IS '{}'", marker(uid))
+}
+
+/// The message for a verified database that has passed to another owner.
+pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
+    format!(
+        "the database {name:?} now belongs to the role {}. REASSIGN OWNED does that, even if it is run in another database. If it \
+         has the data of this PostgreSQLDatabase, an administrator of the server runs: ALTER DATABASE {name:?} OWNER TO {role:?};",
+        identifier(&database.owner)
+    )
 }
 
 /// Those of a Tenant are fixed once binding has begun.

@@ -64,6 +64,8 @@ pub struct FoundDatabase {
     pub is_template: bool,
     /// Whether a drop of it was begun and broke off: it can only be dropped.
     pub is_half_dropped: bool,
+    /// Whether it has a connection limit.
+    pub has_connection_limit: bool,
 }
 
 /// What one inspection of a server has found under the names of one PostgreSQLDatabase.
@@ -95,6 +97,12 @@ impl Found {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
         // If the twin in use was dropped, it is Covenant that has closed the owner.
         is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
+    }
+
+    /// Whether the database or one of its logins has a connection limit.
+    pub fn has_connection_limit(&self) -> bool {
+        self.database.as_ref().is_some_and(|database| database.has_connection_limit)
+            || self.role.iter().chain(self.own_twin()).any(|role| role.connection_limit.is_some())
     }
 
     /// What identifies the database and its role; the OID of one that is missing is 0.
@@ -146,6 +154,8 @@ pub struct ServerInfo {
     pub extensions: Vec<AvailableExtension>,
     /// The OID of every database, by its name.
     pub databases: BTreeMap<String, i64>,
+    /// The OID of every database's owner, by the OID of the database.
+    pub database_owners: BTreeMap<i64, i64>,
     /// Every role with a [`marker`].
     pub roles: Vec<MarkedRole>,
 }

@@ -5,6 +5,7 @@
 //! such a role owns it. Anything else of that name is not ours and is never changed.
 
 mod drop;
+mod drop_report;
 mod endpoint;
 mod ensure;
 mod facts;
@@ -15,9 +16,10 @@ mod settings;
 #[cfg(test)]
 mod tests;
 
-pub use drop::{DropAction, next_drop_action};
+pub use drop::{DropAction, DropCause, lost_marker, next_drop_action};
+pub use drop_report::{DropBlocker, DropBlockers, Remains};
 pub use endpoint::Endpoint;
-pub use ensure::{Action, Blocker, StoredState, Wanted};
+pub use ensure::{Action, Blocker, StoredState, Wanted, reassigned};
 pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marked_uid, marker};
 pub use import::{import_faults, import_note, is_still_imported};
 pub use notes::setup_notes;

@@ -94,6 +94,7 @@ fn what_was_seen_whole_is_never_made_again() {
         Found { database: None, ..whole() },
         Found { role: None, ..whole() },
         Found { database: half, ..whole() },
+        Found { database: database("covenant:9"), ..whole() },
     ] {
         let next = wanted().next(&kept, &found);
         assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
@@ -159,27 +160,32 @@ fn a_former_uid_takes_over_only_what_agrees() {
     assert!(matches!(wrong.next(&StoredState::default(), &whole()), Err(Blocker::Foreign(_))));
 }
 
+fn closed(comment: &str) -> Option<FoundRole> {
+    role(comment).map(|role| FoundRole { can_login: false, ..role })
+}
+
 #[test]
 fn a_drop_touches_only_what_the_marker_names() {
+    let whole = Found { role: closed("covenant:7"), ..whole() };
     let parked = Found {
         role: role("covenant:9"),
         database: database("covenant:9"),
-        renamed_role: role("covenant:7"),
+        renamed_role: closed("covenant:7"),
         renamed_database: database("covenant:7"),
-        ..whole()
+        ..whole.clone()
     };
     let park = |with_database: bool| DropAction::Rename {
         with_database,
         evidence: ServerIdentity { database_oid: if with_database { 22 } else { 0 }, ..evidence() },
     };
     for (found, next) in [
-        (whole(), park(true)),
-        (Found { database: None, ..whole() }, park(false)),
-        (Found { database: database("covenant:9"), ..whole() }, park(false)),
+        (whole.clone(), park(true)),
+        (Found { database: None, ..whole.clone() }, park(false)),
+        (Found { database: database("covenant:9"), ..whole.clone() }, park(false)),
         (parked.clone(), DropAction::DropDatabase),
         (Found { renamed_database: None, ..parked.clone() }, DropAction::DropRole),
         (Found { renamed_database: None, renamed_role: None, ..parked }, DropAction::Done),
-        (Found { role: None, ..whole() }, DropAction::Done),
+        (Found { role: None, ..whole }, DropAction::Done),
         (Found::default(), DropAction::Done),
     ] {
         assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
@@ -187,20 +193,41 @@ fn a_drop_touches_only_what_the_marker_names() {
 }
 
 #[test]
-fn a_twin_is_closed_first_and_dropped_after_the_database() {
-    let closed = role("covenant:7").map(|role| FoundRole { can_login: false, ..role });
-    let renamed = Found { twin: closed.clone(), renamed_role: role("covenant:7"), ..Found::default() };
+fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
+    let both = Found { role: closed("covenant:7"), twin: closed("covenant:7"), ..whole() };
+    let renamed =
+        Found { twin: closed("covenant:7"), renamed_role: closed("covenant:7"), ..Found::default() };
     let rename = DropAction::Rename { with_database: true, evidence: evidence() };
     for (found, next) in [
-        (Found { twin: role("covenant:7"), ..whole() }, DropAction::CloseTwin),
-        (Found { twin: role("covenant:9"), ..whole() }, rename.clone()),
-        (Found { twin: closed, ..whole() }, rename),
+        (whole(), DropAction::CloseLogins),
+        (Found { twin: role("covenant:7"), ..both.clone() }, DropAction::CloseLogins),
+        // As an earlier release left a role that it could not drop.
+        (Found { renamed_role: role("covenant:7"), ..Found::default() }, DropAction::CloseLogins),
+        (Found { twin: role("covenant:9"), ..both.clone() }, rename.clone()),
+        (both, rename),
         (Found { renamed_database: database("covenant:7"), ..renamed.clone() }, DropAction::DropDatabase),
         (renamed.clone(), DropAction::DropTwin),
         (Found { twin: role("covenant:9"), ..renamed }, DropAction::DropRole),
     ] {
         assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
     }
+}
+
+#[test]
+fn a_creation_permits_dropping_only_the_database_that_it_created() {
+    let renamed = Found { renamed_database: database("covenant:7"), ..Found::default() };
+    for found in [whole(), renamed] {
+        let covers = |database_oid| DropCause::Creation { database_oid }.covers(&found);
+        assert!(covers(22) && !covers(23), "{found:?}");
+    }
+}
+
+#[test]
+fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
+    let blocks = |role| lost_marker(UID, "shop", Some(&evidence()), &Found { role, ..whole() }).is_some();
+    assert!(blocks(role("the shop's role")));
+    assert!(!blocks(role("covenant:7")) && !blocks(role("covenant:9")) && !blocks(None));
+    assert!(!blocks(role("").map(|successor| FoundRole { oid: 12, ..successor })));
 }
 
 #[test]

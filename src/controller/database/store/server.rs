@@ -135,12 +135,13 @@ impl Store {
     }
 }
 
-/// Whether the server still has the database that was verified. Any other is due already, or waits for its own retry.
+/// Whether the server still has the database that was verified, with the same owner. Any other is due already, or waits for its own retry.
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {
             identity.system_identifier == info.server
                 && info.databases.get(database) == Some(&identity.database_oid)
+                && info.database_owners.get(&identity.database_oid) == Some(&identity.role_oid)
         }
         _ => true,
     }

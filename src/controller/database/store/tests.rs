@@ -55,7 +55,12 @@ fn delivered() -> Delivery {
 
 /// A server that has `orders` under this OID.
 fn server_with(oid: i64) -> ServerInfo {
-    ServerInfo { server: "7".into(), databases: [("orders".into(), oid)].into(), ..ServerInfo::default() }
+    ServerInfo {
+        server: "7".into(),
+        databases: [("orders".into(), oid)].into(),
+        database_owners: [(oid, 2)].into(),
+        ..ServerInfo::default()
+    }
 }
 
 fn down() -> Unusable {
@@ -170,6 +175,13 @@ fn an_inspection_enqueues_only_a_database_that_has_changed() {
 }
 
 #[test]
+fn an_inspection_notices_another_owner() {
+    let mut fixture = Fixture::ready();
+    fixture.inspect(5432, Ok(ServerInfo { database_owners: [(1, 3)].into(), ..server_with(1) }));
+    assert_eq!(fixture.observation(), Observation::Due);
+}
+
+#[test]
 fn a_login_is_verified_when_the_server_has_restarted_or_its_role_is_gone() {
     let role = MarkedRole { name: "orders".into(), ..MarkedRole::default() };
     let before = ServerInfo { roles: vec![role], ..server_with(1) };
@@ -213,9 +225,9 @@ fn a_lost_connection_has_the_server_inspected() {
 #[test]
 fn a_dropped_database_needs_no_server() {
     let mut fixture = Fixture::ready();
-    fixture.observe(Observation::Dropped { kept_role: None });
+    fixture.observe(Observation::Dropped { kept_role: None, kept_database: false });
     fixture.inspect(5432, Err(down()));
-    assert_eq!(fixture.observation(), Observation::Dropped { kept_role: None });
+    assert_eq!(fixture.observation(), Observation::Dropped { kept_role: None, kept_database: false });
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::claims::CLAIMS;
-use crate::controller::database::binding::objects::Tenant;
+use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
@@ -21,11 +21,11 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     }
     match planner.context.crds {
         Crds::NotRead => return Step::Act(Act::ReadCrds),
-        Crds::Deleted => return finalize(planner, Some(ReclaimPolicy::Retain.as_str())),
+        Crds::Deleted => return finalize(planner),
         Crds::Installed | Crds::Unreadable => {}
     }
     let Some(tenant) = &database.tenant_ref else {
-        return if planner.has_referrers() { blocked(planner) } else { finalize(planner, None) };
+        return if planner.has_referrers() { blocked(planner) } else { finalize(planner) };
     };
     let (party, release) = (planner.party(&tenant.uid), database.release_of(&tenant.uid));
     let was_begun = database.status.attempt.is_some();
@@ -41,8 +41,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         (Party::Gone, None) if was_begun => {
             record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
         }
-        (Party::Gone, Some(release)) => finalize(planner, release.policy.as_deref()),
-        (Party::Live(_) | Party::Deleting(_) | Party::Gone, _) => finalize(planner, None),
+        (Party::Live(_) | Party::Deleting(_) | Party::Gone, _) => finalize(planner),
     }
 }
 
@@ -83,51 +82,67 @@ fn has_noticed(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }
 
-/// Drops the data if the policy is Delete, then removes the finalizer. `captured` is the policy in the release. Without one, the
-/// spec's policy applies, which the deletion has frozen.
-///
-/// Nothing is dropped if provisioning never began, an import was never verified, or an administrator has abandoned the database.
-fn finalize(planner: &Planner<'_>, captured: Option<&str>) -> Step {
+impl Database {
+    /// Whether a person has asked for its data to be dropped: it is being deleted, and both its spec and the release, if there
+    /// is one, have the policy Delete. So a forged status drops nothing.
+    ///
+    /// It is false if provisioning never began, an import was never verified, or an administrator has abandoned the database.
+    pub fn is_to_be_dropped(&self) -> bool {
+        self.metadata.is_deleting && self.has_policy_delete() && self.has_data() && !self.is_abandoned
+    }
+
+    fn has_policy_delete(&self) -> bool {
+        let release = self.tenant_ref.as_ref().and_then(|tenant| self.release_of(&tenant.uid));
+        let captured = release.and_then(|release| release.policy.as_deref());
+        self.reclaim_policy == ReclaimPolicy::Delete
+            && captured.is_none_or(|policy| policy == ReclaimPolicy::Delete.as_str())
+    }
+
+    fn has_data(&self) -> bool {
+        if self.is_import() { self.status.identity.is_some() } else { self.status.attempt.is_some() }
+    }
+}
+
+/// Drops the data if that was asked for, then removes the finalizer. Deleting the CRDs is never such a request.
+fn finalize(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    let (was_begun, was_seen) = (database.status.attempt.is_some(), database.status.identity.is_some());
-    let is_import = database.is_import();
-    let policy = captured.unwrap_or_else(|| database.reclaim_policy.as_str());
-    let drops = policy == ReclaimPolicy::Delete.as_str() && (was_begun || (is_import && was_seen));
     let step =
         remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
-    if drops && !database.is_abandoned {
+    if database.is_to_be_dropped() && planner.context.crds != Crds::Deleted {
         return dropped(planner, step);
     }
-    if was_begun || is_import {
-        let message = texts::retained(&database.database, &database.login_role, &database.instance);
-        return step.with_event(EventReason::DatabaseRetained, message);
-    }
-    step
+    // With the policy Delete, an earlier try may have done a part of the drop.
+    let message = if database.has_policy_delete() && database.has_data() {
+        texts::drop_given_up(database)
+    } else if database.status.attempt.is_some() || database.is_import() {
+        texts::retained(&database.database, &database.login_role, &database.instance)
+    } else {
+        return step;
+    };
+    step.with_event(EventReason::DatabaseRetained, message)
 }
 
 /// Drops the database, and returns `end` once that is done.
 fn dropped(planner: &Planner<'_>, end: Step) -> Step {
     let database = planner.database;
     let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));
-    let with_remedy = |message: &str| texts::drop_waits(message, &database.metadata.name, &database.database);
+    let waits = |reason, cause: &str| stay(reason, texts::drop_waits(cause, database));
     match (&planner.context.observation, planner.instance()) {
         _ if planner.context.crds != Crds::Installed => {
             stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait()
         }
-        (Observation::Dropped { kept_role: None }, _) => end,
-        (Observation::Dropped { kept_role: Some(role) }, _) => {
-            let message = texts::role_kept(role, &database.instance);
+        (Observation::Dropped { kept_role: None, kept_database: false }, _) => end,
+        (Observation::Dropped { kept_role, kept_database }, _) => {
+            let message = texts::not_dropped(database, kept_role.as_deref(), *kept_database);
             end.with_event(EventReason::DatabaseRetained, message)
         }
         (Observation::NotObserved, _) => {
             stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(&database.metadata.name))
         }
-        (_, Err(blocker)) => stay(blocker.reason, with_remedy(&blocker.message)),
-        (Observation::Failed { reason, message }, _) => stay(*reason, with_remedy(message)),
-        (Observation::Unreachable { message }, _) => {
-            stay(DatabaseReason::ServerUnreachable, with_remedy(message))
-        }
-        (Observation::NotYet, _) => stay(DatabaseReason::ServerNotObserved, with_remedy(texts::DROP_BEGINS)),
+        (_, Err(blocker)) => waits(blocker.reason, &blocker.message),
+        (Observation::Failed { reason, message }, _) => stay(*reason, texts::drop_failed(message, database)),
+        (Observation::Unreachable { message }, _) => waits(DatabaseReason::ServerUnreachable, message),
+        (Observation::NotYet, _) => waits(DatabaseReason::ServerNotObserved, texts::DROP_BEGINS),
         _ => Step::Act(Act::Drop),
     }
 }

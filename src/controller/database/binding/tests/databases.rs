@@ -172,8 +172,11 @@ scenarios! {
     deletion_released: alone(made().released("Retain", true).phase("Released", "Released").deleting())
         => "RemoveDatabaseFinalizer";
     delete_without_work_begun: alone(made().released("Delete", true).deleting()) => "RemoveDatabaseFinalizer";
-    delete_with_work_begun: alone(made().attempted().released("Delete", true).deleting())
-        => "ReportStatus Deleting/ConflictOnDelete";
+    delete_with_work_begun: alone(Database {
+        reclaim_policy: ReclaimPolicy::Delete, ..made().attempted().released("Delete", true).deleting()
+    }) => "ReportStatus Deleting/ConflictOnDelete";
+    a_status_alone_drops_nothing: alone(made().attempted().released("Delete", true).deleting())
+        => "RemoveDatabaseFinalizer";
     retain_with_work_begun: alone(made().attempted().released("Retain", true).deleting())
         => "RemoveDatabaseFinalizer";
     work_begun_and_the_tenant_gone: alone(made().attempted().on_record("t1").deleting())

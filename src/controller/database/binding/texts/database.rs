@@ -9,6 +9,7 @@ use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::objects::{Database, Tenant};
+use crate::controller::database::provision::drop_name;
 use crate::format::shell;
 use crate::rules::text;
 
@@ -80,21 +81,64 @@ pub(crate) fn from_server(message: &str) -> String {
     foreign_within(message, MAX_MESSAGE_BYTES)
 }
 
-/// `name` is the object's, `database` that on the server.
-pub(crate) fn drop_waits(message: &str, name: &str, database: &str) -> String {
+fn abandon_command(database: &Database) -> String {
     format!(
-        "The database \"{database}\" is still to be dropped: {}. If its PostgreSQL server will not come back, leave it there: \
-         kubectl annotate postgresqldatabases.database.ayatori.ddupan.top {name} {}={} (needs the verb reopen).",
-        foreign(message).trim_end_matches('.'),
-        names::ABANDON_ANNOTATION,
-        shell::quote(database)
+        "kubectl annotate pgdb {} {}=true (needs the verb reopen).",
+        database.metadata.name,
+        names::ABANDON_ANNOTATION
     )
 }
 
-pub(crate) fn role_kept(role: &str, instance: &str) -> String {
+/// The server cannot be asked, so it is not known how far an earlier try has come.
+pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
     format!(
-        "The database was dropped. Its role \"{role}\" on PostgreSQLInstance \"{instance}\" was imported and stays there."
+        "The drop of the database \"{}\" waits, and its password may still work: {}. If its PostgreSQL server will not come back, \
+         leave it there: {}",
+        database.database,
+        foreign(cause).trim_end_matches('.'),
+        abandon_command(database)
     )
+}
+
+/// `message` may end in an SQL statement.
+pub(crate) fn drop_failed(message: &str, database: &Database) -> String {
+    let stop = if message.ends_with(['.', ';']) { "" } else { "." };
+    format!(
+        "The drop is not complete. {}{stop} To leave the rest where it is: {}",
+        from_server(message),
+        abandon_command(database)
+    )
+}
+
+pub(crate) fn drop_given_up(database: &Database) -> String {
+    let Database { database: name, login_role, instance, .. } = database;
+    let text = format!(
+        "The object is gone, and the drop was not completed. What is left of database \"{name}\" and role \"{login_role}\" stays \
+         on PostgreSQLInstance \"{instance}\", with the credential."
+    );
+    if database.is_import() {
+        return text;
+    }
+    format!(
+        "{text} If the drop had begun, they are closed, and may be named \"{}\".",
+        drop_name(&database.metadata.uid)
+    )
+}
+
+/// What a complete drop has left on the server.
+pub(crate) fn not_dropped(database: &Database, kept_role: Option<&str>, kept_database: bool) -> String {
+    let Database { database: name, instance, .. } = database;
+    let text = if kept_database {
+        format!(
+            "The database \"{name}\" on PostgreSQLInstance \"{instance}\" was not dropped: it was created again, or has another owner."
+        )
+    } else {
+        format!("The database \"{name}\" is gone from PostgreSQLInstance \"{instance}\".")
+    };
+    match kept_role {
+        Some(role) => format!("{text} The role \"{role}\" was imported and stays there."),
+        None => text,
+    }
 }
 
 pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {

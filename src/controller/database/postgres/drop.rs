@@ -1,0 +1,239 @@
+//! The steps of a drop, and what blocks them. The caller decides what may be dropped. Before an irreversible step, the marker
+//! and the recorded identity are compared again.
+
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Row};
+
+use super::inspect::find;
+use super::session::{LONG, SHORT, Session};
+use super::{PgError, PgErrorKind, statements};
+use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::provision::{
+    DropBlocker, DropBlockers, FoundDatabase, FoundRole, Remains, drop_name, marker,
+};
+
+impl Session {
+    /// Closes the logins of these roles and removes their passwords, in one transaction. Nothing changes unless all have the
+    /// marker of this UID.
+    pub async fn close_for_drop(&self, roles: &[&str], uid: &str) -> Result<(), PgError> {
+        self.change_marked("cannot close the logins", roles, uid, None).await
+    }
+
+    /// Drops a role under its own name, if it has the marker of this UID.
+    pub async fn drop_marked_role(&self, role: &str, uid: &str) -> Result<(), PgError> {
+        let action = format!("cannot drop role \"{role}\"");
+        self.change_marked(&action, &[role], uid, Some(statements::drop_role(role))).await
+    }
+
+    /// Closes the roles, which locks them, reads their markers, and runs `then` in the same transaction.
+    async fn change_marked(
+        &self,
+        action: &str,
+        roles: &[&str],
+        uid: &str,
+        then: Option<String>,
+    ) -> Result<(), PgError> {
+        let mut client = self.client.lock().await;
+        let work = async {
+            let transaction = client.transaction().await?;
+            for role in roles {
+                transaction.batch_execute(&statements::close_login(role)).await?;
+                let found = find(&transaction, "", role, uid).await?.role;
+                if found.is_none_or(|found| found.comment != Some(marker(uid))) {
+                    return Err(taken());
+                }
+            }
+            if let Some(statement) = then {
+                transaction.batch_execute(&statement).await?;
+            }
+            Ok(transaction.commit().await?)
+        };
+        self.within(SHORT, action, work).await
+    }
+
+    /// Closes the database, ends the sessions in it, and renames it and its role for the drop. Without a database only the
+    /// role is renamed. Nothing changes unless both have the recorded identity: the server is asked again in the transaction
+    /// that renames them.
+    pub async fn rename_for_drop(
+        &self,
+        database: Option<&str>,
+        role: &str,
+        uid: &str,
+        identity: &ServerIdentity,
+    ) -> Result<(), PgError> {
+        let mut client = self.client.lock().await;
+        let action = format!("cannot take role \"{role}\" and its database out of use");
+        let expected = Expected {
+            marker: marker(uid),
+            role: identity.role_oid,
+            database: database.map(|_| identity.database_oid),
+        };
+        let work = async {
+            self.check_server(&client, identity).await?;
+            if let Some(database) = database {
+                check_nothing_is_left_inside(&client, database).await?;
+                let found = find(&*client, database, role, uid).await?.database;
+                // A half-dropped database accepts neither connections nor this statement.
+                if !found.is_some_and(|found| found.is_half_dropped) {
+                    // Committed on its own: until others see it, a busy pool would connect again.
+                    let transaction = client.transaction().await?;
+                    transaction.batch_execute(&statements::close_database(database)).await?;
+                    let found = find(&transaction, database, role, uid).await?;
+                    expected.check(found.role, found.database)?;
+                    transaction.commit().await?;
+                }
+                client.query_typed(statements::END_SESSIONS, &[(&identity.database_oid, Type::INT8)]).await?;
+            }
+            let transaction = client.transaction().await?;
+            if let Some(database) = database {
+                transaction.batch_execute(&statements::rename_database(database, uid)).await?;
+            }
+            transaction.batch_execute(&statements::rename_role(role, uid)).await?;
+            let found = find(&transaction, "", "", uid).await?;
+            expected.check(found.renamed_role, found.renamed_database)?;
+            Ok(transaction.commit().await?)
+        };
+        self.within(LONG, &action, work).await
+    }
+
+    /// Drops the database that [`Self::rename_for_drop`] has renamed, if it is there.
+    pub async fn drop_renamed_database(&self, uid: &str) -> Result<(), PgError> {
+        let client = self.client.lock().await;
+        self.drop_database(&client, &drop_name(uid)).await
+    }
+
+    /// Drops the role that [`Self::rename_for_drop`] has renamed, if it is there.
+    pub async fn drop_renamed_role(&self, uid: &str) -> Result<(), PgError> {
+        let role = drop_name(uid);
+        self.run(SHORT, &format!("cannot drop role \"{role}\""), &statements::drop_role(&role)).await
+    }
+
+    /// Drops a database under its own name, by the login of the role that owns it, if it still has the recorded identity.
+    /// The session must be in another database.
+    pub async fn drop_own_database(&self, database: &str, identity: &ServerIdentity) -> Result<(), PgError> {
+        let client = self.client.lock().await;
+        let query = async {
+            // The role's own settings may make its sessions act as a role that does not own the database.
+            client.batch_execute(statements::ACT_AS_LOGIN).await?;
+            self.check_server(&client, identity).await?;
+            match find(&*client, database, "", "").await?.database {
+                Some(found) if found.oid != identity.database_oid => Err(taken()),
+                _ => Ok(()),
+            }
+        };
+        self.within(SHORT, &format!("cannot drop database \"{database}\""), query).await?;
+        self.drop_database(&client, database).await
+    }
+
+    /// Reads from the catalogs what blocks the drop of these remains. The server's errors say that only in part, and in the
+    /// server's language.
+    pub async fn drop_blockers(&self, remains: &Remains) -> Result<DropBlockers, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let user = client.query_typed_one(statements::CURRENT_ROLE, &[]).await?.try_get(0)?;
+            let database = remains.database.as_deref().unwrap_or_default();
+            let mut rows = blocker_rows(&client, statements::DROP_BLOCKERS, database, &remains.roles).await?;
+            // While the database exists, REASSIGN OWNED would give it away too.
+            if remains.database.is_none() {
+                rows.extend(blocker_rows(&client, statements::ROLE_DEPENDENCIES, "", &remains.roles).await?);
+            }
+            Ok(DropBlockers { user, all: blockers(&rows)? })
+        };
+        self.within(SHORT, "cannot read what blocks the drop", work).await
+    }
+
+    /// Fails on another server than the recorded one.
+    async fn check_server(&self, client: &Client, identity: &ServerIdentity) -> Result<(), PgError> {
+        let is_recorded = identity.system_identifier.is_empty()
+            || self.system_identifier(client).await? == identity.system_identifier;
+        if is_recorded { Ok(()) } else { Err(taken()) }
+    }
+
+    async fn drop_database(&self, client: &Client, database: &str) -> Result<(), PgError> {
+        let work = async {
+            if find(client, database, "", "").await?.database.is_some_and(|found| found.is_template) {
+                client.batch_execute(&statements::clear_template_flag(database)).await?;
+            }
+            Ok(client.batch_execute(&statements::drop_database(database)).await?)
+        };
+        self.within(LONG, &format!("cannot drop database \"{database}\""), work).await
+    }
+}
+
+async fn blocker_rows(
+    client: &Client,
+    query: &str,
+    database: &str,
+    roles: &[String],
+) -> Result<Vec<Row>, PgError> {
+    let parameters: [(&(dyn ToSql + Sync), Type); 2] = [(&database, Type::TEXT), (&roles, Type::TEXT_ARRAY)];
+    Ok(client.query_typed(query, &parameters).await?)
+}
+
+/// Each row has a kind, a name, and for some kinds a detail.
+fn blockers(rows: &[Row]) -> Result<Vec<DropBlocker>, PgError> {
+    let (mut all, mut roles, mut has_superuser) = (Vec::new(), Vec::new(), false);
+    for row in rows {
+        let (name, detail): (String, Option<String>) = (row.try_get(1)?, row.try_get(2)?);
+        match row.try_get(0)? {
+            "membership" => all.push(DropBlocker::NotAMember(name)),
+            "privileged" => all.push(DropBlocker::PrivilegedRole(name)),
+            "prepared" => {
+                all.push(DropBlocker::PreparedTransaction {
+                    database: name,
+                    gid: detail.unwrap_or_default(),
+                });
+            }
+            "slot" => all.push(DropBlocker::ActiveSlot(name)),
+            "subscription" => all.push(DropBlocker::Subscription(name)),
+            "database" => all.push(DropBlocker::OwnedDatabase(name)),
+            "dependency" => all.push(DropBlocker::Dependencies { database: name, new_owner: detail }),
+            "session" => {
+                roles.push(name);
+                has_superuser |= detail.is_some();
+            }
+            kind => {
+                return Err(PgError::new(PgErrorKind::Other, &format!("unknown kind of blocker: {kind}")));
+            }
+        }
+    }
+    all.extend((!roles.is_empty()).then_some(DropBlocker::Sessions { roles, has_superuser }));
+    Ok(all)
+}
+
+/// Prepared transactions and subscriptions block a drop, and can be removed only from inside the database. So this comes
+/// before the database is closed.
+async fn check_nothing_is_left_inside(client: &Client, database: &str) -> Result<(), PgError> {
+    let blockers = blockers(&blocker_rows(client, statements::DROP_BLOCKERS, database, &[]).await?)?;
+    let is_inside =
+        |blocker| matches!(blocker, DropBlocker::PreparedTransaction { .. } | DropBlocker::Subscription(_));
+    if blockers.into_iter().any(is_inside) {
+        return Err(PgError::new(PgErrorKind::DependedOn, "it has prepared transactions or subscriptions"));
+    }
+    Ok(())
+}
+
+/// What [`Session::rename_for_drop`] must find.
+struct Expected {
+    marker: String,
+    role: i64,
+    /// None if only the role is left.
+    database: Option<i64>,
+}
+
+impl Expected {
+    fn check(&self, role: Option<FoundRole>, database: Option<FoundDatabase>) -> Result<(), PgError> {
+        let marker = Some(&self.marker);
+        let is_role = role.is_some_and(|role| role.oid == self.role && role.comment.as_ref() == marker);
+        let is_database = database.as_ref().map(|found| found.oid) == self.database
+            && database.is_none_or(|found| found.owner_comment.as_ref() == marker);
+        if is_role && is_database { Ok(()) } else { Err(taken()) }
+    }
+}
+
+fn taken() -> PgError {
+    PgError::new(
+        PgErrorKind::Exists,
+        "the name now belongs to another database or role than the recorded one",
+    )
+}

@@ -1,0 +1,272 @@
+//! The message of a drop that cannot go on: what is done, what is left, and the statements that let it continue.
+
+use super::drop::marked_roles;
+use super::{Found, FoundDatabase, drop_name, marker};
+use crate::api::conditions::DatabaseReason;
+use crate::format::sql::{identifier, literal};
+use crate::rules::text::{counted, first_of};
+
+/// Further blockers are left out beyond this length, because a condition's message would be cut in the middle of a statement.
+const MAX_BYTES: usize = 780;
+/// How many names a list shows.
+const NAMES: usize = 3;
+
+/// Something on the server that blocks a drop, and that Covenant does not remove by itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DropBlocker {
+    /// The connected role lacks the membership that it needs to change this role.
+    NotAMember(String),
+    /// Only a superuser may change this role, because it has SUPERUSER or, before PostgreSQL 16, REPLICATION.
+    PrivilegedRole(String),
+    /// The database has sessions that the connected role may not end.
+    Sessions {
+        /// Their roles.
+        roles: Vec<String>,
+        /// Whether one of them is a superuser's, which `pg_signal_backend` does not cover.
+        has_superuser: bool,
+    },
+    /// This replication slot of the database is being read.
+    ActiveSlot(String),
+    /// A prepared transaction in the database, or of one of its roles.
+    PreparedTransaction {
+        /// The database that it was prepared in.
+        database: String,
+        /// Its identifier.
+        gid: String,
+    },
+    /// The database has this subscription.
+    Subscription(String),
+    /// One of the roles owns this other database.
+    OwnedDatabase(String),
+    /// The roles have privileges or objects in another database.
+    Dependencies {
+        /// That database.
+        database: String,
+        /// The role that should get the objects; `None` if there are only privileges.
+        new_owner: Option<String>,
+    },
+}
+
+/// What blocks a drop, as one role sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DropBlockers {
+    /// The connected role.
+    pub user: String,
+    /// The blockers, in the order in which they should be resolved.
+    pub all: Vec<DropBlocker>,
+}
+
+/// What is left of a database on its server.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Remains {
+    /// The present name of the database, unless it is gone.
+    pub database: Option<String>,
+    /// Whether that database refuses new sessions.
+    pub is_database_closed: bool,
+    /// The present names of the roles that are still to be dropped.
+    pub roles: Vec<String>,
+    /// The steps that are complete, as clauses.
+    done: Vec<String>,
+}
+
+impl Remains {
+    /// The remains of a database that Covenant has created.
+    pub fn of_provisioned(uid: &str, name: &str, owner: &str, found: &Found) -> Self {
+        let is_ours = |database: &&FoundDatabase| database.owner_comment == Some(marker(uid));
+        let renamed = found.renamed_database.as_ref().filter(is_ours).map(|found| (drop_name(uid), found));
+        let unrenamed = found.database.as_ref().filter(is_ours).filter(|found| found.owner == owner);
+        let database = renamed.or(unrenamed.map(|found| (name.to_owned(), found)));
+        let roles = marked_roles(uid, owner, found);
+        let is_database_closed = database.as_ref().is_some_and(|(_, found)| !found.allows_connections);
+        let mut done = Vec::new();
+        if roles.iter().all(|(_, role)| !role.can_login) {
+            done.push("its logins are closed".to_owned());
+        }
+        match (&database, &found.database) {
+            (Some(_), _) if is_database_closed => done.push("the database is closed".to_owned()),
+            (Some(_), _) => {}
+            (None, None) => done.push(format!("the database {} is gone", identifier(name))),
+            (None, Some(other)) => done.push(format!(
+                "the database {} belongs to the role {} and stays",
+                identifier(name),
+                identifier(&other.owner)
+            )),
+        }
+        Self {
+            database: database.map(|(name, _)| name),
+            is_database_closed,
+            roles: roles.into_iter().map(|(name, _)| name).collect(),
+            done,
+        }
+    }
+
+    /// The remains of an import, which is dropped in one step and keeps its role.
+    pub fn of_import(name: &str, found: &FoundDatabase) -> Self {
+        Self {
+            database: Some(name.to_owned()),
+            is_database_closed: !found.allows_connections,
+            ..Self::default()
+        }
+    }
+
+    /// Two sentences: what is done, and what is left.
+    pub fn progress(&self) -> String {
+        let database = self.database.iter().map(|name| format!("the database {}", identifier(name)));
+        let roles = self.roles.iter().map(|name| format!("the role {}", identifier(name)));
+        let or = |parts: &[String], otherwise: &str| {
+            if parts.is_empty() { otherwise.to_owned() } else { parts.join(", ") }
+        };
+        let left: Vec<String> = database.chain(roles).collect();
+        format!("Done: {}. Left: {}.", or(&self.done, "nothing"), or(&left, "the stored password"))
+    }
+
+    /// The reason and the message for a step that the server has refused with `error`.
+    pub fn report(&self, blockers: &DropBlockers, error: &str) -> (DatabaseReason, String) {
+        let has_sessions = blockers.all.iter().any(|blocker| matches!(blocker, DropBlocker::Sessions { .. }));
+        let reason =
+            if has_sessions { DatabaseReason::DropBlockedBySessions } else { DatabaseReason::DropBlocked };
+        let mut message = self.progress();
+        if blockers.all.is_empty() {
+            return (reason, format!("{message} The server refuses: {}.", error.trim_end_matches('.')));
+        }
+        for (index, blocker) in blockers.all.iter().enumerate() {
+            let advice = self.advice(blocker, &blockers.user);
+            if index > 0 && message.len() + advice.len() > MAX_BYTES {
+                let more = counted(blockers.all.len() - index, "more step");
+                return (reason, format!("{message} This message then shows {more}."));
+            }
+            message = format!("{message} {advice}");
+        }
+        (reason, message)
+    }
+
+    fn advice(&self, blocker: &DropBlocker, user: &str) -> String {
+        let user = identifier(user);
+        let own = self.database.as_deref().unwrap_or_default();
+        match blocker {
+            DropBlocker::NotAMember(role) => format!(
+                "The role {user} may not manage {role}. A superuser or the former administrator runs: GRANT {role} TO {user} \
+                 WITH ADMIN OPTION;",
+                role = identifier(role)
+            ),
+            DropBlocker::PrivilegedRole(role) => format!(
+                "Only a superuser may close the role {role}. A superuser runs: ALTER ROLE {role} NOSUPERUSER NOREPLICATION;",
+                role = identifier(role)
+            ),
+            DropBlocker::Sessions { roles, has_superuser } => {
+                let roles = first_of(roles.iter().map(|role| identifier(role)), NAMES);
+                let remedy = if *has_superuser {
+                    format!(
+                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = {}",
+                        literal(own)
+                    )
+                } else {
+                    format!("GRANT pg_signal_backend TO {user}")
+                };
+                format!(
+                    "The database has sessions of {roles}, which {user} may not end. Disconnect them, or a superuser runs: \
+                     {remedy};"
+                )
+            }
+            DropBlocker::ActiveSlot(slot) => {
+                format!("To free the database, stop the reader of the replication slot {}.", literal(slot))
+            }
+            DropBlocker::PreparedTransaction { database, gid } => format!(
+                "A prepared transaction is open. {} ROLLBACK PREPARED {};",
+                self.superuser_in(database),
+                literal(gid)
+            ),
+            DropBlocker::Subscription(name) => format!(
+                "The database has a subscription. {} DROP SUBSCRIPTION {};",
+                self.superuser_in(own),
+                identifier(name)
+            ),
+            DropBlocker::OwnedDatabase(database) => format!(
+                "A role owns the database {database}. To keep that one, {user} or a superuser runs: ALTER DATABASE {database} \
+                 OWNER TO {user};",
+                database = identifier(database)
+            ),
+            DropBlocker::Dependencies { database, new_owner } => {
+                let roles = self.roles.iter().map(|role| identifier(role)).collect::<Vec<_>>().join(", ");
+                // DROP OWNED alone would drop those objects, and they are another team's data.
+                let reassign = new_owner
+                    .as_ref()
+                    .map(|owner| format!("REASSIGN OWNED BY {roles} TO {}; ", identifier(owner)));
+                let what = if reassign.is_some() { "Objects" } else { "Privileges" };
+                format!(
+                    "{what} remain in the database {}. There, an administrator of the server runs: {}DROP OWNED BY {roles};",
+                    identifier(database),
+                    reassign.unwrap_or_default()
+                )
+            }
+        }
+    }
+
+    /// Says where a superuser runs the statement that follows, and how to get into a database that the drop has closed.
+    fn superuser_in(&self, database: &str) -> String {
+        let name = identifier(database);
+        if self.is_database_closed && self.database.as_deref() == Some(database) {
+            format!(
+                "A superuser runs: ALTER DATABASE {name} ALLOW_CONNECTIONS true; Then, in the database {name}, the superuser runs:"
+            )
+        } else {
+            format!("In the database {name}, a superuser runs:")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::FoundRole;
+    use super::*;
+    use crate::api::conditions::MAX_MESSAGE_BYTES;
+
+    fn role(can_login: bool) -> FoundRole {
+        FoundRole { comment: Some(marker("7")), can_login, ..FoundRole::default() }
+    }
+
+    fn database(owner: &str, uid: &str, allows_connections: bool) -> FoundDatabase {
+        let (owner, owner_comment) = (owner.to_owned(), Some(marker(uid)));
+        FoundDatabase { owner, owner_comment, allows_connections, ..FoundDatabase::default() }
+    }
+
+    fn remains(found: &Found) -> Remains {
+        Remains::of_provisioned("7", "shop", "shop", found)
+    }
+
+    #[test]
+    fn the_progress_says_only_what_the_server_shows() {
+        let whole = Found {
+            role: Some(role(false)),
+            twin: Some(role(true)),
+            database: Some(database("shop", "7", true)),
+            ..Found::default()
+        };
+        let closed = Found { twin: None, database: Some(database("shop", "7", false)), ..whole.clone() };
+        let role_only = Found { renamed_role: Some(role(false)), ..Found::default() };
+        let reassigned = Found { database: Some(database("copy", "8", true)), ..role_only.clone() };
+        for (found, expected) in [
+            (whole, r#"Done: nothing. Left: the database "shop", the role "shop", the role "_shop"."#),
+            (closed, r#"are closed, the database is closed. Left: the database "shop", the role "shop"."#),
+            (role_only, r#"the database "shop" is gone. Left: the role "covenant-drop-7"."#),
+            (reassigned, r#"belongs to the role "copy" and stays. Left: the role "covenant-drop-7"."#),
+            (Found::default(), "is gone. Left: the stored password."),
+        ] {
+            let progress = remains(&found).progress();
+            assert!(progress.ends_with(expected), "{progress}");
+        }
+    }
+
+    #[test]
+    fn no_statement_is_cut() {
+        let blocker = |index| DropBlocker::Dependencies {
+            database: format!("{index:063}"),
+            new_owner: Some("o".repeat(63)),
+        };
+        let blockers = DropBlockers { user: "admin".to_owned(), all: (0..20).map(blocker).collect() };
+        let found = Found { renamed_role: Some(role(false)), ..Found::default() };
+        let (_, message) = remains(&found).report(&blockers, "");
+        assert!(message.ends_with("; This message then shows 18 more steps."), "{message}");
+        assert!(message.len() < MAX_MESSAGE_BYTES - 200, "the advice to abandon it must fit too");
+    }
+}

@@ -1,0 +1,57 @@
+//! Quoting for the SQL statements that messages suggest. People paste them as a superuser, so a name from a server must stay
+//! text, on one line.
+
+use std::fmt::Write as _;
+
+use crate::go::quote::visible;
+
+/// `name` as a quoted identifier.
+pub(crate) fn identifier(name: &str) -> String {
+    let quoted = name.replace('"', "\"\"");
+    if visible(name) == name {
+        return format!("\"{quoted}\"");
+    }
+    format!("U&\"{}\"", escaped(&quoted, "\\+", 6))
+}
+
+/// `text` as a string constant, whatever `standard_conforming_strings` is.
+pub(crate) fn literal(text: &str) -> String {
+    let quoted = text.replace('\'', "''");
+    if visible(text) == text && !text.contains('\\') {
+        return format!("'{quoted}'");
+    }
+    format!("E'{}'", escaped(&quoted, "\\U", 8))
+}
+
+/// Doubles backslashes, and writes each unprintable character as `prefix` and its code point in so many `digits`.
+fn escaped(text: &str, prefix: &str, digits: usize) -> String {
+    let mut escaped = String::new();
+    for character in text.chars() {
+        let plain = character.to_string();
+        if character == '\\' {
+            escaped.push_str("\\\\");
+        } else if visible(&plain) == plain {
+            escaped.push(character);
+        } else {
+            let _ = write!(escaped, "{prefix}{:0digits$X}", u32::from(character));
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_and_texts_stay_inside_their_quotes_and_on_one_line() {
+        for (text, as_identifier, as_literal) in [
+            ("größe", r#""größe""#, "'größe'"),
+            (r#"a"; b'; --"#, r#""a""; b'; --""#, r#"'a"; b''; --'"#),
+            (r"a\'", r#""a\'""#, r"E'a\\'''"),
+            ("a\n\\\"", r#"U&"a\+00000A\\""""#, r#"E'a\U0000000A\\"'"#),
+        ] {
+            assert_eq!((identifier(text).as_str(), literal(text).as_str()), (as_identifier, as_literal));
+        }
+    }
+}

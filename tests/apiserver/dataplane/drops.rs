@@ -1,0 +1,132 @@
+//! Data is dropped only on request, access ends before anything can block the drop, and the status says how far it has come.
+
+use std::sync::Arc;
+
+use covenant::api::names::DATABASE_OID_ANNOTATION;
+use serde_json::json;
+
+use super::statements::statements;
+use super::team::rotating_database;
+use super::world::{World, majors, new_database};
+use crate::binding::lab::{DATABASE, TENANT, message, uid};
+use crate::fault::{Fault, Write};
+use crate::support::eventually;
+
+fn world(id: &str) -> World {
+    World::new(id, *majors().last().unwrap())
+}
+
+fn until_event(world: &World, part: &str) {
+    eventually(part, || {
+        let events = world.lab.events_in("default");
+        events.iter().filter_map(|event| event["note"].as_str()).any(|note| note.contains(part)).then_some(())
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
+    let world = world("grants");
+    let mut spec = rotating_database();
+    spec["rotation"]["minOverlap"] = "1h".into();
+    let owner = world.tenant("shop", &spec);
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotation("shop", "OverlapRunning", "");
+    let twin = world.secret("shop");
+    let grants =
+        "CREATE TABLE t (); GRANT CONNECT ON DATABASE other TO shop; GRANT SELECT ON t TO shop, _shop";
+    world.sql_as(&world.tenant("other", &new_database()), grants);
+    let _sessions = [&owner, &twin].map(|login| world.session(login, "other", "TABLE t"));
+    world.sql(
+        "postgres",
+        "CREATE ROLE analyst LOGIN PASSWORD 'secret'; GRANT CONNECT ON DATABASE shop TO analyst",
+    );
+    let _analyst = world.session(&json!({"username": "analyst", "password": "secret"}), "shop", "SELECT 1");
+
+    let database = world.drop_tenant("shop");
+    let waiting = message(&world.lab.until_reason(DATABASE, &database, "DropBlockedBySessions"));
+    assert_eq!((world.count("shop").0, world.sessions().as_str()), (1, "1"), "only the analyst is left");
+    for login in [&owner, &twin] {
+        let text = |key: &str| login[key].as_str().unwrap();
+        assert!(!world.server.psql_as(text("username"), text("password"), "other", "TABLE t").is_success());
+    }
+    world.sql("postgres", &statements(&waiting).concat());
+
+    let blocked = message(&world.lab.until_reason(DATABASE, &database, "DropBlocked"));
+    assert!(blocked.contains("the database \"shop\" is gone") && blocked.contains("abandon"), "{blocked}");
+    world.sql("other", &statements(&blocked).concat());
+    world.lab.until_gone(DATABASE, &database);
+    assert_eq!(
+        world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE rolname ~ 'shop|covenant-drop'"),
+        "0"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_that_leaves_the_database_says_so() {
+    let world = world("left");
+    let lab = &world.lab;
+    world.tenant("unmarked", &new_database());
+    world.tenant("given", &new_database());
+    world.sql("postgres", "COMMENT ON ROLE unmarked IS 'ours'; ALTER DATABASE given OWNER TO postgres");
+
+    let database = world.drop_tenant("unmarked");
+    let conflict = lab.until_reason(DATABASE, &database, "ConflictOnDelete");
+    world.sql("postgres", &statements(&message(&conflict)).concat());
+    lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("unmarked"), (0, 0));
+
+    lab.until_gone(DATABASE, &world.drop_tenant("given"));
+    assert_eq!(world.count("given"), (1, 0));
+    until_event(&world, "The database \"given\" on PostgreSQLInstance \"main\" was not dropped");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
+    let world = world("vanishes");
+    let lab = &world.lab;
+    world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE precious AS SELECT 7");
+    let database = world.database_of("shop");
+    lab.until(DATABASE, &database, "verified", |found| !found["status"]["identity"].is_null());
+    // As after a restore without status and credentials: nothing records that the database was ever verified.
+    world.kill();
+    world.on_credential("shop", "delete", &[]);
+    lab.patch_status(DATABASE, &database, &json!({"identity": null}));
+
+    let (plane, credential) = (lab.plane(), uid(&lab.get(DATABASE, &database)));
+    let delete =
+        move || drop(plane.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"], None));
+    let records_identity =
+        |write: &Write| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
+    let rule = lab.rig.on(1, Fault::First(Arc::new(delete)), records_identity);
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.start();
+    eventually("the credential is deleted", || (lab.rig.hits(rule) == 1).then_some(()));
+    lab.quiet();
+    assert_eq!(world.sql("shop", "TABLE precious"), "7");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
+    let (world, wire) = super::crashes::world("late", *majors().last().unwrap());
+    let lab = &world.lab;
+    let (release, held) = std::sync::mpsc::channel();
+    wire.hold("CREATE DATABASE", held);
+    lab.create(TENANT, "shop", &new_database());
+    eventually("the statement is held", || wire.is_over().then_some(()));
+    lab.until_reason(TENANT, "shop", "BindingComplete");
+    // What a new leader does that has inspected the server before the role was created.
+    world.on_credential("shop", "delete", &[]);
+    let database = world.drop_tenant("shop");
+    lab.until(DATABASE, &database, "being deleted", |found| {
+        !found["metadata"]["deletionTimestamp"].is_null()
+    });
+    lab.patch(DATABASE, &database, &json!({"metadata": {"finalizers": null}})).unwrap();
+
+    release.send(()).unwrap();
+    until_event(&world, "Dropped database \"shop\"");
+    assert_eq!(world.count("shop"), (0, 0));
+}

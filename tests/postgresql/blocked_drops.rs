@@ -1,0 +1,184 @@
+//! Whatever blocks a drop is named, and the statement in the message, run as it stands, lets the drop continue.
+
+use covenant::api::conditions::DatabaseReason;
+use covenant::api::postgresql_database::ServerIdentity;
+use covenant::controller::database::postgres::{PgError, Session};
+use covenant::controller::database::provision::Remains;
+use postgres_protocol::escape::escape_identifier as quoted;
+
+use crate::server::{Names, Server, servers};
+use crate::statements::statements;
+
+/// A provisioned database. Its administrator is the test's own, so grants to it affect no other test.
+struct Fixture<'a> {
+    server: &'a Server,
+    names: Names,
+    identity: ServerIdentity,
+    user: String,
+    administrator: Session,
+}
+
+impl<'a> Fixture<'a> {
+    async fn new(server: &'a Server, test: &str) -> Self {
+        let (names, user) = (Names::of(test), format!("{test}'s administrator"));
+        let administrator = new_administrator(server, &user).await;
+        let identity = server.provision(&administrator, &names).await;
+        Self { server, names, identity, user, administrator }
+    }
+
+    async fn close(&self) -> Result<(), PgError> {
+        self.administrator.close_for_drop(&[&self.names.role], &self.names.uid).await
+    }
+
+    async fn drop_database(&self) -> Result<(), PgError> {
+        let Names { database, role, uid, .. } = &self.names;
+        self.close().await?;
+        self.administrator.rename_for_drop(Some(database), role, uid, &self.identity).await?;
+        self.administrator.drop_renamed_database(uid).await
+    }
+
+    async fn drop_role(&self) -> Result<(), PgError> {
+        self.administrator.drop_renamed_role(&self.names.uid).await
+    }
+
+    /// The reason and the message for a step that must have failed.
+    async fn report(&self, step: Result<(), PgError>) -> (DatabaseReason, String) {
+        let Names { database, role, uid, .. } = &self.names;
+        let found = self.administrator.inspect(database, role, uid).await.unwrap();
+        let remains = Remains::of_provisioned(uid, database, role, &found);
+        let blockers = self.administrator.drop_blockers(&remains).await.unwrap();
+        remains.report(&blockers, &step.unwrap_err().message)
+    }
+
+    fn as_administrator(&self, database: &str, sql: &str) {
+        let output = self.server.psql_as(&self.user, "secret", database, sql);
+        assert!(output.is_success(), "{sql}: {}", output.stderr);
+    }
+}
+
+async fn new_administrator(server: &Server, user: &str) -> Session {
+    server.sql(
+        "postgres",
+        &format!("CREATE ROLE {} LOGIN CREATEDB CREATEROLE PASSWORD 'secret'", quoted(user)),
+    );
+    server.login(user, "secret", "postgres").await.unwrap()
+}
+
+#[tokio::test]
+async fn privileges_in_another_database_block_only_the_role() {
+    for server in servers() {
+        let fixture = Fixture::new(server, "granted").await;
+        let other = Names { database: "granted\n\"; DROP  ROLE x; --".to_owned(), ..Names::of("granting") };
+        server.provision(&fixture.administrator, &other).await;
+        let (role, database) = (quoted(&fixture.names.role), quoted(&other.database));
+        let grants = format!(
+            "CREATE TABLE t (); GRANT CONNECT ON DATABASE {database} TO {role}; GRANT SELECT ON t TO {role}; \
+             ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO {role}"
+        );
+        assert!(server.psql_as(&other.role, &other.password, &other.database, &grants).is_success());
+
+        fixture.drop_database().await.unwrap();
+        let (reason, message) = fixture.report(fixture.drop_role().await).await;
+        assert_eq!(reason, DatabaseReason::DropBlocked);
+        assert_eq!(
+            message,
+            r#"Done: its logins are closed, the database "granted ""Shop"" d'été" is gone. Left: the role "covenant-drop-uid-granted". "#
+                .to_owned()
+                + r#"Privileges remain in the database U&"granted\+00000A""; DROP  ROLE x; --". "#
+                + r#"There, an administrator of the server runs: DROP OWNED BY "covenant-drop-uid-granted";"#
+        );
+        fixture.as_administrator(&other.database, &statements(&message).concat());
+        fixture.drop_role().await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn objects_and_databases_of_the_role_elsewhere_are_kept() {
+    for server in servers() {
+        let fixture = Fixture::new(server, "owning").await;
+        let role = quoted(&fixture.names.role);
+        server.sql("postgres", &format!("CREATE DATABASE host; CREATE DATABASE \"it's\" OWNER {role}"));
+        server
+            .sql("host", &format!("CREATE TABLE precious AS SELECT 7; ALTER TABLE precious OWNER TO {role}"));
+
+        fixture.drop_database().await.unwrap();
+        let (_, message) = fixture.report(fixture.drop_role().await).await;
+        assert!(message.contains("Objects remain in the database \"host\""), "{message}");
+        server.sql("host", &statements(&message).concat());
+        fixture.drop_role().await.unwrap();
+        assert_eq!(server.sql("host", "TABLE precious"), "7");
+        let owner =
+            server.sql("it's", "SELECT datdba::regrole FROM pg_database WHERE datname = current_database()");
+        assert_eq!(owner, quoted(&fixture.user));
+    }
+}
+
+#[tokio::test]
+async fn sessions_of_other_roles_have_a_reason_of_their_own() {
+    // The server waits five seconds for such a session, so all cases run at once.
+    let cases = servers().iter().flat_map(|server| [(server, "analyst", ""), (server, "dba", "SUPERUSER")]);
+    futures::future::join_all(cases.map(async |(server, visitor, attribute)| {
+        let fixture = Fixture::new(server, visitor).await;
+        let database = &fixture.names.database;
+        let grant = format!("GRANT CONNECT ON DATABASE {} TO {visitor}", quoted(database));
+        server
+            .sql("postgres", &format!("CREATE ROLE {visitor} LOGIN {attribute} PASSWORD 'secret'; {grant}"));
+        let _session = server.login(visitor, "secret", database).await.unwrap();
+
+        let (reason, message) = fixture.report(fixture.drop_database().await).await;
+        assert_eq!(reason, DatabaseReason::DropBlockedBySessions);
+        assert!(
+            message.starts_with("Done: its logins are closed, the database is closed. Left: the database")
+        );
+        assert!(message.contains(&format!("sessions of \"{visitor}\"")), "{message}");
+        assert_eq!(message.contains("pg_signal_backend"), visitor == "analyst", "{message}");
+        server.sql("postgres", &statements(&message).concat());
+        fixture.drop_database().await.unwrap();
+    }))
+    .await;
+}
+
+#[tokio::test]
+async fn prepared_transactions_and_subscriptions_are_named_together() {
+    for server in servers() {
+        let fixture = Fixture::new(server, "inside").await;
+        let database = &fixture.names.database;
+        server.sql(
+            database,
+            r#"CREATE SUBSCRIPTION "a""b" CONNECTION '' PUBLICATION p WITH (connect = false, slot_name = NONE);
+               BEGIN; CREATE TABLE t (); PREPARE TRANSACTION E'it''s\\ \n left'"#,
+        );
+        let (_, message) = fixture.report(fixture.drop_database().await).await;
+        server.sql(database, &statements(&message).concat());
+        fixture.drop_database().await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_closed_database_is_opened_before_a_statement_runs_in_it() {
+    for server in servers() {
+        let fixture = Fixture::new(server, "shut").await;
+        let database = &fixture.names.database;
+        server.sql(database, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'shut'");
+        server.sql("postgres", &format!("ALTER DATABASE {} ALLOW_CONNECTIONS false", quoted(database)));
+        let (_, message) = fixture.report(fixture.drop_database().await).await;
+        let [open, rollback] = &statements(&message)[..] else { panic!("{message}") };
+        server.sql("postgres", open);
+        server.sql(database, rollback);
+        fixture.drop_database().await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn an_administrator_that_may_not_manage_the_role_gets_the_statements() {
+    for server in servers() {
+        let mut fixture = Fixture::new(server, "replaced administrator").await;
+        fixture.administrator = new_administrator(server, "successor").await;
+        server.sql("postgres", &format!("ALTER ROLE {} REPLICATION", quoted(&fixture.names.role)));
+        let (_, message) = fixture.report(fixture.drop_database().await).await;
+        assert!(message.starts_with("Done: nothing."), "{message}");
+        server.sql("postgres", &statements(&message).concat());
+        fixture.drop_database().await.unwrap();
+        fixture.drop_role().await.unwrap();
+    }
+}

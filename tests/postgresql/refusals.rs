@@ -1,0 +1,69 @@
+//! The kind of a refusal does not depend on its words. The PostgreSQL of conda-forge has no translations, so fakes stand in for a
+//! server that speaks German.
+
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+
+use covenant::api::postgresql_instance::effective::SslMode;
+use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
+use covenant::controller::database::provision::Endpoint;
+
+use crate::server::{kind, servers};
+
+/// An ErrorResponse of PostgreSQL's protocol.
+fn error_response(code: &str, text: &str) -> Vec<u8> {
+    let fields = format!("SFATAL\0C{code}\0M{text}\0\0");
+    [&b"E"[..], &u32::try_from(fields.len() + 4).unwrap().to_be_bytes(), fields.as_bytes()].concat()
+}
+
+/// Reads the rest of a message that begins with `head` bytes of type and then its length.
+fn read_message(mut stream: &TcpStream, head: usize) -> Vec<u8> {
+    let mut message = vec![0; head + 4];
+    stream.read_exact(&mut message).unwrap();
+    message.resize(head + u32::from_be_bytes(message[head..].try_into().unwrap()) as usize, 0);
+    stream.read_exact(&mut message[head + 4..]).unwrap();
+    message
+}
+
+/// How a login as `user` fails where `serve` answers.
+async fn refusal(user: &str, serve: impl FnOnce(TcpStream) + Send + 'static) -> PgErrorKind {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = listener.local_addr().unwrap().port();
+    std::thread::spawn(move || serve(listener.accept().unwrap().0));
+    let endpoint = Endpoint { port, ssl_mode: SslMode::Disable, ..servers()[0].endpoint() };
+    kind(Session::open(&endpoint, &Login { user, password: "secret", database: "postgres" }).await)
+}
+
+#[tokio::test]
+async fn a_connection_limit_is_recognized_through_a_fake_translation() {
+    for server in servers() {
+        server.sql("postgres", "CREATE ROLE translated LOGIN PASSWORD 'secret' CONNECTION LIMIT 0");
+        let translate = |mut client: TcpStream| {
+            let real = TcpStream::connect(("127.0.0.1", server.port)).unwrap();
+            let (mut from, mut to) = (client.try_clone().unwrap(), real.try_clone().unwrap());
+            std::thread::spawn(move || std::io::copy(&mut from, &mut to));
+            let error = loop {
+                match read_message(&real, 1) {
+                    message if message[0] == b'E' => break String::from_utf8(message).unwrap(),
+                    message => client.write_all(&message).unwrap(),
+                }
+            };
+            let code = &error.split_once("\0C").unwrap().1[..5];
+            client.write_all(&error_response(code, "zu viele Verbindungen von Rolle »translated«")).unwrap();
+        };
+        assert_eq!(refusal("translated", translate).await, PgErrorKind::ConnectionLimit);
+    }
+}
+
+#[tokio::test]
+async fn fakes_of_a_full_server_and_of_poolers_are_told_apart_by_sqlstate() {
+    for (code, expected) in
+        [("53300", PgErrorKind::Full), ("08P01", PgErrorKind::Pooler), ("0A000", PgErrorKind::Pooler)]
+    {
+        let refuse = move |mut client: TcpStream| {
+            read_message(&client, 0);
+            client.write_all(&error_response(code, "abgelehnt")).unwrap();
+        };
+        assert_eq!(refusal("any", refuse).await, expected, "{code}");
+    }
+}
