@@ -12,6 +12,7 @@ mod overlap;
 mod overlap_blocked;
 mod overlap_crashes;
 mod readiness;
+mod recipes;
 mod requests;
 mod revocation;
 mod rotation;
