@@ -10,7 +10,9 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::provision::{Action, DropCause, Found, StoredState, Wanted, marked_uid, marker};
+use crate::controller::database::provision::{
+    Action, DropCause, Found, StoredState, Wanted, marked_uid, marker,
+};
 use crate::controller::database::rotation::twin_name;
 use crate::process::clock;
 use crate::rules::facts::Lookup;
