@@ -147,7 +147,8 @@ fn short_names_and_byproducts_are_similar_only_after_a_small_typing_error() {
         ("mial", "warning SimilarSecret"),
         ("main", "note MakerUnknown"),
     ] {
-        let objects = [cluster.clone(), external("mail", "tls.crt", json!({})), web(taking(name, &["tls.crt"]))];
+        let objects =
+            [cluster.clone(), external("mail", "tls.crt", json!({})), web(taking(name, &["tls.crt"]))];
         assert_eq!(found(&[], &objects), expected, "{name}");
     }
 }

@@ -125,3 +125,19 @@ patches:
            Plugin at app/kustomization.yaml:7, Replacements at app/kustomization.yaml:8"],
     );
 }
+
+#[test]
+fn an_env_file_encrypted_by_sops_gives_only_its_own_keys() {
+    let fixture = Fixture::new(
+        "
+== kustomization.yaml
+secretGenerator: [{name: mail, envs: [mail.env]}]
+== mail.env
+PASSWORD=ENC[AES256_GCM,data:eA==,type:str]
+sops_mac=ENC[AES256_GCM,data:eQ==,type:str]
+sops_version=3.9.0
+",
+    );
+    let secret = fixture.read().roots[0].objects().next().unwrap();
+    assert_eq!(secret.value["data"].as_object().unwrap().keys().collect::<Vec<_>>(), ["PASSWORD"]);
+}

@@ -65,6 +65,10 @@ impl Builder<'_> {
                 }
             }
         }
+        // SOPS adds its metadata to an env file as more keys. They are gone once the file is decrypted.
+        if pairs.iter().any(|pair| pair.key == "sops_mac") {
+            pairs.retain(|pair| !pair.key.starts_with("sops_"));
+        }
         for entry in generator.items_at(&["literals"]) {
             if let Some((key, value)) = entry.text().and_then(|literal| literal.split_once('=')) {
                 build.steps.spend(1 + value.len() / 1024, entry)?;
