@@ -206,7 +206,7 @@ fn components_that_double_at_each_level_reach_the_step_limit() {
         let kind = if n == 0 { "Kustomization" } else { "Component" };
         format!("\n== {n}/kustomization.yaml\nkind: {kind}\ncomponents: [../{0}, ../{0}]", n + 1)
     };
-    assert_limit(&levels(60, level, "kind: Component"), "5 million steps");
+    assert_limit(&levels(60, level, "kind: Component\nresources: []"), "5 million steps");
 }
 
 #[test]

@@ -68,6 +68,8 @@ fn what_kustomize_refuses_is_a_problem() {
     for fields in [
         "resources: [web.yaml, web.yaml]",
         "resources: web.yaml",
+        "resources: [../empty]",
+        "components: [../empty-component]",
         "resources: [../component]",
         "resources: [web.yaml]\ncomponents: [../base]",
         "resources: [web.yaml]\npatches: [{patch: '- {op: add, path: /spec, value: {}}'}]",
@@ -75,7 +77,8 @@ fn what_kustomize_refuses_is_a_problem() {
         "secretGenerator: [{name: a, behavior: merge, literals: [a=b]}]",
         "secretGenerator: [{name: a, literals: [a=b]}, {name: a, literals: [c=d]}]",
     ] {
-        let others = "== top/web.yaml\n@Pod web\n== base/kustomization.yaml\nnamespace: a\n== component/kustomization.yaml\nkind: Component\nnamespace: a";
+        let others = "== empty/kustomization.yaml\nresources:\n== empty-component/kustomization.yaml\nkind: Component\n\
+            == top/web.yaml\n@Pod web\n== base/kustomization.yaml\nnamespace: a\n== component/kustomization.yaml\nkind: Component\nnamespace: a";
         assert!(!compare(&format!("== top/kustomization.yaml\n{fields}\n{others}")), "{fields}");
     }
 }

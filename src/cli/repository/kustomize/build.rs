@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
-use super::names::NameReference;
+use super::fields::Field;
 use crate::api::Message;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::{MAX_DEPTH, Node};
@@ -59,7 +59,7 @@ pub struct Build {
     pub resources: Vec<Resource>,
     pub problems: BTreeSet<Problem>,
     /// From `configurations`.
-    pub name_references: BTreeSet<Rc<NameReference>>,
+    pub fields: BTreeSet<Rc<Field>>,
     pub steps: Steps,
 }
 
@@ -86,9 +86,9 @@ impl Build {
         if let Some(limit) = base.problems.iter().find(|problem| problem.kind == ProblemKind::Limit) {
             return Err(Stop(limit.clone()));
         }
-        self.steps.spend(base.problems.len() + base.name_references.len(), entry)?;
+        self.steps.spend(base.problems.len() + base.fields.len(), entry)?;
         self.problems.extend(base.problems.iter().cloned());
-        self.name_references.extend(base.name_references.iter().cloned());
+        self.fields.extend(base.fields.iter().cloned());
         self.append(base.resources.iter().cloned(), entry)
     }
 

@@ -91,6 +91,12 @@ impl Kustomization {
         self.fields.text_at(&["kind"]) == "Component"
     }
 
+    /// Kustomize refuses a file with nothing but its type.
+    pub fn is_empty(&self) -> bool {
+        self.problems.is_empty()
+            && self.fields.entries().iter().all(|(key, _)| matches!(&**key, "apiVersion" | "kind"))
+    }
+
     pub fn list(&self, field: &str) -> &[Node] {
         self.fields.items_at(&[field])
     }

@@ -6,6 +6,7 @@
 //! As Flux and Argo CD can, this reads files outside a kustomization's folder. `images`, `replicas` and `vars` are ignored.
 
 mod build;
+mod fields;
 mod generate;
 mod helm;
 mod json_patch;
@@ -42,6 +43,8 @@ const CYCLE: Message =
     Message::new("kustomizations include each other in a cycle", "remove one of the entries");
 const NO_KUSTOMIZATION: Message =
     Message::new("the folder on this line has no kustomization.yaml", "add one, or list its files");
+const EMPTY: Message =
+    Message::new("the kustomization in the folder on this line is empty", "remove the entry");
 const NO_FILE: Message = Message::new("the path on this line is not a file", "name a file");
 const NO_PATH: Message = Message::new("this entry must be a path", "");
 const NO_COMPONENT: Message =
@@ -124,9 +127,7 @@ impl<'a> Builder<'a> {
         }
         for entry in kustomization.list("configurations") {
             if let Some(parsed) = self.parse(build, folder, entry) {
-                build
-                    .name_references
-                    .extend(parsed.documents.iter().flat_map(|tree| names::configured(&tree.node)));
+                build.fields.extend(parsed.documents.iter().flat_map(|tree| fields::configured(&tree.node)));
             }
         }
         self.generate(build, kustomization)?;
@@ -194,6 +195,7 @@ impl<'a> Builder<'a> {
         let (kind, message) = match self.kustomization(folder) {
             None => (ProblemKind::Missing, NO_KUSTOMIZATION),
             Some(_) if self.stack.iter().any(|open| open == folder) => (ProblemKind::Cycle, CYCLE),
+            Some(found) if found.is_empty() => (ProblemKind::Invalid, EMPTY),
             Some(found) if found.is_component() == as_component || !found.problems.is_empty() => {
                 return Ok(Some(found));
             }

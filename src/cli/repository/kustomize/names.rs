@@ -7,6 +7,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::build::{Build, Stop};
+use super::fields::{self, Content};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::{History, Resource};
 
@@ -51,26 +52,6 @@ fn pod_spec(kind: &str) -> Option<&'static str> {
         "CronJob" => Some("spec/jobTemplate/spec/template/spec"),
         _ => None,
     }
-}
-
-/// A field that holds the name of another object, from the `nameReference` of a file in `configurations`.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub struct NameReference {
-    /// The kind that is named.
-    named: String,
-    /// The group and kind that have the field; empty for any.
-    group: String,
-    kind: String,
-    path: String,
-}
-
-pub fn configured(configuration: &Node) -> impl Iterator<Item = Rc<NameReference>> {
-    configuration.items_at(&["nameReference"]).iter().flat_map(|reference| {
-        reference.items_at(&["fieldSpecs"]).iter().map(|field| {
-            let [group, kind, path] = ["group", "kind", "path"].map(|key| field.text_at(&[key]).to_owned());
-            Rc::new(NameReference { named: reference.text_at(&["kind"]).to_owned(), group, kind, path })
-        })
-    })
 }
 
 /// Completes a root. `hashed` gets the names with a hash, each with the name that it had before.
@@ -135,26 +116,28 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
     let resources = build.resources.clone();
     let index = by_earlier_name(&resources);
     for (updated, referrer) in build.resources.iter_mut().zip(&resources) {
-        let (kind, (group, _)) = (referrer.kind(), referrer.group_and_version());
+        let kind = referrer.kind();
         let in_pod = pod_spec(kind)
             .into_iter()
             .flat_map(|spec| IN_POD.map(|(named, path)| (named, format!("{spec}/{path}"))));
         let elsewhere =
             ELSEWHERE.iter().filter(|(own, _)| *own == kind).map(|(_, path)| ("Secret", (*path).to_owned()));
-        let configured = build.name_references.iter().filter(|reference| {
-            ["", kind].contains(&reference.kind.as_str()) && ["", group].contains(&reference.group.as_str())
+        let configured = build.fields.iter().filter_map(|field| match &field.content {
+            Content::NameOf(named) if field.applies_to(referrer) => {
+                Some((named.as_str(), field.path.clone()))
+            }
+            _ => None,
         });
-        let configured = configured.map(|reference| (reference.named.as_str(), reference.path.clone()));
         for (named, path) in in_pod.chain(elsewhere).chain(configured) {
-            let steps: Vec<_> =
-                path.replace(r"\/", "\0").split('/').map(|step| step.replace('\0', "/")).collect();
             let mut compared = 0;
-            let mut new_name = |old: &str| {
+            let mut change = |reference: &Node| {
+                let old = reference.get("name").unwrap_or(reference).text()?;
                 let candidates = index.get(&(named, old, referrer.id().namespace))?;
                 compared += candidates.len();
-                referent(candidates, referrer).map(str::to_owned)
+                let name = referent(candidates, referrer).filter(|name| *name != old)?;
+                Some(renamed(reference, name, referrer.namespace()))
             };
-            if let Some(node) = rename(&updated.node, &steps, referrer.namespace(), &mut new_name) {
+            if let Some(node) = fields::update(&updated.node, &path, false, &mut change) {
                 updated.node = node;
             }
             build.steps.spend(1 + compared, &referrer.node)?;
@@ -185,29 +168,10 @@ fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool 
     same(&left.prefixes, &right.prefixes) && same(&left.suffixes, &right.suffixes)
 }
 
-/// Changes the names at `path`; `None` if none changes. A name keeps its position.
-fn rename(
-    node: &Node,
-    path: &[String],
-    namespace: &str,
-    new_name: &mut dyn FnMut(&str) -> Option<String>,
-) -> Option<Node> {
-    if node.is_list() {
-        return node.with_children(|item| rename(item, path, namespace, new_name));
-    }
-    match path.split_first() {
-        Some((step, rest)) => {
-            let key = step.trim_end_matches("[]");
-            Some(node.with(key, rename(node.get(key)?, rest, namespace, new_name)?))
-        }
-        // Where the field is a whole reference, kustomize also writes the namespace into it.
-        None if node.is_map() => {
-            let node = rename(node, &["name".to_owned()], namespace, new_name)?;
-            let lacks_namespace = node.get("namespace").is_none() && !namespace.is_empty();
-            Some(if lacks_namespace { node.with("namespace", node.with_text(namespace)) } else { node })
-        }
-        None => new_name(node.text()?)
-            .filter(|name| Some(name.as_str()) != node.text())
-            .map(|name| node.with_text(&name)),
-    }
+/// A reference with a new name, which keeps its position. If the reference is a map, kustomize also adds the namespace.
+fn renamed(reference: &Node, name: &str, namespace: &str) -> Node {
+    let Some(old) = reference.get("name") else { return reference.with_text(name) };
+    let renamed = reference.with("name", old.with_text(name));
+    let lacks_namespace = reference.get("namespace").is_none() && !namespace.is_empty();
+    if lacks_namespace { renamed.with("namespace", old.with_text(namespace)) } else { renamed }
 }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use super::build::{Build, Stop};
+use super::fields::{Content, update};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::Resource;
 
@@ -22,9 +23,19 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
         fields.get(field).and_then(|node| Some((node, node.scalar().filter(|text| !text.is_empty())?)))
     };
     if let Some((node, namespace)) = text("namespace") {
-        build.visit_all(STEPS, node)?;
+        build.visit_all(STEPS + build.fields.len(), node)?;
         let namespace = node.with_text(&namespace);
-        build.resources.iter_mut().for_each(|resource| set_namespace(resource, &namespace));
+        for resource in &mut build.resources {
+            set_namespace(resource, &namespace);
+            for field in build.fields.iter().filter(|field| field.content == Content::Namespace) {
+                if field.applies_to(resource)
+                    && let Some(node) =
+                        update(&resource.node, &field.path, field.create, &mut |_| Some(namespace.clone()))
+                {
+                    resource.node = node;
+                }
+            }
+        }
     }
     for (field, is_prefix) in [("namePrefix", true), ("nameSuffix", false)] {
         if let Some((node, affix)) = text(field) {
