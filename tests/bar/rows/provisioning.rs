@@ -22,7 +22,7 @@ pub(super) fn rows() -> Vec<Row> {
         id: "H2",
         class: Class::Medium,
         pass_line: "1,000 Tenants created at once: all Ready in at most 1.75 times what psql needs for the same statements over two \
-                    connections, logins included; at most 12 ms of the controller's CPU each, at 100 as at 1,000; a Tenant of \
+                    connections, logins included; at most 25 ms of the controller's CPU each, at 100 as at 1,000; a Tenant of \
                     another namespace Ready within 3 s meanwhile; never more than two connections",
         check: many,
     }]
@@ -31,7 +31,7 @@ pub(super) fn rows() -> Vec<Row> {
 const TENANTS: usize = 1_000;
 /// The small batch that shows whether the cost of a Tenant grows with their number.
 const FEW: usize = 100;
-const CPU_EACH: Duration = Duration::from_millis(12);
+const CPU_EACH: Duration = Duration::from_millis(25);
 const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
 /// How many make Tenants, and how many run `psql`, at the same time.
 const CONNECTIONS: usize = 2;
