@@ -6,6 +6,7 @@
 mod accidents;
 pub mod crashes;
 mod drops;
+mod foreign_tables;
 mod neighbours;
 mod observability;
 mod overlap;
@@ -14,6 +15,7 @@ mod overlap_crashes;
 mod readiness;
 mod recipes;
 mod requests;
+mod retired_owner;
 mod revocation;
 mod rotation;
 mod rules;

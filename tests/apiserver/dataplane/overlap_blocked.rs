@@ -10,7 +10,7 @@ use crate::binding::lab::TENANT;
 /// Asks again, so that the test need not wait for the next try.
 fn until_blocked(world: &World, request: &str, part: &str) -> String {
     world.ask(TENANT, "shop", "rotate", request);
-    rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].to_string()
+    rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].as_str().unwrap().to_owned()
 }
 
 #[test]
@@ -29,19 +29,28 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
 
         world.pod("chart", &["password"]);
         world.pod("url", &["URL"]);
+        let mount =
+            json!({"volumeMounts": [{"name": "db", "mountPath": "/password", "subPath": "password"}]});
+        world.pod_with(
+            "file",
+            &mount,
+            &json!([{"name": "db", "secret": {"secretName": "main-shop-postgresql"}}]),
+        );
         world.sql_as(
             &first,
             "ALTER ROLE shop SET search_path = app; ALTER ROLE shop IN DATABASE shop SET work_mem = '8MB'",
         );
         world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
         let message = until_blocked(world, "2", "differ in");
-        for part in ["chart", "url", "search_path", "work_mem", "CONNECTION LIMIT", "VALID UNTIL"] {
+        for part in ["chart", "url", "\"file\"", "search_path", "work_mem", "CONNECTION LIMIT", "VALID UNTIL"]
+        {
             assert!(message.contains(part), "{part}: {message}");
         }
         assert_eq!(world.open_logins(), "shop");
         stands();
         world.delete_pod("chart");
         world.delete_pod("url");
+        world.delete_pod("file");
         world.sql_as(&first, "ALTER ROLE shop RESET ALL; ALTER ROLE shop IN DATABASE shop RESET ALL");
         let admit = |user: &str| {
             let rules = ["postgres", "administrator", user]
@@ -62,6 +71,57 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
         until_blocked(world, "4", "pg_hba.conf");
         admit("+shop");
         assert!(world.logs_in(&world.until_rotated("shop", "4")));
+    });
+}
+
+/// Runs the statements of a message as it says: first the team's, then the superuser's.
+fn follow_advice(world: &World, message: &str) {
+    let (first, by_superuser) = message.split_once(" superuser runs: ").unwrap_or((message, ""));
+    if let Some((_, by_team)) = first.split_once("delivered login, run: ") {
+        world.sql_as(&world.secret("shop"), by_team.trim_end_matches(" Then a"));
+    }
+    world.sql("postgres", by_superuser);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_settings() {
+    on_each("advice", |world| {
+        let first = world.tenant("shop", &rotating_database());
+        world.sql_as(
+            &first,
+            r#"ALTER ROLE shop IN DATABASE shop SET search_path = "a b", public; ALTER ROLE shop SET search_path = other"#,
+        );
+        world.sql(
+            "postgres",
+            "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01';
+             ALTER ROLE shop IN DATABASE shop SET log_statement = ddl",
+        );
+        let settings = || {
+            world.sql_as(
+                &world.secret("shop"),
+                "SHOW search_path; SHOW log_statement; SHOW work_mem; SHOW TimeZone",
+            )
+        };
+        let before = settings();
+        follow_advice(world, &until_blocked(world, "1", "log_statement"));
+        world.restart_with(Vec::new());
+        let twin = world.until_rotated("shop", "1");
+        assert_eq!(settings(), before);
+
+        // Now the twin is in use, so what the team sets for the owner has no effect.
+        world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
+        world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
+        let before = settings();
+        follow_advice(world, &until_blocked(world, "2", "work_mem"));
+        world.restart_with(Vec::new());
+        assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
+        assert_eq!(settings(), before);
+
+        world.sql("postgres", "ALTER ROLE shop REPLICATION");
+        follow_advice(world, &until_blocked(world, "3", "REPLICATION"));
+        world.restart_with(Vec::new());
+        assert!(world.logs_in(&world.until_rotated("shop", "3")));
     });
 }
 

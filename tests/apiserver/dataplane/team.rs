@@ -73,10 +73,17 @@ impl World {
             json!({"name": format!("V{index}"), "valueFrom": {"secretKeyRef": reference}})
         };
         let env: Vec<Value> = keys.iter().enumerate().map(variable).collect();
+        self.pod_with(name, &json!({"env": env}), &json!([]));
+    }
+
+    /// A Pod with these fields in its container, and these volumes.
+    pub fn pod_with(&self, name: &str, container: &Value, volumes: &Value) {
+        let mut container = container.clone();
+        (container["name"], container["image"]) = (json!("app"), json!("app"));
         let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
             {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "app"}},
             {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
-                "spec": {"serviceAccountName": "app", "containers": [{"name": "app", "image": "app", "env": env}]}},
+                "spec": {"serviceAccountName": "app", "containers": [container], "volumes": volumes}},
         ]});
         self.lab.kubectl(&["apply", "-f", "-", "-n", &self.lab.namespace], Some(&objects.to_string()));
     }
@@ -121,9 +128,10 @@ impl World {
         database
     }
 
-    /// The roles of the Tenant `shop` that may log in.
+    /// The roles of the Tenant `shop` that may log in with a password.
     pub fn open_logins(&self) -> String {
-        let query = "SELECT string_agg(rolname, ' ' ORDER BY rolname) FROM pg_roles WHERE rolname ~ '^_?shop$' AND rolcanlogin";
+        let query = "SELECT string_agg(rolname, ' ' ORDER BY rolname) FROM pg_authid
+                      WHERE rolname ~ '^_?shop$' AND rolcanlogin AND rolpassword IS NOT NULL";
         self.sql("postgres", query)
     }
 

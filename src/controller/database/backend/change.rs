@@ -24,7 +24,7 @@ closed_words! {
         ExtensionCreated,
         /// A new password came into use.
         PasswordRotated,
-        /// The login that is not in use was opened with a new password.
+        /// The login that is not in use was opened: with a new password, or without any for scheduled jobs.
         LoginOpened,
         /// A login was closed, and its sessions were ended.
         LoginClosed,

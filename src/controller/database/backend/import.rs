@@ -6,7 +6,9 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
-use crate::controller::database::provision::{import_faults, import_note, is_still_imported, reassigned};
+use crate::controller::database::provision::{
+    foreign_tables_note, import_faults, import_note, is_still_imported, reassigned,
+};
 
 impl Worker<'_> {
     pub(super) async fn import(&self) -> Result<Observation, Stop> {
@@ -60,9 +62,16 @@ impl Worker<'_> {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
         let verification = self.log_in(&mut connection, credential, &found).await?.verification;
+        // The login has worked, so a failure here only delays the note until the next verification.
+        let owners = match connection.login_session() {
+            Some(session) => session.foreign_owners(&database.login_role).await.unwrap_or_default(),
+            None => Vec::new(),
+        };
+        let verification = verification
+            .with_note(foreign_tables_note(&database.login_role, &owners))
+            .with_note(import_note(&database.database, &found));
         Ok(self.verified(Verification {
             identity: Some(found.identity()),
-            note: verification.note.or_else(|| import_note(&database.database, &found)),
             credential_url: stored.url(),
             ..verification
         }))

@@ -117,6 +117,11 @@ impl Connection<'_> {
         self.administrator.as_ref().map(|admin| &admin.session)
     }
 
+    /// The session that [`Self::log_in`] opened, if it is still open.
+    pub(crate) const fn login_session(&self) -> Option<&Session> {
+        self.other.as_ref()
+    }
+
     /// Closes the open session.
     pub(super) async fn close(&mut self) {
         let administrator = self.administrator.take().map(|admin| admin.session);

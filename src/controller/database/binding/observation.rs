@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 
 use super::objects::{Database, Instance};
-use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
+use crate::api::conditions::{DatabaseReason, InstanceReason, MAX_MESSAGE_BYTES, TenantReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
@@ -100,6 +100,23 @@ pub struct Verification {
     pub connection_limit: Option<i32>,
     /// A warning for the Ready condition.
     pub note: Option<String>,
+}
+
+impl Verification {
+    /// Adds a note. Notes end in statements that must not be cut, so a further note waits until there is room for all of it.
+    #[must_use]
+    pub fn with_note(self, note: Option<String>) -> Self {
+        /// Leaves room for the message that the notes follow.
+        const MAX_BYTES: usize = MAX_MESSAGE_BYTES - 128;
+        let note = match (self.note, note) {
+            (Some(first), Some(next)) => {
+                let both = format!("{first} Note: {next}");
+                Some(if both.len() <= MAX_BYTES { both } else { first })
+            }
+            (first, next) => first.or(next),
+        };
+        Self { note, ..self }
+    }
 }
 
 /// What is known of an Instance's server.

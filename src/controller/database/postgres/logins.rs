@@ -5,7 +5,7 @@ use tokio_postgres::types::{ToSql, Type};
 
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::rotation::{Parameter, RoleSettings, twin_name};
 
 /// How often the sessions of a closed role are ended. One that was logging in is missed by the first round.
 const MAX_ROUNDS: usize = 10;
@@ -22,6 +22,8 @@ pub enum LoginChange<'a> {
     },
     /// Lets the role log in.
     Open(&'a str),
+    /// Lets a scheduler on the server run jobs as the role. No password logs in.
+    OpenWithoutPassword(&'a str),
     /// Makes the twin of this owner act as the owner. The twin can remove that setting itself.
     ActAsOwner(&'a str),
     /// Refuses new logins, and removes the password. Sessions go on, but cannot undo it.
@@ -35,6 +37,7 @@ impl LoginChange<'_> {
                 statements::set_password(role, &scram_sha_256(password.as_bytes()))
             }
             Self::Open(role) => statements::open_login(role),
+            Self::OpenWithoutPassword(role) => statements::open_without_password(role),
             Self::ActAsOwner(owner) => statements::act_as_owner(owner),
             Self::Close(role) => statements::close_login(role),
         }
@@ -109,15 +112,37 @@ impl Session {
         self.within(LONG, &format!("cannot end the sessions of {}", roles.join(" and ")), work).await
     }
 
-    /// The addresses from which a role is connected.
+    /// The addresses from which clients are connected as a role. Schedulers on the server do not count.
     pub async fn clients_of(&self, role: &str) -> Result<Vec<String>, PgError> {
         self.texts("cannot read the sessions", statements::CLIENTS_OF_ROLE, &[role]).await
     }
 
-    /// The parameters and attributes in which a session of the twin in this database would differ from one of the owner.
-    pub async fn twin_differences(&self, owner: &str, database: &str) -> Result<Vec<String>, PgError> {
-        let parameters = [owner, &twin_name(owner), database];
-        self.texts("cannot compare the roles", statements::ROLE_DIFFERENCES, &parameters).await
+    /// The parameters and attributes that a role brings into its sessions in this database.
+    pub async fn role_settings(&self, role: &str, database: &str) -> Result<RoleSettings, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let attributes =
+                client.query_typed_one(statements::ROLE_ATTRIBUTES, &[(&role, Type::TEXT)]).await?;
+            let names: [(&(dyn ToSql + Sync), Type); 2] = [(&role, Type::TEXT), (&database, Type::TEXT)];
+            let mut parameters = Vec::new();
+            for row in client.query_typed(statements::ROLE_PARAMETERS, &names).await? {
+                parameters.push(Parameter {
+                    name: row.try_get(0)?,
+                    value: row.try_get(1)?,
+                    is_in_database: row.try_get(2)?,
+                    context: row.try_get(3)?,
+                });
+            }
+            Ok(RoleSettings {
+                role: role.to_owned(),
+                parameters,
+                connection_limit: attributes.try_get(0)?,
+                valid_until: attributes.try_get(1)?,
+                has_replication: attributes.try_get(2)?,
+                needs_superuser: attributes.try_get(3)?,
+            })
+        };
+        self.within(SHORT, &format!("cannot read the settings of role \"{role}\""), work).await
     }
 
     /// The role that this session acts as, also after a pooler has reset it for its next client.

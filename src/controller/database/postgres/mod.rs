@@ -10,6 +10,7 @@ mod error;
 mod inspect;
 mod logins;
 mod manage;
+mod ownership;
 mod session;
 mod settings;
 mod statements;

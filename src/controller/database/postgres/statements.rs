@@ -4,7 +4,7 @@
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
-use crate::controller::database::provision::{Locale, drop_name};
+use crate::controller::database::provision::{Locale, drop_name, foreign_relations};
 use crate::controller::database::rotation::twin_name;
 
 /// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
@@ -86,21 +86,28 @@ SELECT count(pg_terminate_backend(pid, 1000))
   FROM pg_stat_activity JOIN pg_roles AS roles ON roles.oid = usesysid
  WHERE rolname = ANY ($1) AND ($2 OR NOT rolcanlogin)";
 
-/// The addresses from which the role `$1` is connected.
+/// The addresses from which clients are connected as the role `$1`. A scheduler's sessions are left out, because they need no
+/// password: background workers, and the connections that pg_cron opens on the server itself.
 pub const CLIENTS_OF_ROLE: &str = "
-SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_activity WHERE usename = $1 ORDER BY 1";
+SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_activity
+ WHERE usename = $1 AND coalesce(backend_type IN ('client backend', 'walsender'), true)
+   AND NOT (application_name = 'pg_cron' AND coalesce(client_addr IN ('127.0.0.1', '::1', inet_server_addr()), client_addr IS NULL))
+ ORDER BY 1";
 
-/// In what the roles `$1` and `$2` differ for a session in the database `$3`. After `SET role`, other attributes are the owner's.
-pub const ROLE_DIFFERENCES: &str = "
-WITH pair AS (SELECT * FROM pg_roles WHERE rolname IN ($1, $2))
-SELECT split_part(setting, '=', 1)
-  FROM pair JOIN pg_db_role_setting ON setrole = pair.oid, unnest(setconfig) AS setting
- WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = $3)) AND NOT starts_with(setting, 'role=')
- GROUP BY setdatabase, setting HAVING count(*) = 1
-UNION SELECT 'CONNECTION LIMIT' FROM pair HAVING count(DISTINCT rolconnlimit) > 1
-UNION SELECT 'VALID UNTIL' FROM pair HAVING count(DISTINCT coalesce(rolvaliduntil, 'infinity')) > 1
-UNION SELECT 'REPLICATION' FROM pair HAVING count(DISTINCT rolreplication) > 1
-ORDER BY 1";
+/// The attributes of the role `$1` that apply to its sessions even after `SET role`, and whether REPLICATION keeps the
+/// connected role from altering it.
+pub const ROLE_ATTRIBUTES: &str = "
+SELECT nullif(rolconnlimit, -1), nullif(rolvaliduntil, 'infinity')::text, rolreplication,
+       rolreplication AND current_setting('server_version_num')::int4 < 160000 AND current_setting('is_superuser') = 'off'
+  FROM pg_roles WHERE rolname = $1";
+
+/// The parameters of the role `$1` for sessions in the database `$2`, without `role`.
+pub const ROLE_PARAMETERS: &str = "
+SELECT lower(key), substr(entry, length(key) + 2), setdatabase <> 0,
+       (SELECT context FROM pg_settings WHERE lower(name) = lower(key))
+  FROM pg_roles JOIN pg_db_role_setting ON setrole = oid, unnest(setconfig) AS entry, split_part(entry, '=', 1) AS key
+ WHERE rolname = $1 AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = $2)) AND key <> 'role'
+ ORDER BY 1, 3";
 
 /// What a pooler runs between two clients.
 pub const RESET_SESSION: &str = "DISCARD ALL";
@@ -184,6 +191,19 @@ pub fn act_as_owner(owner: &str) -> String {
 /// Lets a role log in.
 pub fn open_login(role: &str) -> String {
     format!("ALTER ROLE {} LOGIN", name(role))
+}
+
+/// Lets a role log in, but not with a password.
+pub fn open_without_password(role: &str) -> String {
+    format!("ALTER ROLE {} LOGIN PASSWORD NULL", name(role))
+}
+
+/// Counts, by owner, the tables, views and sequences of the connected database that `role` does not own.
+pub fn foreign_owners(role: &str) -> String {
+    format!(
+        "SELECT pg_get_userbyid(relowner)::text, count(*) {} GROUP BY 1 ORDER BY 2 DESC, 1",
+        foreign_relations(role)
+    )
 }
 
 /// Refuses new logins of a role, and removes its password.

@@ -11,6 +11,8 @@ mod ensure;
 mod facts;
 mod import;
 mod notes;
+#[cfg(feature = "controller")]
+mod ownership;
 mod server;
 mod settings;
 #[cfg(test)]
@@ -23,6 +25,8 @@ pub use ensure::{Action, Blocker, StoredState, Wanted, reassigned};
 pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marked_uid, marker};
 pub use import::{import_faults, import_note, is_still_imported};
 pub use notes::setup_notes;
+#[cfg(feature = "controller")]
+pub(crate) use ownership::{foreign_relations, foreign_tables_note, twin_tables_note};
 pub use server::{server_faults, server_notes};
 pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};
 

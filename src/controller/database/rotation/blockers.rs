@@ -1,6 +1,7 @@
 //! The checks before a switch to the other login. Each blocker is a sentence with its remedy.
 
-use super::{Consumer, MAX_LISTED, twin_name};
+use super::{Consumer, Logins, MAX_LISTED, Waiting, twin_name};
+use crate::format::sql::identifier;
 use crate::rules::text::listed;
 
 /// The longest name of a role, in bytes.
@@ -16,13 +17,8 @@ pub fn name_blocker(owner: &str) -> Option<String> {
     })
 }
 
-/// What would make logins fail or behave differently after a switch. `differences` are the settings in which the roles differ.
-pub fn switch_blockers(
-    owner: &str,
-    database: &str,
-    differences: &[String],
-    pods: &[Consumer],
-) -> Vec<String> {
+/// What would make logins fail or behave differently after a switch. `logins` is `None` if another role has the twin's name.
+pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer]) -> Vec<String> {
     let mut blockers = Vec::new();
     let lacking: Vec<&str> =
         pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
@@ -33,15 +29,30 @@ pub fn switch_blockers(
             listed(lacking.into_iter(), MAX_LISTED)
         ));
     }
-    if !differences.is_empty() {
+    if let Some(logins) = logins {
+        blockers.extend(replication_blocker(&logins));
+        blockers.extend(logins.blocker(Waiting::room_after(&blockers)));
+    } else {
+        let twin = twin_name(owner);
         blockers.push(format!(
-            "The roles {owner:?} and {:?} differ in {}. Have an administrator of the server set both roles alike. A parameter \
-             you can move to the database yourself: ALTER ROLE {owner:?} RESET …; ALTER DATABASE {database:?} SET ….",
-            twin_name(owner),
-            differences.join(", ")
+            "The second login needs the name {twin:?}, which another role has. An administrator of the server drops that role, \
+             or renames it: ALTER ROLE {twin:?} RENAME TO \"old{twin}\";"
         ));
     }
     blockers
+}
+
+fn replication_blocker(logins: &Logins<'_>) -> Option<String> {
+    let roles = [logins.current, logins.next].into_iter().filter(|role| role.needs_superuser);
+    let statements: Vec<String> =
+        roles.map(|role| format!("ALTER ROLE {} NOREPLICATION;", identifier(&role.role))).collect();
+    (!statements.is_empty()).then(|| {
+        format!(
+            "Before PostgreSQL 16, Covenant may not change the password of a role with REPLICATION. Give replication clients a \
+             role of their own. Then a superuser runs: {}",
+            statements.join(" ")
+        )
+    })
 }
 
 #[cfg(test)]

@@ -18,11 +18,13 @@
 //! | `reset` | whether a reset is due |
 //! | `plan` | which requests are new, and whether a step of an overlap is due |
 //! | `blockers` | whether it is safe to switch to the other login |
+//! | `differences` | how to make the settings of both logins alike |
 //! | `retirement` | whether the old login can be closed |
 //! | `consumers` | which Pods are outdated, and which cannot take another user name |
 
 mod blockers;
 mod consumers;
+mod differences;
 #[cfg(feature = "controller")]
 mod execute;
 mod plan;
@@ -33,6 +35,7 @@ mod waiting;
 
 pub use blockers::{name_blocker, switch_blockers};
 pub use consumers::Consumer;
+pub use differences::{Logins, Parameter, RoleSettings};
 pub use plan::{OverlapStep, RotationPlanner};
 pub use reset::{Reset, ResetPlanner};
 pub use retirement::Retirement;

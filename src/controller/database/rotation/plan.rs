@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::{Method, Overlap, Rotation};
 use crate::api::postgresql_tenant::rotation::{OverlapLimits, Requests, RotationPolicy};
+use crate::controller::database::provision::Found;
 
 /// The next step of a rotation with overlap.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -78,6 +79,16 @@ impl RotationPlanner<'_> {
 
     pub(super) const fn has_two_logins(&self) -> bool {
         self.uses_twin || self.stored.overlap.is_some() || self.has_next
+    }
+
+    /// Whether the retired owner is to get LOGIN back, without a password. Schedulers such as pg_cron run the team's jobs as the
+    /// owner, and `pg_user` lists only roles with LOGIN. While the twin is closed too, the team is locked out and stays so.
+    pub fn owner_needs_login(&self, found: &Found) -> bool {
+        // With a next password, another leader may be about to open the owner with it.
+        let is_settled = self.uses_twin && self.stored.overlap.is_none() && !self.has_next;
+        is_settled
+            && found.own_twin().is_some_and(|twin| twin.can_login)
+            && found.role.as_ref().is_some_and(|owner| !owner.can_login)
     }
 
     /// The overlap limits that apply.

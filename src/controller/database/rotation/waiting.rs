@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::api::conditions::RotationReason;
+use crate::api::conditions::{MAX_MESSAGE_BYTES, RotationReason};
 
 /// The pauses between two checks of a rotation that waits. They grow with its age.
 const SHORTEST_PAUSE: SignedDuration = SignedDuration::from_secs(1);
@@ -23,10 +23,17 @@ impl Waiting {
     /// The message of the reason DeliveryPending.
     pub const UNDELIVERED: &str = "The new login is not in the Secret yet. The old one stays open.";
 
+    const BLOCKED: &str = "The rotation waits, and the delivered login goes on working.";
+
+    /// How many bytes the message of [`Self::blocked`] has left for another cause.
+    pub(super) fn room_after(causes: &[String]) -> usize {
+        let taken: usize = causes.iter().map(|cause| cause.len() + 1).sum();
+        MAX_MESSAGE_BYTES.saturating_sub(Self::BLOCKED.len() + 1 + taken)
+    }
+
     /// A rotation that cannot go on. Each cause is a sentence with its remedy.
     pub fn blocked(causes: &[String], now: Timestamp) -> Self {
-        let message =
-            format!("The rotation waits, and the delivered login goes on working. {}", causes.join(" "));
+        let message = format!("{} {}", Self::BLOCKED, causes.join(" "));
         Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
     }
 

@@ -5,16 +5,17 @@ use jiff::Timestamp;
 
 use crate::controller::database::backend::{ChangeKind, Connection, Stop, Worker};
 use crate::controller::database::binding::Verification;
-use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::credentials::{Credential, Password, StoreError, Stored};
 use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::provision::{Found, marker};
+use crate::controller::database::provision::{Found, marker, twin_tables_note};
 use crate::controller::database::rotation::{
-    Method, Overlap, OverlapStep, Retirement, Rotation, Waiting, name_blocker, switch_blockers, twin_name,
+    Logins, Method, Overlap, OverlapStep, Retirement, Rotation, Waiting, name_blocker, switch_blockers,
+    twin_name,
 };
 use crate::process::clock;
 
 /// The most steps: the end of one rotation, and the beginning of the next.
-const MAX_STEPS: usize = 6;
+const MAX_STEPS: usize = 8;
 
 /// The stored credential after a step, or what the step waits for.
 type Outcome = Result<Stored, Waiting>;
@@ -28,6 +29,7 @@ impl Worker<'_> {
         found: &Found,
         verification: Verification,
     ) -> Result<Verification, Stop> {
+        let verification = verification.with_note(self.twin_tables_note(connection, found).await);
         let rotation_waits = self.advance_rotation(connection, stored, found).await?;
         let credential = &stored.credential;
         let due = || self.planner(Some(credential)).due_time(credential.changed_at);
@@ -43,6 +45,13 @@ impl Worker<'_> {
             credential_url: stored.url(),
             ..verification
         })
+    }
+
+    /// Uses the session of the verification. If that cannot answer, the next verification asks again.
+    async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Found) -> Option<String> {
+        found.own_twin()?;
+        let owner = &self.database.login_role;
+        twin_tables_note(owner, &connection.login_session()?.foreign_owners(owner).await.ok()?)
     }
 
     /// Takes the steps that are possible now, and returns what the next one waits for. `stored` follows them.
@@ -61,16 +70,17 @@ impl Worker<'_> {
         let mut found = found.clone();
         for _ in 0..MAX_STEPS {
             let credential = &stored.credential;
-            let outcome =
-                match self.planner(Some(credential)).overlap_step(credential.changed_at, clock::now()) {
-                    OverlapStep::Done => return Ok(None),
-                    OverlapStep::Switch => self.switch(connection, stored, &found).await,
-                    OverlapStep::Abandon => self.abandon(stored).await,
-                    OverlapStep::AwaitDelivery => self.record_delivery(stored).await,
-                    OverlapStep::Retire { previous, delivered_at } => {
-                        self.retire(connection, stored, &found, &previous, delivered_at).await
-                    }
-                };
+            let planner = self.planner(Some(credential));
+            let outcome = match planner.overlap_step(credential.changed_at, clock::now()) {
+                _ if planner.owner_needs_login(&found) => self.restore_owner_login(connection, stored).await,
+                OverlapStep::Done => return Ok(None),
+                OverlapStep::Switch => self.switch(connection, stored, &found).await,
+                OverlapStep::Abandon => self.abandon(stored).await,
+                OverlapStep::AwaitDelivery => self.record_delivery(stored).await,
+                OverlapStep::Retire { previous, delivered_at } => {
+                    self.retire(connection, stored, &found, &previous, delivered_at).await
+                }
+            };
             match outcome {
                 Ok(Ok(changed)) => *stored = changed,
                 Ok(Err(waiting)) => return Ok(Some(waiting)),
@@ -94,7 +104,7 @@ impl Worker<'_> {
         found: &Found,
     ) -> Result<Outcome, Stop> {
         self.check_leadership()?;
-        let blockers = self.prepare_switch(connection, found).await?;
+        let blockers = self.prepare_switch(connection, &stored.credential, found).await?;
         if !blockers.is_empty() {
             return Ok(Err(Waiting::blocked(&blockers, clock::now())));
         }
@@ -127,15 +137,15 @@ impl Worker<'_> {
         Ok(Ok(stored))
     }
 
-    /// Creates the twin if it is missing, and returns all that stands in the way of a switch.
+    /// Creates the twin if it is missing, and returns everything that blocks a switch.
     async fn prepare_switch(
         &self,
         connection: &mut Connection<'_>,
+        credential: &Credential,
         found: &Found,
     ) -> Result<Vec<String>, Stop> {
         let (owner, database) = (&self.database.login_role, &self.database.database);
         let (twin, session) = (twin_name(owner), connection.administrator().await?);
-        let (mut blockers, mut differences) = (Vec::new(), Vec::new());
         if found.twin.is_none() {
             session.create_twin(owner, &marker(self.uid())).await?;
             self.changed(ChangeKind::RoleCreated, format!("Created role {twin:?}"));
@@ -143,16 +153,13 @@ impl Worker<'_> {
                 session.set_connection_limit(&twin, Some(limit)).await?;
             }
         }
+        let pods = self.consumers().await?;
         if found.twin.is_some() && found.own_twin().is_none() {
-            blockers.push(format!(
-                "The second login needs the name {twin:?}, which another role has: an administrator of the server renames or \
-                 drops that role."
-            ));
-        } else {
-            differences = session.twin_differences(owner, database).await?;
+            return Ok(switch_blockers(owner, None, &pods));
         }
-        blockers.extend(switch_blockers(owner, database, &differences, &self.consumers().await?));
-        Ok(blockers)
+        let current = &session.role_settings(&credential.username, database).await?;
+        let next = &session.role_settings(&self.other_login(credential), database).await?;
+        Ok(switch_blockers(owner, Some(Logins { database, owner, current, next }), &pods))
     }
 
     /// Logs in with the next login, and returns why the application could not use it.
@@ -169,14 +176,15 @@ impl Worker<'_> {
             Err(error) => Err(error),
         };
         Ok(match acts_as {
-            Ok(acts_as) if acts_as == *owner => None,
+            // The owner may have a `SET role` of its own.
+            Ok(acts_as) if role == owner || acts_as == *owner => None,
             Ok(_) => Some(format!(
                 "The server ignores the setting role of {role:?}, so new tables would not belong to {owner:?}. Some releases of \
                  2024 do that, among them 16.4 and 16.5: an administrator updates the server to its latest minor release."
             )),
             Err(PgError { kind: PgErrorKind::LoginNotAllowed, message }) => Some(format!(
                 "The server refuses the next login ({message}): an administrator of the server admits both roles in \
-                 pg_hba.conf, with the user +{owner} or the database samerole."
+                 pg_hba.conf, with the user +{owner} in a line for the database."
             )),
             Err(PgError { message, .. }) => {
                 Some(format!("The next login cannot be verified, and is tried again ({message})."))
@@ -215,7 +223,7 @@ impl Worker<'_> {
         let role = if previous == self.database.login_role { found.role.as_ref() } else { found.own_twin() };
         let limits = self.planner(Some(&credential)).limits();
         let retirement = Retirement { previous, delivered_at, limits, now: clock::now() };
-        // A login that is closed already is the rest of an interrupted step.
+        // A login that is closed already was left by an interrupted step.
         if role.is_some_and(|role| role.can_login) && !retirement.is_overdue() {
             let clients = connection.administrator().await?.clients_of(previous).await?;
             if let Some(waiting) = retirement.waiting(&self.consumers().await?, &clients) {
@@ -228,5 +236,18 @@ impl Worker<'_> {
         }
         credential.rotation.overlap = None;
         self.store(stored, credential).await.map(Ok)
+    }
+
+    /// This is a step of its own after [`Self::retire`], because ending sessions and recovering from a crash rely on NOLOGIN.
+    async fn restore_owner_login(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+    ) -> Result<Outcome, Stop> {
+        self.check_leadership()?;
+        let owner = &self.database.login_role;
+        self.change_logins(connection, stored, &[LoginChange::OpenWithoutPassword(owner)]).await?;
+        self.changed(ChangeKind::LoginOpened, format!("Gave role {owner:?} LOGIN without a password"));
+        Ok(Ok(self.backend.credentials.read(self.uid()).await?.ok_or(StoreError::Conflict)?))
     }
 }

@@ -3,6 +3,7 @@
 use jiff::SignedDuration;
 
 use super::*;
+use crate::controller::database::provision::FoundRole;
 
 const NONE: Requests = Requests { rotate: None, revoke: None };
 const START: Timestamp = Timestamp::UNIX_EPOCH;
@@ -74,4 +75,25 @@ fn removing_the_field_leads_back_to_the_owner_within_the_last_limits() {
     let blocked = Rotation { method: Method::Overlap, ..Rotation::default() };
     let removed = RotationPlanner { policy: None, has_next: true, ..planner(&blocked) };
     assert_eq!(removed.overlap_step(START, START), OverlapStep::Abandon);
+}
+
+#[test]
+fn a_retired_owner_gets_login_only_beside_an_open_twin_and_between_rotations() {
+    let role =
+        |can_login| Some(FoundRole { can_login, comment: Some("covenant:7".into()), ..FoundRole::default() });
+    let found = |owner, twin| Found { role: role(owner), twin: role(twin), ..Found::default() };
+    let stored = Rotation::default();
+    let on_twin = RotationPlanner { uses_twin: true, ..planner(&stored) };
+    assert!(on_twin.owner_needs_login(&found(false, true)));
+    assert!(
+        !on_twin.owner_needs_login(&found(true, true)) && !on_twin.owner_needs_login(&found(false, false))
+    );
+    let overlapping = on_twin.switched("shop");
+    for other in [
+        RotationPlanner { stored: &overlapping, ..on_twin },
+        RotationPlanner { has_next: true, ..on_twin },
+        RotationPlanner { uses_twin: false, ..on_twin },
+    ] {
+        assert!(!other.owner_needs_login(&found(false, true)), "{other:?}");
+    }
 }

@@ -1,0 +1,235 @@
+//! Compares the settings of the two logins, and writes the statements that make them alike.
+//!
+//! Covenant does not run these itself: its administrator may not set every parameter, and the team should know what changes.
+
+use std::collections::BTreeSet;
+
+use super::MAX_LISTED;
+use crate::format::sql::{identifier, literal};
+use crate::rules::text::first_of;
+
+/// Replaces a value that may be a secret.
+const HIDDEN: &str = "'…'";
+
+/// What a login role brings into its sessions. Other attributes are the owner's after `SET role`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RoleSettings {
+    /// The name of the role.
+    pub role: String,
+    /// Its parameters for the Tenant's database and for all databases.
+    pub parameters: Vec<Parameter>,
+    /// Its `CONNECTION LIMIT`.
+    pub connection_limit: Option<i32>,
+    /// Its `VALID UNTIL`, as the server writes it.
+    pub valid_until: Option<String>,
+    /// Whether it has `REPLICATION`.
+    pub has_replication: bool,
+    /// Whether Covenant may not alter it. Before PostgreSQL 16, only a superuser may alter a role with `REPLICATION`.
+    pub needs_superuser: bool,
+}
+
+/// The result of one `ALTER ROLE … SET`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Parameter {
+    /// Its name, in lower case.
+    pub name: String,
+    /// Its value.
+    pub value: String,
+    /// Whether it was set with `IN DATABASE`. That overrides a value for all databases.
+    pub is_in_database: bool,
+    /// Its `context` in `pg_settings`. An application's own parameter has none, and may hold a secret.
+    pub context: Option<String>,
+}
+
+impl RoleSettings {
+    fn named(&self, name: &str) -> impl Iterator<Item = &Parameter> {
+        self.parameters.iter().filter(move |parameter| parameter.name == name)
+    }
+
+    fn effective(&self, name: &str) -> Option<&Parameter> {
+        self.named(name).max_by_key(|parameter| parameter.is_in_database)
+    }
+}
+
+/// The two logins of a database.
+#[derive(Clone, Copy, Debug)]
+pub struct Logins<'a> {
+    /// The name of the database.
+    pub database: &'a str,
+    /// The name of its owner, which is one of the two.
+    pub owner: &'a str,
+    /// The delivered login.
+    pub current: &'a RoleSettings,
+    /// The login that a rotation would switch to.
+    pub next: &'a RoleSettings,
+}
+
+/// One setting that differs, with its fix.
+#[derive(Default)]
+struct Difference {
+    name: String,
+    /// Statements that the team can run with the delivered login. They come first.
+    by_team: Vec<String>,
+    by_administrator: Vec<String>,
+}
+
+impl Logins<'_> {
+    /// The differences and their fixes in at most `room` bytes; `None` if the logins are alike. A statement is never cut.
+    pub(super) fn blocker(&self, room: usize) -> Option<String> {
+        let differences: Vec<Difference> = self.parameters().chain(self.attributes()).collect();
+        let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
+        let head = format!("The roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
+        let text = |shown| {
+            let more = if shown < differences.len() { " More statements follow after that." } else { "" };
+            Some(format!("{head}{}{more}", fixes(differences.get(..shown)?)))
+        };
+        // Each fix has more than 30 bytes, so a role with thousands of parameters costs no more than one with a few.
+        let mut texts = (1..=differences.len().min(room / 30)).rev().filter_map(text);
+        let fitting = texts.find(|text| text.len() <= room);
+        fitting.or_else(|| {
+            (!differences.is_empty()).then(|| format!("{head} The statements follow once the rest is fixed."))
+        })
+    }
+
+    fn parameters(&self) -> impl Iterator<Item = Difference> {
+        let all = self.current.parameters.iter().chain(&self.next.parameters);
+        let names: BTreeSet<&str> = all.map(|parameter| parameter.name.as_str()).collect();
+        names.into_iter().filter_map(|name| {
+            let [current, next] = [self.current, self.next].map(|role| role.effective(name));
+            if current.map(|current| &current.value) == next.map(|next| &next.value) {
+                return None;
+            }
+            let source = current.or(next)?;
+            Some(if source.context.as_deref() == Some("user") {
+                self.move_to_database(name)
+            } else {
+                self.copy(source, if current.is_some() { self.next } else { self.current })
+            })
+        })
+    }
+
+    /// Gives the database the value that the application has now, so that it applies to both logins.
+    fn move_to_database(&self, name: &str) -> Difference {
+        let mut difference = Difference { name: identifier(name), ..Difference::default() };
+        let Difference { name: quoted, by_team, by_administrator } = &mut difference;
+        if self.current.effective(name).is_some() {
+            by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
+        }
+        for role in [self.current, self.next] {
+            // Both logins act as the owner, which may not alter its twin.
+            let statements = if role.role == self.owner { &mut *by_team } else { &mut *by_administrator };
+            let reset = |set: &Parameter| format!("{} RESET {quoted}", self.alter(role, set.is_in_database));
+            statements.extend(role.named(name).map(reset));
+        }
+        difference
+    }
+
+    /// A parameter that needs a superuser, such as `log_statement`, is never given up: the other role gets it too.
+    fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
+        let is_in_database =
+            source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);
+        let value = if source.context.is_some() { literal(&source.value) } else { HIDDEN.to_owned() };
+        let name = identifier(&source.name);
+        let statement = format!("{} SET {name} = {value}", self.alter(target, is_in_database));
+        Difference { name, by_administrator: vec![statement], ..Difference::default() }
+    }
+
+    fn attributes(&self) -> impl Iterator<Item = Difference> {
+        let attribute = |name: &str, value: fn(&RoleSettings) -> Option<String>| {
+            let (value, target) = match (value(self.current), value(self.next)) {
+                (current, next) if current == next => return None,
+                (Some(current), _) => (current, self.next),
+                (None, next) => (next?, self.current),
+            };
+            let statement = format!("{} {name}{value}", self.alter(target, false));
+            Some(Difference {
+                name: name.to_owned(),
+                by_administrator: vec![statement],
+                ..Difference::default()
+            })
+        };
+        let differences = [
+            attribute("CONNECTION LIMIT", |role| role.connection_limit.map(|limit| format!(" {limit}"))),
+            attribute("VALID UNTIL", |role| {
+                role.valid_until.as_ref().map(|time| format!(" {}", literal(time)))
+            }),
+            attribute("REPLICATION", |role| {
+                (role.has_replication && !role.needs_superuser).then(String::new)
+            }),
+        ];
+        differences.into_iter().flatten()
+    }
+
+    fn alter(&self, role: &RoleSettings, is_in_database: bool) -> String {
+        let role = identifier(&role.role);
+        if is_in_database {
+            format!("ALTER ROLE {role} IN DATABASE {}", identifier(self.database))
+        } else {
+            format!("ALTER ROLE {role}")
+        }
+    }
+}
+
+fn fixes(differences: &[Difference]) -> String {
+    let joined = |statements: fn(&Difference) -> &Vec<String>| {
+        differences.iter().flat_map(statements).map(String::as_str).collect::<Vec<_>>().join("; ")
+    };
+    let (by_team, by_administrator) = (joined(|it| &it.by_team), joined(|it| &it.by_administrator));
+    let mut sentences = Vec::new();
+    if !by_team.is_empty() {
+        sentences.push(format!(" In a new session of the delivered login, run: {by_team};"));
+    }
+    if !by_administrator.is_empty() {
+        let who = if by_team.is_empty() { "A" } else { "Then a" };
+        sentences.push(format!(" {who} superuser runs: {by_administrator};"));
+    }
+    if by_administrator.contains(HIDDEN) {
+        sentences.push(format!(" For {HIDDEN}, use the other role's value, which psql shows with \\drds."));
+    }
+    sentences.concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn role(role: &str, parameters: &[(&str, &str, bool, Option<&str>)]) -> RoleSettings {
+        let parameters = parameters.iter().map(|&(name, value, is_in_database, context)| Parameter {
+            name: name.to_owned(),
+            value: value.to_owned(),
+            is_in_database,
+            context: context.map(str::to_owned),
+        });
+        RoleSettings { role: role.to_owned(), parameters: parameters.collect(), ..RoleSettings::default() }
+    }
+
+    fn blocker(current: &RoleSettings, next: &RoleSettings) -> Option<String> {
+        Logins { database: "db", owner: "shop", current, next }.blocker(400)
+    }
+
+    #[test]
+    fn only_the_effective_values_are_compared() {
+        let owner = role("shop", &[("jit", "on", false, Some("user")), ("jit", "off", true, Some("user"))]);
+        assert_eq!(blocker(&owner, &role("_shop", &[("jit", "off", false, Some("user"))])), None);
+        assert!(blocker(&owner, &role("_shop", &[("jit", "on", false, Some("user"))])).is_some());
+    }
+
+    #[test]
+    fn the_value_of_an_application_parameter_is_not_shown() {
+        let owner = role("shop", &[("app.jwt_secret", "canary", true, None)]);
+        let text = blocker(&owner, &role("_shop", &[])).unwrap();
+        assert!(
+            text.contains(r#"ALTER ROLE "_shop" IN DATABASE "db" SET "app.jwt_secret" = '…';"#),
+            "{text}"
+        );
+        assert!(!text.contains("canary"));
+    }
+
+    #[test]
+    fn statements_that_do_not_fit_are_left_out_whole() {
+        let names: Vec<String> = (0..20).map(|number| format!("p{number}")).collect();
+        let parameters: Vec<_> = names.iter().map(|name| (name.as_str(), "1", false, Some("user"))).collect();
+        let text = blocker(&role("shop", &parameters), &role("_shop", &[])).unwrap();
+        assert!(text.len() <= 400 && text.ends_with("\"; More statements follow after that."), "{text}");
+    }
+}

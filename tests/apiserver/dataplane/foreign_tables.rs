@@ -1,0 +1,49 @@
+//! Tables that the database's owner does not own: the Tenant is Ready, and a note has the statement that hands them over.
+
+use serde_json::json;
+
+use super::rules::import;
+use super::team::rotating_database;
+use super::world::on_each;
+use crate::binding::lab::{TENANT, message};
+
+#[test]
+#[ignore = "slow"]
+fn a_note_counts_the_tables_of_other_roles_and_its_statement_hands_them_over() {
+    on_each("foreign-tables", |world| {
+        let follow_note = |tenant: &str, database: &str, count: &str| {
+            let secret = world.secret(tenant);
+            let text = |key: &str| secret[key].as_str().unwrap();
+            assert!(
+                !world
+                    .server
+                    .psql_as(text("username"), text("password"), database, "TABLE orders")
+                    .is_success()
+            );
+            let note = world.until_says(TENANT, tenant, count);
+            let (_, statement) = note.split_once("runs in the database: ").unwrap();
+            world.sql(database, statement.split(" Note: ").next().unwrap());
+            world.sql_as(&secret, "INSERT INTO orders DEFAULT VALUES");
+            world.restart_with(Vec::new());
+            world.lab.until(TENANT, tenant, "without the note", |tenant| !message(tenant).contains("in all"));
+        };
+
+        import(world);
+        world.sql(
+            "old",
+            r#"CREATE ROLE "a""; --"; CREATE EXTENSION pg_stat_statements; CREATE TABLE orders (id serial);
+               CREATE SCHEMA "x y"; CREATE VIEW "x y".v AS SELECT 1; ALTER VIEW "x y".v OWNER TO "a""; --";
+               CREATE TABLE own (); ALTER TABLE own OWNER TO old"#,
+        );
+        world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
+        world.restart_with(Vec::new());
+        follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)");
+
+        world.tenant("shop", &rotating_database());
+        world.ask(TENANT, "shop", "rotate", "1");
+        world.sql_as(&world.until_rotated("shop", "1"), "SET ROLE NONE; CREATE TABLE orders ()");
+        world.ask(TENANT, "shop", "rotate", "2");
+        world.until_rotated("shop", "2");
+        follow_note("shop", "shop", "of \"_shop\" (1 in all)");
+    });
+}
