@@ -1,8 +1,8 @@
 # .github/workflows/covenant.yaml: annotations at the lines of the pull request, and results in code scanning.
 name: covenant
+# No filter by path: a change can break a reference from any folder, also by deleting a file.
 on:
   pull_request:
-    paths: ["deploy/**"]
 permissions:
   contents: read
   security-events: write
@@ -11,10 +11,22 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
+        with:
+          # GitHub checks out a merge commit. Its first parent, HEAD^1, is the target branch.
+          fetch-depth: 2
       # Put covenant on the PATH here: out of its image (see the README beside this file), or with cargo install.
       - name: Scan references to Secrets
         # In a workflow the default output is annotations.
-        run: covenant scan deploy
+        run: covenant scan . --base HEAD^1
+      - name: Results of the scan for code scanning
+        if: always()
+        run: covenant scan . --base HEAD^1 -o sarif > covenant-scan.sarif || true
+      - if: always()
+        uses: github/codeql-action/upload-sarif@v4
+        with:
+          sarif_file: covenant-scan.sarif
+          category: covenant-scan
+      # The rest is for repositories with SecretContracts or PostgreSQL kinds, here in the folder deploy.
       - name: Check contracts
         if: always()
         run: covenant check deploy

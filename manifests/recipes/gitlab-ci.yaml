@@ -1,22 +1,30 @@
-# .gitlab-ci.yml: the verdicts as tests in the merge request.
-covenant-scan:
-  extends: covenant
-  script:
-    - covenant scan -o junit deploy > covenant.xml
-  after_script:
-    - covenant scan deploy || true
-
-covenant:
+# .gitlab-ci.yml: the findings as tests in the merge request.
+.covenant:
   stage: test
-  # An image of yours with a shell and covenant in it: see the README beside this file.
+  # An image of yours with a shell, git and covenant in it: see the README beside this file.
   image: registry.example.com/ci-with-covenant:latest
+  # No filter by path: a change can break a reference from any folder, also by deleting a file.
   rules:
-    - changes: ["deploy/**/*"]
-  script:
-    - covenant check -o junit deploy > covenant.xml
-  after_script:
-    - covenant check deploy || true
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   artifacts:
     when: always
     reports:
       junit: covenant.xml
+
+covenant-scan:
+  extends: .covenant
+  variables:
+    # The whole history, so that the clone has the base of the merge request.
+    GIT_DEPTH: "0"
+  script:
+    - covenant scan . --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o junit > covenant.xml
+  after_script:
+    - covenant scan . --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" || true
+
+# For repositories with SecretContracts or PostgreSQL kinds, here in the folder deploy.
+covenant:
+  extends: .covenant
+  script:
+    - covenant check -o junit deploy > covenant.xml
+  after_script:
+    - covenant check deploy || true

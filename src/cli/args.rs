@@ -35,7 +35,9 @@ pub enum Command {
     /// Compares what Pod templates, Ingresses and Gateways take with what Secrets, ExternalSecrets, SealedSecrets,
     /// Certificates and others make. No value is printed. Nothing is sent anywhere, unless --server asks your cluster.
     ///
-    /// Examples: kubectl kustomize prod | covenant scan -; covenant scan --server -A; covenant scan deploy --contracts
+    /// Examples: covenant scan .; covenant scan . --base origin/main; helm template . | covenant scan -; covenant scan --server -A; covenant scan deploy --contracts
+    ///
+    /// Flags that belong to a repository can be kept in its .covenant.yaml.
     ///
     /// Exit code: 0 without errors, 1 with at least one error, 2 when a flag is wrong or something cannot be read.
     Scan(scan::Flags),

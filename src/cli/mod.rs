@@ -1,19 +1,23 @@
 //! The command-line tool. No other module prints.
 //!
 //! `args` is the command tree, `kinds` what a person may call a kind, `layout` how wide lines are, `exit` how a command ends;
-//! `input`, `repository`, `secret` and `report` are what `check` and `scan` share; each command has a module of its own.
+//! `paths`, `config`, `input`, `repository`, `gaps`, `secret` and `report` are what `check` and `scan` share; each command
+//! has a module of its own.
 
 pub mod args;
 pub mod check;
+mod config;
 pub mod crds;
 #[cfg(feature = "demo")]
 pub mod demo;
 pub mod exit;
 pub mod explain;
+mod gaps;
 pub mod input;
 pub mod kinds;
 pub mod layout;
 pub mod manpages;
+mod paths;
 pub mod report;
 pub mod repository;
 pub mod scan;

@@ -18,6 +18,7 @@ mod health;
 mod injection;
 mod recipes;
 mod reference;
+mod roots;
 mod scan;
 mod scan_references;
 mod scan_values;

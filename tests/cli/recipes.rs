@@ -46,6 +46,7 @@ impl Repository {
             .current_dir(&self.0)
             .env("PATH", path)
             .env_remove("GITHUB_ACTIONS")
+            .envs(crate::roots::GIT_ENVIRONMENT)
             .envs(variables.iter().copied())
             .output()
             .unwrap()
@@ -91,7 +92,8 @@ fn the_commands_for_gitlab_report_and_fail() {
     let pipeline = recipe("gitlab-ci.yaml");
     let job = &pipeline["covenant"];
     let line = job["script"][0].as_str().unwrap();
-    let report = job["artifacts"]["reports"]["junit"].as_str().unwrap();
+    let report =
+        pipeline[job["extends"].as_str().unwrap()]["artifacts"]["reports"]["junit"].as_str().unwrap();
     for (name, password, code, failures) in
         [("gitlab-bad", SHORT, 1, "failures=\"1\""), ("gitlab-good", LONG, 0, "failures=\"0\"")]
     {
@@ -105,14 +107,8 @@ fn the_commands_for_gitlab_report_and_fail() {
 
 #[test]
 fn the_command_for_pre_commit_checks_the_whole_folder() {
-    let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
+    let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][1];
     assert_eq!(hook["language"], "system");
-    let files = regex::Regex::new(hook["files"].as_str().unwrap()).unwrap();
-    assert!(
-        files.is_match("deploy/web.yaml")
-            && files.is_match("deploy/a/b.json")
-            && !files.is_match("src/web.yaml")
-    );
     // With the names of the files, pre-commit would deal them out to several processes.
     assert_eq!(hook["pass_filenames"], false);
     let line = hook["entry"].as_str().unwrap();
@@ -159,16 +155,29 @@ fn every_name_that_kustomize_follows_is_a_field() {
 }
 
 #[test]
-fn every_recipe_for_ci_fails_on_a_key_that_nothing_makes() {
-    let lines = [
-        recipe("github-actions.yaml")["jobs"]["check"]["steps"][1]["run"].clone(),
-        recipe("gitlab-ci.yaml")["covenant-scan"]["script"][0].clone(),
-        recipe("pre-commit.yaml")["repos"][0]["hooks"][1]["entry"].clone(),
-    ];
+fn every_recipe_for_ci_fails_on_a_commit_that_only_deletes_a_maker() {
+    let steps = &recipe("github-actions.yaml")["jobs"]["check"]["steps"];
+    let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
+    assert_eq!(hook["always_run"], true, "pre-commit passes no deleted file to a filter");
     let repository = Repository::new("scan", LONG);
-    let codes = || lines.each_ref().map(|line| repository.shell(line.as_str().unwrap(), &[]).status.code());
-    assert_eq!(codes(), [Some(0); 3]);
-    std::fs::write(repository.0.join("deploy/shop.yaml"), include_str!("../../src/cli/demo/shop.yaml"))
-        .unwrap();
-    assert_eq!(codes(), [Some(1); 3]);
+    let run = |line: &Value| {
+        repository.shell(line.as_str().unwrap(), &[("CI_MERGE_REQUEST_DIFF_BASE_SHA", "HEAD^")]).status.code()
+    };
+    let git = |line: &str| assert!(repository.shell(line, &[]).status.success(), "{line}");
+    let in_ci = || [&steps[1]["run"], &recipe("gitlab-ci.yaml")["covenant-scan"]["script"][0]].map(run);
+    let user = "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\n\
+                spec: {containers: [{name: app, envFrom: [{secretRef: {name: web}}]}]}\n";
+    std::fs::write(repository.0.join("deploy/pod.yaml"), user).unwrap();
+    git("git init -q && git add .");
+    assert_eq!(run(&hook["entry"]), Some(0), "the first commit has no HEAD");
+    git("git commit -qm first && git commit -qm second --allow-empty");
+    assert_eq!(in_ci(), [Some(0); 2]);
+    git("git rm -q deploy/web.yaml");
+    assert_eq!(run(&hook["entry"]), Some(1));
+    git("git commit -qm third");
+    assert_eq!(in_ci(), [Some(1); 2]);
+    assert_eq!(run(&steps[2]["run"]), Some(0));
+    let upload = repository.0.join(steps[3]["with"]["sarif_file"].as_str().unwrap());
+    let log: Value = serde_json::from_slice(&std::fs::read(upload).unwrap()).unwrap();
+    assert_eq!(log["runs"][0]["results"][0]["ruleId"], "MakerRemoved");
 }

@@ -2,14 +2,16 @@
 //!
 //! It works in three steps:
 //!
-//! 1. Read: `inventory` sorts the input into objects to judge and the `facts` that contracts refer to.
-//! 2. Judge: `judge` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
+//! 1. Read: `environments` builds the kustomizations, and keeps overlays apart. `inventory` sorts each environment into
+//!    objects to evaluate and the `facts` that contracts refer to.
+//! 2. Evaluate: `judge` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
 //! 3. Print: `output` renders the report.
 
 mod affected;
 pub(super) mod classify;
 mod contract_source;
 mod describe;
+mod environments;
 mod facts;
 mod injection;
 mod inventory;
@@ -21,14 +23,14 @@ mod state;
 mod stored;
 mod undeclared;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use jiff::Timestamp;
 
 use super::args::{ClusterFlags, input_paths, namespace};
+use super::config::Config;
 use super::exit::{Code, Failure, tell};
-use super::input::Input;
-use super::input::object::Item;
+use super::paths::Named;
 use super::print;
 use super::report::exit_code;
 use super::server::Server;
@@ -36,6 +38,7 @@ use crate::format::rfc3339;
 use crate::process::clock;
 use crate::process::flags::RuleFlags;
 use crate::rules::Installation;
+use environments::Environments;
 use inventory::Inventory;
 use output::Output;
 
@@ -43,14 +46,20 @@ use output::Output;
 #[derive(Clone, Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct Flags {
-    /// File, folder (every *.yaml, *.yml and *.json below it), or - for standard input. YAML or JSON, any number of
-    /// documents, lists too. By default standard input, if something is piped in.
+    /// File, folder, or - for standard input. YAML or JSON, any number of documents, lists too. In a folder,
+    /// kustomizations are built and all other *.yaml, *.yml and *.json files are read. By default standard input, if
+    /// something is piped in.
     #[arg(value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
     /// The same as PATH, as kubectl writes it. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "PATH")]
     pub files: Vec<PathBuf>,
+
+    /// Files or folders to leave out, as a pattern of .gitignore. They are still read where a kustomization includes them.
+    /// Repeatable.
+    #[arg(long, value_name = "PATTERN")]
+    pub exclude: Vec<String>,
 
     /// Output format; by default text, and github in a GitHub Actions workflow.
     #[arg(short, long, value_name = "FORMAT")]
@@ -106,43 +115,29 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         return print(&output::schema());
     }
     let paths = input_paths(&flags.files, &flags.paths, "check")?;
+    let config = Config::of(&paths, "check")?;
     let server = flags.cluster.connect_if(flags.server)?;
-    let namespace = flags.namespace.as_deref().or(server.as_ref().map(Server::namespace));
-    // Whoever corrects a file wants all of its findings.
+    let namespace = flags.namespace.as_deref().or(config.namespace.as_deref());
+    let namespace = namespace.or(server.as_ref().map(Server::namespace)).unwrap_or("default").to_owned();
+    // A person who corrects a file wants all of its findings.
     let installation = Installation { findings: usize::MAX, ..flags.rules.installation() };
-    let mut inventory = Inventory::new(installation, namespace.unwrap_or("default"));
-    let mut input = Input::default();
+    let named = |path: &PathBuf| Named::new(path, &flags.exclude, &config);
+    let mut environments = Environments::new(installation, &namespace);
     if let Some(old) = &flags.old {
-        read_former(&mut input, old, &mut inventory)?;
+        environments.read_former(&named(old)?)?;
     }
-    for path in &paths {
-        input.each(path, |item| inventory.add(item))?;
-    }
-    let affected = server.as_ref().filter(|_| flags.affected);
-    let affected = affected.map(|server| affected::contracts(server, &mut inventory)).transpose()?;
-    let (report, diagnostics) =
-        judge::judge(inventory, server, affected, flags.now.unwrap_or_else(clock::now), flags.strict);
-    diagnostics.iter().for_each(tell);
+    environments.read(&paths.iter().map(named).collect::<Result<Vec<_>, _>>()?, &config)?;
+    let (now, strict) = (flags.now.unwrap_or_else(clock::now), flags.strict || config.strict);
+    let evaluate = |mut inventory: Inventory, server: Option<Server>| {
+        let affected = server.as_ref().filter(|_| flags.affected);
+        let affected = affected.map(|server| affected::contracts(server, &mut inventory)).transpose()?;
+        let (report, diagnostics) = judge::judge(inventory, server, affected, now, strict);
+        diagnostics.iter().for_each(tell);
+        Ok(report)
+    };
+    let report = environments.evaluate(server, evaluate)?;
     flags.output.unwrap_or_else(Output::by_default).print(&report, flags.quiet)?;
     Ok(exit_code(&report.results))
-}
-
-fn read_former(input: &mut Input, path: &Path, inventory: &mut Inventory) -> Result<(), Failure> {
-    let mut broken = Vec::new();
-    input.each(path, |item| match item {
-        Item::Object(object) => inventory.add_former(object),
-        Item::Broken(place, problem) => {
-            broken.push(format!("{}:{}: {problem}", place.file, place.line));
-        }
-        Item::UnreadableFile(place, problem) => broken.push(format!("{}: {problem}", place.file_and_line())),
-        Item::Patch(..) | Item::Template(..) | Item::Other => {}
-    })?;
-    match broken.first() {
-        Some(broken) => {
-            Err(Failure::new(format!("--old: {broken}"), "without it no former version is known"))
-        }
-        None => Ok(()),
-    }
 }
 
 /// RFC 3339, by the grammar that annotations are read by.

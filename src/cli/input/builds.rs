@@ -25,7 +25,7 @@ pub fn template_note(file: &Path) -> Option<Message> {
 }
 
 /// A folder as an argument of a command.
-fn argument(folder: &Path) -> String {
+pub fn argument(folder: &Path) -> String {
     match folder.to_string_lossy().as_ref() {
         "" => ".".to_owned(),
         // It would be read as a flag.

@@ -1,6 +1,6 @@
 //! Reading what a person hands to the command line: files, folders and standard input, down to single objects.
 
-mod builds;
+pub(crate) mod builds;
 pub mod object;
 pub mod source;
 pub mod yaml;
@@ -35,7 +35,7 @@ impl Input {
             is_empty &= self.file(&file, file != path, &mut visit)?;
         }
         if is_empty {
-            visit(unreadable_file(path, 1, empty(path)));
+            visit(empty_path(path));
         }
         Ok(())
     }
@@ -119,13 +119,14 @@ fn unreadable_file(path: &Path, line: u32, problem: Message) -> Item {
     Item::UnreadableFile(Place { file: path.to_string_lossy().into(), document: 1, line }, problem)
 }
 
-/// The message about a path without any document.
-fn empty(path: &Path) -> Message {
-    if path.as_os_str() == "-" {
+/// The error about a path without any document.
+pub(crate) fn empty_path(path: &Path) -> Item {
+    let problem = if path.as_os_str() == "-" {
         Message::new("is empty", "did the command before it fail?")
     } else if path.is_dir() {
         Message::new("is empty: no *.yaml, *.yml or *.json file below it holds a document", "check the path")
     } else {
         Message::new("is empty: it holds no document", "check the path")
-    }
+    };
+    unreadable_file(path, 1, problem)
 }

@@ -44,6 +44,7 @@ impl Place {
 }
 
 /// One object. It may be a Secret, so it cannot be printed.
+#[derive(Clone)]
 pub struct Object {
     /// Where it begins.
     pub place: Place,

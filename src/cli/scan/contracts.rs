@@ -2,10 +2,11 @@
 
 use serde::Serialize;
 
-use super::inventory::Inventory;
-use super::report::{Report, position};
+use super::collect::Scan;
+use super::report::position;
 use crate::api::Kind;
 use crate::api::secret_contract::SecretContractSpec;
+use crate::cli::config::Config;
 use crate::cli::exit::{Code, Failure, tell};
 use crate::cli::report::{self as shared, Entry};
 use crate::go::quote::quote_bounded;
@@ -29,16 +30,15 @@ struct Metadata<'a> {
     namespace: Option<&'a str>,
 }
 
-/// Prints the contracts. Unless `-n` is given, a contract has no namespace if its user has none: both go wherever they are
-/// applied.
-pub fn print(inventory: Inventory, is_namespace_given: bool) -> Result<Code, Failure> {
+/// Prints the contracts. `implied` is the namespace of objects that name none, unless the caller has chosen it. A contract
+/// there has no namespace if its user has none: both go wherever they are applied.
+pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     let kind = Kind::SecretContract;
     let api_version = kind.api_version();
     let mut text = String::new();
-    for contract in inventory.estate.contracts(&inventory.estate.rows()) {
-        let has_namespace = is_namespace_given
-            || contract.name.namespace != inventory.namespace
-            || inventory.sources.get(&contract.user.id).is_none_or(|source| source.has_namespace);
+    for contract in scan.roots.iter().flat_map(|root| root.estate.contracts(&root.estate.rows())) {
+        let has_namespace = implied != Some(&contract.name.namespace)
+            || scan.sources.get(&contract.user.id).is_none_or(|source| source.has_namespace);
         let namespace = has_namespace.then_some(contract.name.namespace.as_str());
         let metadata = Metadata { name: &contract.name.name, namespace };
         let manifest =
@@ -54,10 +54,16 @@ pub fn print(inventory: Inventory, is_namespace_given: bool) -> Result<Code, Fai
         text += &serde_saphyr::to_string(&manifest).map_err(Failure::internal)?;
     }
     crate::cli::print(&text)?;
-    let report = Report::new(inventory);
+    let report = scan.report(&Config::default(), false);
     // What makes the contracts incomplete.
-    let gaps = [ScanReason::NoPodTemplate, ScanReason::ChartNotRendered, ScanReason::NotReadable]
-        .map(ScanReason::as_str);
+    let gaps = [
+        ScanReason::NoPodTemplate,
+        ScanReason::ChartNotRendered,
+        ScanReason::NotReadable,
+        ScanReason::RootBroken,
+        ScanReason::NotFollowed,
+    ]
+    .map(ScanReason::as_str);
     for (entry, finding) in shared::findings(&report.entries).filter(|(entry, _)| !entry.on_stderr) {
         if entry.is_unreadable() || gaps.contains(&finding.reason) {
             tell(format!("{}{}", position(entry, finding), finding.message));

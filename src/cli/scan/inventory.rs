@@ -9,8 +9,7 @@ use crate::cli::input::object::{Item, Object, Place};
 use crate::cli::input::yaml::{self, repeated_keys};
 use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
-use crate::rules::finding::Severity;
-use crate::rules::scan::{Estate, ObjectRef, ScanReason, SecretName, Settings, Use};
+use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
 
 /// Everything that was read.
 pub struct Inventory {
@@ -65,14 +64,6 @@ impl Inventory {
             }
             Item::Patch(..) | Item::Template(..) | Item::Other => self.skipped += 1,
         }
-    }
-
-    /// Adds the note that templates of a chart were skipped.
-    pub fn add_unrendered_chart(&mut self, chart: &str) {
-        let summary = format!("templates of the chart {chart} are skipped");
-        let remedy = format!("scan what Helm renders: helm template {chart} | covenant scan -");
-        let note = Finding::new(Severity::Note, ScanReason::ChartNotRendered.as_str(), &summary, &remedy);
-        self.entries.push(Entry { findings: vec![note], ..Entry::default() });
     }
 
     /// A reference with a new id.

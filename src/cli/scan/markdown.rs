@@ -6,37 +6,76 @@ use std::fmt::Write as _;
 use super::report::{Report, position};
 use super::text::{COLUMNS, counts, references, rest, rows};
 use crate::cli::exit::printable;
+use crate::cli::report::{Entry, Finding};
+use crate::rules::text::{counted, cut};
 
-/// The report in GitHub Flavored Markdown.
+/// How many bytes the findings and the table may have together. GitHub refuses a comment of more than 65,536 characters;
+/// the difference is for the other lines, and for text that a workflow adds.
+const BUDGET: usize = 60_000;
+
+/// The longest code span, in bytes, so that no single finding fills the comment.
+const SPAN: usize = 2_000;
+
+/// The report in GitHub Flavored Markdown. If it is too long, the rows of the table are left out first, then the least
+/// severe findings.
 pub fn render(report: &Report, all: bool) -> String {
+    let mut budget = BUDGET;
+    let findings = report.by_severity();
+    let (findings, findings_left) = fit(findings.into_iter().map(|(entry, it)| item(entry, it)), &mut budget);
+    let (rows, rows_left) = fit(rows(report, all).iter().map(row), &mut budget);
     let mut text = format!("### covenant scan\n\n{}\n", counts(&report.summary));
     text.extend(references(report.summary.references).map(|line| format!("\n{line}\n")));
-    let rows = rows(report, all);
     if !rows.is_empty() {
-        let _ = writeln!(text, "\n| {} |\n|---|---|---|---|---|", COLUMNS.join(" | "));
-    }
-    for [cells @ .., result] in &rows {
-        // In a table a bar ends the cell, also inside a code span.
-        let cells = cells.each_ref().map(|cell| code(cell).replace('|', "\\x7c"));
-        let _ = writeln!(text, "| {} | {result} |", cells.join(" | "));
+        let _ = write!(text, "\n| {} |\n|---|---|---|---|---|\n{rows}", COLUMNS.join(" | "));
     }
     text.extend(rest(report, all).map(|rest| format!("\n{rest}\n")));
-    for (entry, finding) in report.by_severity() {
-        let _ = write!(text, "\n- **{}**", finding.severity.as_str());
-        if let Some(position) = position(entry, finding).strip_suffix(": ") {
-            let _ = write!(text, " {}", code(position));
-        }
-        for part in &finding.parts {
-            let lines = [Some(&part.message), Some(&part.remedy), finding.hint.as_ref()];
-            for line in lines.into_iter().flatten().filter(|line| !line.is_empty()) {
-                let _ = write!(text, "<br>{}", code(line));
-            }
-        }
+    text += &findings;
+    let left_out =
+        [(findings_left, "finding"), (rows_left, "table row")].into_iter().filter(|(count, _)| *count > 0);
+    let left_out: Vec<_> = left_out.map(|(count, noun)| counted(count, noun)).collect();
+    if !left_out.is_empty() {
+        let left_out = left_out.join(" and ");
+        let _ = write!(
+            text,
+            "\n\nLeft out to fit a comment: {left_out}. `-o text` and `-o json` have everything."
+        );
     }
     text.trim_end().to_owned() + "\n"
 }
 
+/// The first pieces, as far as the budget lasts, and how many are left out.
+fn fit(pieces: impl ExactSizeIterator<Item = String>, budget: &mut usize) -> (String, usize) {
+    let (mut text, mut left) = (String::new(), pieces.len());
+    for piece in pieces {
+        let Some(rest) = budget.checked_sub(piece.len()) else { break };
+        *budget = rest;
+        text += &piece;
+        left -= 1;
+    }
+    (text, left)
+}
+
+fn row([cells @ .., result]: &[String; 5]) -> String {
+    // In a table a bar ends the cell, also inside a code span.
+    let cells = cells.each_ref().map(|cell| code(cell).replace('|', "\\x7c"));
+    format!("| {} | {result} |\n", cells.join(" | "))
+}
+
+fn item(entry: &Entry, finding: &Finding) -> String {
+    let mut text = format!("\n- **{}**", finding.severity.as_str());
+    if let Some(position) = position(entry, finding).strip_suffix(": ") {
+        let _ = write!(text, " {}", code(position));
+    }
+    let first =
+        finding.parts.first().into_iter().flat_map(|part| [part.message.clone(), part.remedy.clone()]);
+    let related = finding.related().iter().map(|part| entry.prefix(part) + &part.message);
+    for line in first.chain(related).chain(entry.hints(finding)).filter(|line| !line.is_empty()) {
+        let _ = write!(text, "<br>{}", code(&line));
+    }
+    text
+}
+
 /// A code span that nothing in the text can end.
 fn code(text: &str) -> String {
-    format!("`{}`", printable(text).replace('`', "\\x60"))
+    format!("`{}`", cut(printable(text).replace('`', "\\x60"), SPAN))
 }

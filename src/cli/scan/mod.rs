@@ -1,43 +1,63 @@
 //! `covenant scan`: checks every reference to a Secret against what makes the Secret, without a contract.
 //!
-//! `inventory` hands the objects of the input to [`rules::scan`](crate::rules::scan), and `cluster` those of `--server`.
-//! `report` turns the result into entries, which `text`, `markdown` and the writers shared with `check` print.
+//! `side` reads the roots of the work tree, and with `--base` those of a `revision`. `inventory` hands their objects to
+//! [`rules::scan`](crate::rules::scan), and `cluster` those of `--server`. `collect` makes one `report` of the results of all
+//! roots, which `text`, `markdown` and the writers shared with `check` print.
 
 mod cluster;
+mod collect;
 mod contracts;
 mod inventory;
 mod kinds;
 mod markdown;
 mod report;
+mod revision;
+mod side;
 mod text;
 
 use std::path::PathBuf;
 
 use clap::ValueEnum;
 
+use self::collect::{Base, Scan};
 use self::inventory::Inventory;
 use self::report::Report;
+use self::side::Reader;
 use super::args::{ClusterFlags, input_paths, namespace};
+use super::config::Config;
 use super::exit::{Code, Failure, tell};
-use super::input::Input;
 use super::layout::Style;
+use super::paths::Named;
 use super::server::Server;
 use super::{print, print_json, report as shared};
 use crate::process::clock;
+use crate::rules::scan::roots::Baseline;
 use crate::rules::scan::{Declaration, Settings};
 
 /// Flags of `covenant scan`.
 #[derive(Clone, Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct Flags {
-    /// File, folder (every *.yaml, *.yml and *.json below it), or - for standard input. By default standard input, or the
-    /// cluster with --server.
+    /// Folder, which is read as kustomize, Flux and Argo CD would; or a file, or - for standard input. By default standard
+    /// input, or the cluster with --server.
     #[arg(value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
     /// The same as PATH, as kubectl writes it. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "PATH")]
     pub files: Vec<PathBuf>,
+
+    /// Files or folders to leave out, as a pattern of .gitignore. They are still read where a root includes them. Repeatable.
+    #[arg(long, value_name = "PATTERN")]
+    pub exclude: Vec<String>,
+
+    /// Report only what is new since this Git revision, such as a maker that was removed.
+    #[arg(long, value_name = "REV", conflicts_with_all = ["server", "contracts"])]
+    pub base: Option<String>,
+
+    /// Fail on warnings too.
+    #[arg(long, conflicts_with = "contracts")]
+    pub strict: bool,
 
     /// Format of the report; by default text, and github in a GitHub Actions workflow.
     #[arg(short, long, value_name = "FORMAT")]
@@ -66,11 +86,12 @@ pub struct Flags {
     #[arg(long, value_name = "PATTERN[:KEY,KEY]")]
     pub made_elsewhere: Vec<Declaration>,
 
-    /// Nothing else makes Secrets: one without a maker is an error.
+    /// Nothing else makes Secrets: one without a maker is an error. So is a file or root that cannot be read or built,
+    /// and no error is lowered to a warning.
     #[arg(long)]
     pub complete: bool,
 
-    /// Show every Secret that is used, not only those with an error or a warning (text, markdown).
+    /// Show every Secret that is used, not only those with an error or a warning, and every cause of a note (text, markdown).
     #[arg(long)]
     pub all: bool,
 
@@ -111,37 +132,66 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     }
     let is_cluster = flags.server && flags.paths.is_empty() && flags.files.is_empty();
     let paths = if is_cluster { Vec::new() } else { input_paths(&flags.files, &flags.paths, "scan")? };
+    let config = Config::of(&paths, "scan")?;
     let server = flags.cluster.connect_if(flags.server)?;
-    let namespace =
-        flags.namespace.as_deref().or(server.as_ref().map(Server::namespace)).unwrap_or("default");
+    let chosen = flags.namespace.as_deref().or(config.namespace.as_deref());
+    let namespace = chosen.or(server.as_ref().map(Server::namespace)).unwrap_or("default");
+    let declared = config.made_elsewhere.iter().map(|entry| &entry.value).chain(&flags.made_elsewhere);
     let settings = Settings {
-        made_elsewhere: flags.made_elsewhere.clone(),
-        is_complete: flags.complete,
+        made_elsewhere: declared.cloned().collect(),
+        is_complete: flags.complete || config.complete,
         is_cluster,
         contracts_at: flags.contracts.then(clock::now),
         now: Some(clock::now()),
         substitutes_variables: false,
     };
-    let mut inventory = Inventory::new(settings, namespace);
-    let mut input = Input::default();
-    for path in &paths {
-        input.each(path, |item| inventory.add(item))?;
-    }
-    input.unrendered_charts.iter().for_each(|chart| inventory.add_unrendered_chart(chart));
-    match &server {
-        Some(server) if is_cluster => {
-            cluster::scan(server, (!flags.all_namespaces).then_some(namespace), &mut inventory)?;
-        }
-        Some(server) => cluster::complete(server, &mut inventory)?,
-        None => inventory.estate.finish_contracts(flags.complete),
-    }
-    inventory.diagnostics.iter().for_each(tell);
+    let paths =
+        paths.iter().map(|path| Named::new(path, &flags.exclude, &config)).collect::<Result<Vec<_>, _>>()?;
+    let scan = read(flags, &paths, &settings, namespace, server.as_ref())?;
     if flags.contracts {
-        return contracts::print(inventory, flags.namespace.is_some());
+        return contracts::print(scan, chosen.is_none().then_some(namespace));
     }
-    let report = Report::new(inventory);
+    let report = scan.report(&config, flags.all);
     print_report(&report, flags)?;
-    Ok(shared::exit_code(&report.entries))
+    Ok(match shared::exit_code(&report.entries) {
+        Code::Good if (flags.strict || config.strict) && report.summary.warnings > 0 => Code::Found,
+        code => code,
+    })
+}
+
+/// Reads the base revision, the paths and the cluster, as far as they are asked for.
+fn read(
+    flags: &Flags,
+    paths: &[Named],
+    settings: &Settings,
+    namespace: &str,
+    server: Option<&Server>,
+) -> Result<Scan, Failure> {
+    let mut inventory = Inventory::new(settings.clone(), namespace);
+    let mut base = None;
+    if let Some(name) = &flags.base {
+        let mut reader = Reader::new(&mut inventory, settings, None);
+        reader.revision(paths, name)?;
+        let (roots, side) = reader.finish();
+        base = Some(Base { name: name.clone(), baseline: Baseline::new(&roots), side });
+        inventory.skipped = 0;
+    }
+    let joined_for = flags.server.then_some("--server").or(flags.contracts.then_some("--contracts"));
+    let mut reader = Reader::new(&mut inventory, settings, joined_for);
+    reader.work_tree(paths)?;
+    let (roots, side) = match (joined_for, server) {
+        (None, _) => reader.finish(),
+        (_, Some(server)) if settings.is_cluster => reader
+            .finish_joined(|it| cluster::scan(server, (!flags.all_namespaces).then_some(namespace), it))?,
+        (_, Some(server)) => reader.finish_joined(|it| cluster::complete(server, it))?,
+        (_, None) => reader.finish_joined(|it| {
+            it.estate.finish_contracts(settings.is_complete);
+            Ok(())
+        })?,
+    };
+    inventory.diagnostics.iter().for_each(tell);
+    let Inventory { sources, skipped, .. } = inventory;
+    Ok(Scan { roots, side, base, sources, skipped, is_complete: settings.is_complete })
 }
 
 fn print_report(report: &Report, flags: &Flags) -> Result<Code, Failure> {

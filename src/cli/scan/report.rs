@@ -1,17 +1,13 @@
 //! What `covenant scan` answers, in the form that programs read. The field names and their order are fixed.
 
-use std::collections::{BTreeMap, HashMap};
-
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::inventory::{Inventory, Source};
 use crate::cli::check::report::API_VERSION;
 use crate::cli::exit::printable;
 use crate::cli::report::{self as shared, Entry, Finding};
-use crate::go::quote::quote_bounded;
-use crate::rules::finding::Severity;
-use crate::rules::scan::{self, Evaluation, ObjectRef, Row, ScanReason, Tally};
+use crate::cli::repository::Problem;
+use crate::rules::scan::Tally;
 
 /// What `covenant scan -o json` prints.
 #[derive(JsonSchema, Serialize)]
@@ -20,11 +16,13 @@ use crate::rules::scan::{self, Evaluation, ObjectRef, Row, ScanReason, Tally};
 pub struct Report {
     /// Version of this form.
     #[schemars(extend("const" = API_VERSION))]
-    api_version: &'static str,
-    /// Every Secret that is used, by namespace and name.
+    pub api_version: &'static str,
+    /// Every Secret that is used, by namespace and name. With --base, those that are newly used or have a new finding.
     pub secrets: Vec<Secret>,
     /// All errors, warnings and notes.
     pub findings: Vec<Located>,
+    /// Every build step and file that could not be followed or read. With --base, the new ones.
+    pub gaps: Vec<Gap>,
     /// The counts.
     pub summary: Summary,
     /// The findings by object, and an entry for each user without any.
@@ -51,6 +49,8 @@ pub struct Secret {
     pub made_elsewhere: bool,
     /// The objects that use it.
     pub used_by: Vec<Object>,
+    /// The roots that use it. The result is the worst of theirs, and the keys are those that it has in all of them.
+    pub roots: Vec<String>,
 }
 
 /// What the scan has found about a Secret.
@@ -75,7 +75,7 @@ pub enum Outcome {
 }
 
 /// An object that makes or uses a Secret.
-#[derive(JsonSchema, Serialize)]
+#[derive(Clone, Hash, PartialEq, Eq, JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Object {
     /// Its kind.
@@ -113,6 +113,22 @@ pub struct Located {
     pub key: Option<String>,
     /// What is wrong, and what to do.
     pub message: String,
+    /// The roots that have it. Empty for named files, standard input, the cluster, and the scan as a whole.
+    pub roots: Vec<String>,
+}
+
+/// A build step or a file that could not be followed or read.
+#[derive(JsonSchema, Serialize)]
+#[schemars(deny_unknown_fields)]
+pub struct Gap {
+    /// The file.
+    pub file: String,
+    /// Line in the file, from 1.
+    pub line: u32,
+    /// What is there, and what to do.
+    pub message: String,
+    /// The roots that it affects.
+    pub roots: Vec<String>,
 }
 
 /// The counts.
@@ -134,53 +150,15 @@ pub struct Summary {
     pub skipped: usize,
     /// Documents and files that cannot be read.
     pub unreadable: usize,
+    /// Roots in the folders that were scanned. Pod templates, references and skipped objects count once in each.
+    pub roots: usize,
+    /// The revision of --base; null without it.
+    pub base: Option<String>,
+    /// Findings that are left out because that revision has them too.
+    pub older: usize,
 }
 
-type Sources = HashMap<usize, Source>;
-
 impl Report {
-    /// Runs the rules over everything that was read.
-    pub fn new(inventory: Inventory) -> Self {
-        let Inventory { estate, sources, entries: mut general, skipped, .. } = inventory;
-        let rows = estate.rows();
-        let found = estate.findings(&rows);
-        let mut by_id: BTreeMap<usize, Entry> = BTreeMap::new();
-        for (user, _) in rows.iter().flat_map(|row| &row.users) {
-            by_id.entry(user.object.id).or_insert_with(|| entry(&user.object, &sources));
-        }
-        let mut worst = HashMap::new();
-        for finding in &found {
-            let entry = by_id.entry(finding.object.id).or_insert_with(|| entry(&finding.object, &sources));
-            entry.findings.push(describe(finding, &sources));
-            let cause = finding.related.as_ref().and_then(|related| sources.get(&related.id));
-            entry.cause = entry.cause.take().or_else(|| Some(cause?.place.clone()));
-            let severity = worst.entry(finding.secret.as_ref()).or_insert(finding.severity);
-            *severity = finding.severity.min(*severity);
-        }
-        let secrets: Vec<_> =
-            rows.iter().map(|row| secret(row, worst.get(&Some(row.secret)).copied(), &sources)).collect();
-        let mut notes = notes(&secrets);
-        // What cannot be read may hold the Pod templates, and has its own error.
-        if estate.pod_templates() == 0 && !general.iter().any(Entry::is_unreadable) {
-            notes.push(no_pod_template(estate.is_complete()));
-        }
-        general.extend((!notes.is_empty()).then(|| Entry { findings: notes, ..Entry::default() }));
-        let mut entries: Vec<_> = by_id.into_values().chain(general).collect();
-        entries.sort_by(|left, right| order(left).cmp(&order(right)));
-        let count = |severity| entries.iter().flat_map(|entry| entry.with_severity(severity)).count();
-        let summary = Summary {
-            pod_templates: estate.pod_templates(),
-            secrets: secrets.len(),
-            references: Tally::of(&rows),
-            errors: count(Severity::Error),
-            warnings: count(Severity::Warning),
-            skipped,
-            unreadable: entries.iter().filter(|entry| entry.is_unreadable()).count(),
-        };
-        let findings = shared::findings(&entries).map(located).collect();
-        Self { api_version: API_VERSION, secrets, findings, summary, entries }
-    }
-
     /// The findings for people: errors first.
     pub fn by_severity(&self) -> Vec<(&Entry, &Finding)> {
         let mut findings: Vec<_> = shared::findings(&self.entries).collect();
@@ -189,132 +167,42 @@ impl Report {
     }
 }
 
-fn order(entry: &Entry) -> (bool, &str, u32) {
-    (!entry.has_position(), &entry.file, entry.line)
+impl Located {
+    /// A finding of an entry.
+    pub fn new((entry, finding): (&Entry, &Finding)) -> Self {
+        Self {
+            severity: finding.severity.as_str(),
+            reason: finding.reason,
+            file: entry.has_position().then(|| entry.file_of(finding).to_owned()),
+            line: entry.has_position().then(|| entry.line_of(finding)),
+            kind: entry.kind.clone(),
+            namespace: entry.namespace.clone(),
+            name: entry.name.clone(),
+            secret: finding.place.clone(),
+            key: finding.key.clone(),
+            message: finding.message.clone(),
+            roots: entry.roots.clone(),
+        }
+    }
+}
+
+impl Gap {
+    /// A problem of these roots.
+    pub fn new(Problem { place, message, .. }: &Problem, roots: &[String]) -> Self {
+        Self {
+            file: place.file.to_string(),
+            line: place.line,
+            message: message.to_string(),
+            roots: roots.to_vec(),
+        }
+    }
 }
 
 /// `web.yaml:7: `, or `namespace shop: ` for an object of the cluster; empty for the scan as a whole.
 pub fn position(entry: &Entry, finding: &Finding) -> String {
-    if entry.has_position() {
-        entry.position(entry.line_of(finding)) + ": "
-    } else {
-        entry
-            .namespace
-            .as_ref()
-            .map(|namespace| format!("namespace {}: ", printable(namespace)))
-            .unwrap_or_default()
+    match (finding.parts.first(), &entry.namespace) {
+        (Some(first), _) if entry.has_position() => entry.prefix(first),
+        (_, Some(namespace)) => format!("namespace {}: ", printable(namespace)),
+        _ => String::new(),
     }
-}
-
-fn entry(object: &ObjectRef, sources: &Sources) -> Entry {
-    Entry {
-        api_version: Some(object.api_version.clone()),
-        kind: Some(object.kind.clone()),
-        namespace: Some(object.namespace.clone()).filter(|namespace| !namespace.is_empty()),
-        name: Some(object.name.clone()),
-        ..sources.get(&object.id).map(|source| Entry::at(&source.place)).unwrap_or_default()
-    }
-}
-
-fn describe(found: &scan::Finding, sources: &Sources) -> Finding {
-    let source = sources.get(&found.object.id);
-    let related = found.related.as_ref().and_then(|other| Some((other, &sources.get(&other.id)?.place)));
-    let hint = related.map(|(other, place)| {
-        let other = if found.reason == ScanReason::MakerDefinedTwice {
-            "the other".to_owned()
-        } else {
-            other.to_string()
-        };
-        format!("{other} is {}", place.relative_to(source.map_or("", |source| &source.place.file)))
-    });
-    let finding =
-        Finding::new(found.severity, found.reason.as_str(), &found.text.summary, &found.text.remedy);
-    let place = found.secret.as_ref().map(|secret| format!("{}/{}", secret.namespace, secret.name));
-    let finding = match source {
-        Some(source) => finding.in_place(source.place_of(found.secret.as_ref(), found.key.as_deref())),
-        None => finding,
-    };
-    Finding { key: found.key.clone(), place, hint, ..finding }
-}
-
-fn located((entry, finding): (&Entry, &Finding)) -> Located {
-    Located {
-        severity: finding.severity.as_str(),
-        reason: finding.reason,
-        file: entry.has_position().then(|| entry.file.clone()),
-        line: entry.has_position().then(|| entry.line_of(finding)),
-        kind: entry.kind.clone(),
-        namespace: entry.namespace.clone(),
-        name: entry.name.clone(),
-        secret: finding.place.clone(),
-        key: finding.key.clone(),
-        message: finding.message.clone(),
-    }
-}
-
-fn secret(row: &Row<'_>, worst: Option<Severity>, sources: &Sources) -> Secret {
-    let object = |object: &ObjectRef| {
-        let place = sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
-        Object {
-            kind: object.kind.clone(),
-            name: object.name.clone(),
-            file: place.map(|place| place.file.to_string()),
-            line: place.map(|place| place.line),
-        }
-    };
-    let result = match (worst, row.evaluation()) {
-        (Some(Severity::Error), _) => Outcome::Error,
-        (Some(Severity::Warning), _) => Outcome::Warning,
-        (_, Evaluation::NoMaker) => Outcome::NoMaker,
-        (_, Evaluation::NotReadable) => Outcome::NotReadable,
-        (_, Evaluation::KeysUnknown) => Outcome::KeysUnknown,
-        (_, Evaluation::MakerPresumed) => Outcome::MakerPresumed,
-        (_, Evaluation::Optional) => Outcome::Optional,
-        (_, Evaluation::Compared) => Outcome::Ok,
-    };
-    Secret {
-        namespace: row.secret.namespace.clone(),
-        name: row.secret.name.clone(),
-        result,
-        keys: row.keys.clone().map(Vec::from_iter),
-        made_by: row.made_by().into_iter().map(object).collect(),
-        made_elsewhere: row.is_made_elsewhere,
-        used_by: row.users.iter().map(|(user, _)| object(&user.object)).collect(),
-    }
-}
-
-/// What the scan as a whole could not check: one note for each cause.
-fn notes(secrets: &[Secret]) -> Vec<Finding> {
-    let note =
-        |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);
-    let named = |outcome| {
-        let mut secrets = secrets.iter().filter(|secret| secret.result == outcome);
-        let first = quote_bounded(&secrets.next()?.name);
-        Some(match secrets.count() {
-            0 => format!("Secret {first}"),
-            more => format!("Secret {first} and {more} more"),
-        })
-    };
-    let no_maker = named(Outcome::NoMaker).map(|secrets| {
-        let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
-        note(ScanReason::MakerUnknown, &format!("nothing in the input makes {secrets}"), remedy)
-    });
-    let unread = named(Outcome::NotReadable).map(|secrets| {
-        note(
-            ScanReason::NotReadable,
-            &format!("you may not read {secrets}"),
-            "ask for the permission to get Secrets",
-        )
-    });
-    [no_maker, unread].into_iter().flatten().collect()
-}
-
-/// With `--complete` it is an error: a pipeline must not pass because its renderer has failed.
-fn no_pod_template(is_complete: bool) -> Finding {
-    Finding::new(
-        if is_complete { Severity::Error } else { Severity::Note },
-        ScanReason::NoPodTemplate.as_str(),
-        "no Pod template was found, so no workload is checked",
-        "scan what helm template or kubectl kustomize renders, or the cluster with --server -A",
-    )
 }

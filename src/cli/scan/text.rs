@@ -1,5 +1,6 @@
 //! The report for people: a table of Secrets, the findings with `file:line`, and one line of counts.
 
+use std::collections::{HashMap, HashSet};
 use std::fmt::Write as _;
 
 use super::report::{Object, Outcome, Report, Secret, Summary, position};
@@ -31,14 +32,16 @@ pub fn render(report: &Report, all: bool, style: Style) -> String {
     }
     for (entry, finding) in findings.iter().filter(|(entry, _)| !entry.on_stderr) {
         let severity = painted(finding.severity.as_str(), finding.severity, style);
-        for part in &finding.parts {
-            // One line, as compilers write it: editors take it as the message.
-            let _ = writeln!(text, "{}{severity}: {}", position(entry, finding), printable(&part.message));
-            let steps = [Some(&part.remedy), finding.hint.as_ref()].into_iter().flatten();
-            text.extend(
-                steps.filter(|step| !step.is_empty()).map(|step| remedy(&printable(step), 2, usize::MAX)),
-            );
+        let Some((first, related)) = finding.parts.split_first() else { continue };
+        // One line, as compilers write it: editors take it as the message.
+        let _ = writeln!(text, "{}{severity}: {}", position(entry, finding), printable(&first.message));
+        for part in related {
+            let _ = writeln!(text, "  {}{}", entry.prefix(part), printable(&part.message));
         }
+        let steps = std::iter::once(first.remedy.clone()).chain(entry.hints(finding));
+        text.extend(
+            steps.filter(|step| !step.is_empty()).map(|step| remedy(&printable(&step), 2, usize::MAX)),
+        );
     }
     if !findings.is_empty() {
         text.push('\n');
@@ -69,12 +72,33 @@ pub fn references(tally: Tally) -> Option<String> {
 pub fn rows(report: &Report, all: bool) -> Vec<[String; 5]> {
     let mut shown: Vec<_> = report.secrets.iter().filter(|it| all || it.result <= Outcome::Warning).collect();
     shown.sort_by_key(|secret| secret.result);
-    shown.into_iter().map(|secret| cells(secret, if all { usize::MAX } else { USERS })).collect()
+    if all {
+        return shown.into_iter().map(|secret| cells(secret, usize::MAX)).collect();
+    }
+    // Overlays give one Secret many namespaces or names. It gets one row, like its finding.
+    let (mut rows, mut indices) = (Vec::<(&Secret, usize)>::new(), HashMap::new());
+    for secret in shown {
+        let users: Vec<_> = secret.used_by.iter().map(|user| (&user.file, user.line)).collect();
+        let index = *indices.entry((users, secret.result as u8)).or_insert(rows.len());
+        match rows.get_mut(index).filter(|(first, _)| first.roots != secret.roots) {
+            Some((_, more)) => *more += 1,
+            None => rows.push((secret, 0)),
+        }
+    }
+    let row = |(secret, more)| {
+        let [namespace, name, made_by, used_by, result] = cells(secret, USERS);
+        [namespace, if more > 0 { format!("{name} (+{more} alike)") } else { name }, made_by, used_by, result]
+    };
+    rows.into_iter().map(row).collect()
 }
 
 fn cells(secret: &Secret, most: usize) -> [String; 5] {
     let list = |objects: &[Object]| {
-        first_of(objects.iter().map(|it| format!("{}/{}", printable(&it.kind), name(&it.name))), most)
+        // Each overlay may define the object in a file of its own.
+        let mut seen = HashSet::new();
+        let titles = objects.iter().map(|it| format!("{}/{}", printable(&it.kind), name(&it.name)));
+        let titles: Vec<_> = titles.filter(|title| seen.insert(title.clone())).collect();
+        first_of(titles.into_iter(), most)
     };
     let made_by = match secret.made_by.as_slice() {
         [] if secret.made_elsewhere => "elsewhere".to_owned(),
@@ -120,7 +144,11 @@ pub fn rest(report: &Report, all: bool) -> Option<String> {
     });
     let parts = parts.collect::<Vec<_>>().join(", ");
     let has_rows = report.secrets.iter().any(|secret| secret.result <= Outcome::Warning);
-    let start = if has_rows { "…and" } else { "Secrets:" };
+    let start = match &report.summary.base {
+        _ if has_rows => "…and",
+        Some(_) => "Newly used Secrets:",
+        None => "Secrets:",
+    };
     (!all && !parts.is_empty()).then(|| format!("{start} {parts} (--all shows them)"))
 }
 
@@ -149,13 +177,21 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
 
 /// `12 Pod templates, 9 Secrets in use; 1 error, 0 warnings; 40 other objects skipped`.
 pub fn counts(summary: &Summary) -> String {
-    let mut text = format!(
+    let mut text = if summary.roots > 1 { counted(summary.roots, "root") + ", " } else { String::new() };
+    let _ = write!(
+        text,
         "{}, {} in use; {}, {}",
         counted(summary.pod_templates, "Pod template"),
         counted(summary.secrets, "Secret"),
         counted(summary.errors, "error"),
         counted(summary.warnings, "warning"),
     );
+    if let Some(base) = &summary.base {
+        let _ = write!(text, " since {}", printable(base));
+    }
+    if summary.older > 0 {
+        let _ = write!(text, "; {} not shown", counted(summary.older, "older finding"));
+    }
     if summary.unreadable > 0 {
         let _ = write!(text, "; {} unreadable", summary.unreadable);
     }

@@ -17,7 +17,7 @@ pub struct Declaration {
 }
 
 impl Declaration {
-    pub(super) fn covers(&self, secret: &SecretName) -> bool {
+    pub(crate) fn covers(&self, secret: &SecretName) -> bool {
         (secret.is_anywhere() || matches(&self.namespace, &secret.namespace))
             && matches(&self.name, &secret.name)
     }

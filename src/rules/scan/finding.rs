@@ -15,6 +15,11 @@ closed_words! {
         /// Nothing makes a Secret that is used, but another has a similar name, the same name in another namespace, or
         /// the keys that are taken.
         SimilarSecret,
+        /// Only a root that is not applied together with the user makes a Secret: another overlay, or a folder that nothing
+        /// includes.
+        MakerLeftOut,
+        /// With --base: a root still uses a Secret whose maker the change has removed.
+        MakerRemoved,
         /// The template of an ExternalSecret reads a field that spec.data does not fetch, so it fails or leaves a gap.
         TemplateFieldMissing,
         /// An object that makes a Secret is defined twice with different content. Only one reaches the cluster.
@@ -47,6 +52,15 @@ closed_words! {
         NoPodTemplate,
         /// The input has templates of a Helm chart, which are skipped until Helm renders them.
         ChartNotRendered,
+        /// A root cannot be built, so it is not scanned. With --base it is an error if the change has broken the build.
+        RootBroken,
+        /// A step of a root's build is skipped, such as a remote base, a Helm chart or a plugin. A scan without --complete
+        /// reports the errors of that root as warnings.
+        NotFollowed,
+        /// A file that no root includes cannot be read, or Flux or Argo CD name a path in another repository.
+        FileSkipped,
+        /// A pattern of --exclude or an entry of .covenant.yaml matches nothing.
+        UnusedSetting,
     }
 }
 

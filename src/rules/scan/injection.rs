@@ -110,6 +110,22 @@ impl Estate {
         }
     }
 
+    /// The contracts that inject, by namespace.
+    pub(super) fn injecting_contracts(&self) -> &BTreeMap<String, Contracts> {
+        &self.injection.contracts
+    }
+
+    /// The namespaces of the users, including the labelled workloads that wait for their contracts.
+    pub(super) fn namespaces_of_users(&self) -> BTreeSet<&str> {
+        self.users.values().map(|user| user.object.namespace.as_str()).collect()
+    }
+
+    /// Adds the contracts of another root, except those of which this one has its own version.
+    pub(super) fn borrow_contracts(&mut self, namespace: &str, mut contracts: Contracts) {
+        contracts.retain(|name, _| !self.has_contract(namespace, name));
+        self.injection.contracts.entry(namespace.to_owned()).or_default().append(&mut contracts);
+    }
+
     /// Says that no more contracts follow, and gives the labelled workloads their variables. `knows_absence` is whether a
     /// contract that was not added does not exist.
     pub fn finish_contracts(&mut self, knows_absence: bool) {

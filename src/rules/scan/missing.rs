@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::evaluate::consequence;
 use super::makers::{Maker, Reach, Role};
 use super::similar::{Candidate, Candidates};
-use super::users::Way;
+use super::users::{User, Way};
 use super::{Estate, Finding, Presence, Row, ScanReason, SecretName};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
@@ -70,9 +70,7 @@ impl Estate {
             .then(|| candidates.similar(secret, &taken, has_namespace).into_iter().find(fits))
             .flatten();
         let meant = meant.as_ref();
-        let needy = row.users.iter().filter(|(_, uses)| uses.iter().any(|used| !used.optional)).count();
-        let others = if needy > 1 { format!(" and {}", counted(needy - 1, "other")) } else { String::new() };
-        let needed = format!("{secret}, needed by {}{others}", user.object);
+        let needed = needed(row, user);
         let effect = consequence(user, used, false);
         // An operator that is content without the Secret may look for it elsewhere, or not need it.
         let is_content = used.way == Way::Field && user.is_running;
@@ -127,4 +125,11 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
             quote_bounded(&meant.namespace)
         )
     }
+}
+
+/// `Secret "mail", needed by Deployment "web" and 2 others`.
+pub(super) fn needed(row: &Row<'_>, user: &User) -> String {
+    let needy = row.users.iter().filter(|(_, uses)| uses.iter().any(|used| !used.optional)).count();
+    let others = if needy > 1 { format!(" and {}", counted(needy - 1, "other")) } else { String::new() };
+    format!("{}, needed by {}{others}", row.secret, user.object)
 }

@@ -12,6 +12,7 @@ pub mod makers;
 mod missing;
 mod paths;
 pub(crate) mod references;
+pub(crate) mod roots;
 mod row;
 mod similar;
 mod stale;

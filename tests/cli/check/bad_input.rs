@@ -231,7 +231,7 @@ fn what_the_system_will_not_read_is_told_in_its_words() {
     folder.file("good.yaml", GOOD);
     // Opens, and fails when it is read, whoever reads.
     symlink("/proc/self/mem", folder.0.join("mem.yaml")).unwrap();
-    let run = folder.check(&["."]);
+    let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
     assert!(
         run.err.starts_with("covenant: ./mem.yaml: cannot be read: ") && !run.err.contains("os error"),

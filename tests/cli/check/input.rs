@@ -230,7 +230,7 @@ fn loops_of_links_end_and_a_link_to_nowhere_is_told() {
     let run = folder.check(&["."]);
     assert_eq!(run.code, 2);
     assert_eq!(run.err.lines().count(), 2, "{}", run.err);
-    assert!(run.err.contains("./dangling.yaml: no such file"), "{}", run.err);
+    assert!(run.err.contains("./dangling.yaml: the target of the link does not exist"), "{}", run.err);
 }
 
 #[test]

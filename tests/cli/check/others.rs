@@ -26,6 +26,7 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
     ] {
         let folder = Folder::new("patch");
         folder.file("base/all.yaml", [&web, SECRET, DEPLOYMENT].join("---\n"));
+        folder.file("base/kustomization.yaml", "resources: [all.yaml]\n");
         folder
             .file("overlays/prod/kustomization.yaml", format!("resources: [../../base]\n{kustomization}\n"));
         folder.file("overlays/prod/replicas.yaml", REPLICAS);
@@ -34,17 +35,18 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
             let told = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(told.contains("contracts: 1 Ready") && !told.contains("given twice"), "{}", run.out);
-            assert!(told.contains("overlays/prod | covenant check -"), "{}", run.out);
+            // Only named files are not built.
+            assert_eq!(told.contains("overlays/prod | covenant check -"), arguments != ["."], "{}", run.out);
         }
     }
 }
 
 #[test]
-fn a_file_beside_a_kustomization_that_names_other_patches_is_judged() {
+fn a_named_file_is_checked_unless_a_kustomization_lists_it_as_a_patch() {
     let folder = Folder::new("no-patch");
     folder.file("kustomization.yaml", "resources: [good.yaml]\npatches: [{path: other.yaml}]\n");
     folder.file("good.yaml", GOOD).file("patches/other.yaml", GOOD.replace("token", "NOT:A:KEY"));
-    let run = folder.check(&["-o", "json", "."]);
+    let run = folder.check(&["-o", "json", "good.yaml", "patches/other.yaml"]);
     let summary = run.json()["summary"].clone();
     assert_eq!(json!([run.code, summary["objects"], summary["warnings"]]), json!([1, 1, 1]), "{}", run.out);
 }
@@ -80,11 +82,9 @@ fn files_of_other_tools_are_skipped() {
     folder.file("values.yaml", "replicas: 3\nreplicas: 4\n");
     folder.file("tsconfig.json", "{\n  // for the editor\n  \"strict\": true\n}\n");
     folder.file("mkdocs.yml", "emoji: !!int x\n").file("words.yaml", "only words\n");
-    folder.file("kustomization.yaml", "patches: [{path: replicas.yaml}]\n").file("replicas.yaml", REPLICAS);
     let run = folder.check(&["."]);
     assert_eq!((run.code, run.err.as_str()), (0, ""), "{}", run.out);
-    assert!(run.out.ends_with("1 Unknown; 7 other objects skipped\n"), "{}", run.out);
-    assert!(!run.out.contains("replicas.yaml"), "no contract refers to that Deployment: {}", run.out);
+    assert!(run.out.ends_with("1 Unknown; 5 other objects skipped\n"), "{}", run.out);
     assert_eq!(folder.check(&["patch.yaml"]).code, 0, "also where it is named");
     assert_eq!(folder.check(&["words.yaml"]).code, 2, "whoever names it means a manifest");
 }

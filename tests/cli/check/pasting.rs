@@ -12,7 +12,7 @@ fn a_pasted_command_gets_the_folder_as_one_argument() {
         let folder = Folder::new("pasting");
         folder.file(&format!("{name}/kustomization.yaml"), "patches: [{path: patch.yaml}]");
         folder.file(&format!("{name}/patch.yaml"), GOOD);
-        let out = folder.check(&["."]).out;
+        let out = folder.check(&[&format!("./{name}/patch.yaml")]).out;
         let command = out.lines().find_map(|line| line.get(line.find("kubectl kustomize")?..));
         let script =
             format!("kubectl() {{ printf '<%s>' \"$@\"; }}; covenant() {{ cat; }}; {}", command.unwrap());

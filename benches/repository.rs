@@ -1,0 +1,174 @@
+//! `covenant scan .` on a generated repository, beside `kubectl kustomize` for each of its roots; with `--base`; and with
+//! ten times the roots.
+//!
+//! `cargo bench --profile bar --bench repository` prints one line a figure and ends with an error when one falls short. It
+//! needs Linux, `git` and `kubectl`. A number after `--` sets how many applications the smaller repository has.
+
+#![allow(
+    clippy::expect_used,
+    clippy::print_stdout,
+    missing_docs,
+    reason = "a program for people who measure"
+)]
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode, Stdio};
+use std::time::Duration;
+
+/// With six overlays each, about as many roots as the largest public repositories have.
+const APPLICATIONS: usize = 106;
+const ENVIRONMENTS: [&str; 6] = ["dev", "test", "stage", "prod-eu", "prod-us", "prod-asia"];
+/// How often each scan is measured; the least time counts.
+const TURNS: usize = 3;
+
+fn main() -> ExitCode {
+    // `cargo test --all-targets` starts benches too, without this word.
+    if !std::env::args().any(|argument| argument == "--bench") {
+        return ExitCode::SUCCESS;
+    }
+    let applications = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(APPLICATIONS);
+    let (small, large) = (repository(applications), repository(10 * applications));
+    let before = seconds_of_children();
+    for number in 0..applications {
+        for environment in ENVIRONMENTS {
+            run(&small, "kubectl", &["kustomize", &format!("apps/app-{number}/{environment}")]);
+        }
+    }
+    let kustomize = seconds_of_children() - before;
+    let ((once, peak), (tenfold, peak_tenfold)) = (scan(&small, &[]), scan(&large, &[]));
+    let (compared, peak_compared) = scan(&small, &["--base", "HEAD"]);
+    let roots = applications * ENVIRONMENTS.len();
+    let figures = [
+        (
+            format!("speed\t{roots} roots: {once:.2} s of CPU, kubectl kustomize {kustomize:.2} s"),
+            once / kustomize,
+            0.05,
+        ),
+        (format!("speed\twith --base: {compared:.2} s"), compared / kustomize, 0.1),
+        (format!("time\tten times the roots: {tenfold:.2} s, {peak_tenfold:.0} MiB"), tenfold / once, 12.0),
+        ("memory\tMiB".to_owned(), peak, 256.0),
+        ("memory\tMiB with --base".to_owned(), peak_compared, 512.0),
+    ];
+    for (figure, value, limit) in &figures {
+        println!("{figure}\t{value:.3}\tat most {limit}");
+    }
+    if figures.iter().all(|(_, value, limit)| value <= limit) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// A Git repository with one commit. Each application has a base and its overlays, and borrows a pull Secret from the
+/// root `platform`.
+fn repository(applications: usize) -> PathBuf {
+    let top = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-repository-{applications}"));
+    let _ = std::fs::remove_dir_all(&top);
+    let write = |path: &str, text: &str| {
+        let path = top.join(path);
+        std::fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
+        std::fs::write(path, text).expect("a file");
+    };
+    let mut platform = String::new();
+    for number in 0..applications {
+        let name = format!("app-{number}");
+        write(&format!("apps/{name}/base/kustomization.yaml"), "resources: [all.yaml]\n");
+        write(&format!("apps/{name}/base/all.yaml"), &base(&name));
+        for environment in ENVIRONMENTS {
+            write(&format!("apps/{name}/{environment}/kustomization.yaml"), &overlay(&name, environment));
+            write(&format!("apps/{name}/{environment}/patch.yaml"), &patch(environment));
+        }
+        let _ = write!(
+            platform,
+            "---\napiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: {{name: registry, namespace: {name}}}\n\
+             spec: {{target: {{template: {{type: kubernetes.io/dockerconfigjson}}}}, dataFrom: [{{extract: {{key: registry}}}}]}}\n"
+        );
+    }
+    write("platform/kustomization.yaml", "resources: [all.yaml]\n");
+    write("platform/all.yaml", &platform);
+    run(&top, "git", &["init", "-q"]);
+    run(&top, "git", &["add", "."]);
+    let settings = ["-c", "user.name=bench", "-c", "user.email=bench@example.com", "-c", "gc.auto=0"];
+    run(
+        &top,
+        "git",
+        &[&settings[..], &["commit", "-qm", "Generate", "--no-gpg-sign", "--no-verify"]].concat(),
+    );
+    top
+}
+
+/// Three services, each with an ExternalSecret, a Deployment and a Service.
+fn base(name: &str) -> String {
+    let mut text = String::new();
+    for service in ["web", "api", "worker"] {
+        let (mut data, mut env) = (String::new(), String::new());
+        for key in ["username", "password", "url", "api-key"] {
+            let _ = write!(data, "{{secretKey: {key}, remoteRef: {{key: {name}, property: {key}}}}}, ");
+            let _ = write!(
+                env,
+                "{{name: {key}, valueFrom: {{secretKeyRef: {{name: {service}, key: {key}}}}}}}, "
+            );
+            let _ = write!(env, "{{name: {key}-a, value: plain}}, {{name: {key}-b, value: plain}}, ");
+        }
+        let pod = format!(
+            "{{imagePullSecrets: [{{name: registry}}], containers: [{{name: app, image: example.com/app, env: [{env}]}}]}}"
+        );
+        let metadata = format!("metadata: {{name: {service}}}");
+        let _ = write!(
+            text,
+            "---\napiVersion: external-secrets.io/v1\nkind: ExternalSecret\n{metadata}\nspec: {{data: [{data}]}}\n\
+             ---\napiVersion: apps/v1\nkind: Deployment\n{metadata}\nspec: {{template: {{spec: {pod}}}}}\n\
+             ---\napiVersion: v1\nkind: Service\n{metadata}\nspec: {{ports: [{{port: 80}}]}}\n"
+        );
+    }
+    text
+}
+
+fn overlay(name: &str, environment: &str) -> String {
+    format!(
+        "namespace: {name}\nresources: [../base]\nsecretGenerator: [{{name: session, literals: [key={environment}]}}]\n\
+         patches:\n- path: patch.yaml\n- target: {{kind: ExternalSecret}}\n  \
+         patch: '[{{op: replace, path: /spec/data/0/remoteRef/key, value: {environment}}}]'\n"
+    )
+}
+
+fn patch(environment: &str) -> String {
+    format!(
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: web}}\nspec: {{template: {{spec: {{containers: [{{name: app, env: [\
+         {{name: STAGE, value: {environment}}}, {{name: SESSION, valueFrom: {{secretKeyRef: {{name: session, key: key}}}}}}]}}]}}}}}}\n"
+    )
+}
+
+fn run(folder: &Path, program: &str, arguments: &[&str]) {
+    let status = Command::new(program).args(arguments).current_dir(folder).stdout(Stdio::null()).status();
+    assert!(status.expect("it starts").success(), "{program} {arguments:?}");
+}
+
+/// The least CPU time of a scan in seconds, that of `git` included, and its peak memory in MiB.
+fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
+    let (mut least, mut peak) = (f64::MAX, 0.0_f64);
+    for _ in 0..TURNS {
+        let before = seconds_of_children();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
+        command.args(["scan", ".", "--complete"]).args(flags).current_dir(folder).stdout(Stdio::null());
+        let mut child = command.spawn().expect("it starts");
+        while child.try_wait().expect("it runs").is_none() {
+            peak = peak.max(peak_of(child.id()).unwrap_or_default());
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        assert!(child.wait().expect("it ends").success(), "{command:?}");
+        least = least.min(seconds_of_children() - before);
+    }
+    (least, peak)
+}
+
+fn peak_of(process: u32) -> Option<f64> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+    Some(line.trim().trim_end_matches(" kB").parse::<f64>().ok()? / 1024.0)
+}
+
+/// The CPU time of all child processes that have ended: `cutime` and `cstime`, which count hundredths of a second.
+fn seconds_of_children() -> f64 {
+    let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
+    let (_, fields) = stat.rsplit_once(") ").expect("a name");
+    fields.split(' ').skip(13).take(2).map(|ticks| ticks.parse::<f64>().expect("a number")).sum::<f64>()
+        / 100.0
+}

@@ -1,0 +1,272 @@
+//! Reads the paths of `check` and keeps environments apart.
+//!
+//! Files, plain folders and the roots that have no alternative are one input: the *common* part. Each root that has an
+//! alternative, such as one overlay of several, is evaluated by itself together with the common part. `merge` puts the
+//! results into one report.
+
+mod merge;
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::Path;
+
+use self::merge::Merged;
+use super::inventory::Inventory;
+use super::report::{Entry, Report};
+use crate::api::{Kind, Message};
+use crate::cli::config::Config;
+use crate::cli::exit::Failure;
+use crate::cli::gaps::{self, Effect, Gaps};
+use crate::cli::input::object::{Item, Object};
+use crate::cli::input::{self, Input};
+use crate::cli::paths::{Folder, Named, require_one_environment};
+use crate::cli::repository::{Repository, Root};
+use crate::cli::server::Server;
+use crate::rules::Installation;
+use crate::rules::scan::roots::Holdings;
+
+const LEFT_OUT: Message = Message::new(
+    "no kustomization includes this file, so it is not checked",
+    "add it to the resources, or remove it",
+);
+
+/// Everything that the paths name.
+pub struct Environments {
+    /// What is common to all environments.
+    common: Inventory,
+    installation: Installation,
+    namespace: String,
+    input: Input,
+    /// The objects of `--old`, by the folder of their root below that path; empty for plain files.
+    former: BTreeMap<String, Vec<Object>>,
+    /// The built roots, each with its folder below the path that was named.
+    roots: Vec<(String, Root)>,
+    /// What plain files hold, if there are roots too. Otherwise it goes straight to `common`.
+    plain: Vec<Item>,
+    gaps: Gaps,
+    /// Notes about the input as a whole.
+    notes: Vec<Entry>,
+}
+
+impl Environments {
+    /// Objects without a namespace are in `namespace`.
+    pub fn new(installation: Installation, namespace: &str) -> Self {
+        Self {
+            common: Inventory::new(installation.clone(), namespace),
+            installation,
+            namespace: namespace.to_owned(),
+            input: Input::default(),
+            former: BTreeMap::new(),
+            roots: Vec::new(),
+            plain: Vec::new(),
+            gaps: Gaps::default(),
+            notes: Vec::new(),
+        }
+    }
+
+    /// Reads `--old`.
+    pub fn read_former(&mut self, path: &Named) -> Result<(), Failure> {
+        let (mut broken, mut plain) = (Vec::new(), Vec::new());
+        let mut visit = |item| match item {
+            Item::Object(object) if kind_of(&object).is_some() => plain.push(object),
+            Item::Broken(place, problem) => broken.push(format!("{}:{}: {problem}", place.file, place.line)),
+            Item::UnreadableFile(place, problem) => {
+                broken.push(format!("{}: {problem}", place.file_and_line()))
+            }
+            _ => {}
+        };
+        match path {
+            Named::File(file) => self.input.each(file, visit)?,
+            Named::Folder(folder) => {
+                let repository = folder.read();
+                read_plain(&mut self.input, folder, &repository, &mut visit)?;
+                for root in repository.roots.iter().filter(|root| root.is_kustomized) {
+                    let problems = root
+                        .problems
+                        .iter()
+                        .filter(|it| Effect::of(it, Some(root), true) == Effect::Unreadable);
+                    broken.extend(problems.map(|it| format!("{}: {}", it.place.file_and_line(), it.message)));
+                    let ours = root.objects().filter(|object| kind_of(object).is_some());
+                    self.former.entry(below(folder, root)).or_default().extend(ours);
+                }
+            }
+        }
+        self.former.entry(String::new()).or_default().extend(plain);
+        let failure =
+            |broken| Failure::new(format!("--old: {broken}"), "without it no former version is known");
+        broken.first().map(failure).map_or(Ok(()), Err)
+    }
+
+    /// Reads the paths.
+    pub fn read(&mut self, paths: &[Named], config: &Config) -> Result<(), Failure> {
+        let read =
+            |path| if let &Named::Folder(ref folder) = path { folder.read() } else { Repository::default() };
+        let repositories: Vec<_> = paths.iter().map(read).collect();
+        let has_roots =
+            repositories.iter().flat_map(|repository| &repository.roots).any(|root| root.is_kustomized);
+        let unused = paths.iter().zip(&repositories).filter(|(path, _)| matches!(path, Named::Folder(_)));
+        self.notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
+        let mut ids = HashSet::new();
+        for (path, repository) in paths.iter().zip(repositories) {
+            let mut visit = |item| if has_roots { self.plain.push(item) } else { self.common.add(item) };
+            let folder = match path {
+                Named::File(file) => {
+                    self.input.each(file, visit)?;
+                    continue;
+                }
+                Named::Folder(folder) => folder,
+            };
+            read_plain(&mut self.input, folder, &repository, &mut visit)?;
+            Input::default().each_found(&repository.left_out, |item| match item {
+                Item::Object(object) | Item::Patch(object, _) => visit(Item::Patch(object, LEFT_OUT)),
+                _ => {}
+            })?;
+            // Plain files have just been read, with their errors.
+            let plain: HashSet<&Path> = repository.plain_files.iter().map(AsRef::as_ref).collect();
+            for problem in repository.problems.iter().filter(|it| !plain.contains(Path::new(&*it.place.file)))
+            {
+                match Effect::of(problem, None, true) {
+                    Effect::Unreadable => {
+                        visit(Item::UnreadableFile(problem.place.clone(), problem.message.clone()))
+                    }
+                    effect => self.gaps.insert(effect, problem, None),
+                }
+            }
+            for root in
+                repository.roots.into_iter().filter(|it| it.is_kustomized && ids.insert(folder.id_of(it)))
+            {
+                for problem in &root.problems {
+                    self.gaps.insert(Effect::of(problem, Some(&root), true), problem, Some(&root.name));
+                }
+                if !root.is_broken {
+                    self.roots.push((below(folder, &root), root));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs `evaluate` on each environment. With a `server` there must be only one.
+    pub fn evaluate(
+        mut self,
+        server: Option<Server>,
+        evaluate: impl Fn(Inventory, Option<Server>) -> Result<Report, Failure>,
+    ) -> Result<Report, Failure> {
+        let holdings: Vec<_> = self.roots.iter().map(|(_, root)| self.holdings(root)).collect();
+        if server.is_some() {
+            let named: Vec<_> =
+                self.roots.iter().map(|(_, root)| root.name.as_str()).zip(&holdings).collect();
+            require_one_environment("--server", &named)?;
+        }
+        let is_one_of_several = self.roots.len() + usize::from(!self.plain.is_empty()) > 1;
+        let roots =
+            std::mem::take(&mut self.roots).into_iter().zip(Holdings::have_alternatives(holdings.iter()));
+        let (alternatives, common_roots): (Vec<_>, Vec<_>) =
+            roots.partition(|(_, has_alternative)| *has_alternative);
+        let mut merged = Merged::new(&self.namespace);
+        let mut shared = Shared::default();
+        let mut common = std::mem::take(&mut self.common);
+        let built = common_roots
+            .iter()
+            .flat_map(|((_, root), _)| root.objects().map(move |it| (Item::Object(it), Some(root))));
+        for (item, root) in std::mem::take(&mut self.plain).into_iter().map(|item| (item, None)).chain(built)
+        {
+            if let Item::Object(object) = &item {
+                if let Some(root) = root.filter(|_| is_one_of_several) {
+                    merged.set_root(object, &root.name);
+                }
+                if !alternatives.is_empty() {
+                    shared.insert(object, &self.namespace);
+                }
+            }
+            common.add(item);
+        }
+        self.add_former(&mut common, "");
+        merged.add_common(evaluate(common, server)?);
+        for ((folder, root), _) in &alternatives {
+            let own: Vec<_> = root.objects().collect();
+            let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
+            shared
+                .beside(&own, &self.namespace)
+                .for_each(|object| inventory.add(Item::Object(object.clone())));
+            inventory.skipped = 0;
+            own.into_iter().for_each(|object| inventory.add(Item::Object(object)));
+            self.add_former(&mut inventory, folder);
+            merged.add_root(evaluate(inventory, None)?, &root.name);
+        }
+        let notes = self.gaps.notes(false, false).into_iter().map(gaps::at_first_cause);
+        Ok(merged.finish(self.gaps.errors().chain(notes).chain(self.notes)))
+    }
+
+    fn holdings(&self, root: &Root) -> Holdings {
+        let mut holdings = Holdings::default();
+        root.objects().for_each(|object| holdings.insert(&object.value, &self.namespace, &root.hashed_names));
+        holdings
+    }
+
+    /// Of several former versions of an object, the one from the same folder counts.
+    fn add_former(&self, inventory: &mut Inventory, folder: &str) {
+        let others = self.former.iter().filter(|(other, _)| *other != folder).map(|(_, objects)| objects);
+        others
+            .chain(self.former.get(folder))
+            .flatten()
+            .for_each(|object| inventory.add_former(object.clone()));
+    }
+}
+
+/// The objects of the common part, by namespace. Those of the PostgreSQL kinds claim names across namespaces, and are under
+/// `None`.
+#[derive(Default)]
+struct Shared {
+    objects: HashMap<Option<String>, Vec<Object>>,
+    /// The namespaces that have a contract.
+    with_contract: HashSet<Option<String>>,
+}
+
+impl Shared {
+    fn insert(&mut self, object: &Object, namespace: &str) {
+        let scope = scope(object, namespace);
+        if kind_of(object) == Some(Kind::SecretContract) {
+            self.with_contract.insert(scope.clone());
+        }
+        self.objects.entry(scope).or_default().push(object.clone());
+    }
+
+    /// Those that can affect the result of `own`, or whose result `own` can affect.
+    fn beside(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
+        let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
+        let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));
+        let mut scopes: std::collections::BTreeSet<_> = scopes.map(|(scope, _)| scope).collect();
+        // A Tenant makes a Secret that a contract may name.
+        if !scopes.is_empty() {
+            scopes.insert(None);
+        }
+        scopes.into_iter().filter_map(|scope| self.objects.get(&scope)).flatten()
+    }
+}
+
+fn scope(object: &Object, namespace: &str) -> Option<String> {
+    let is_claim = kind_of(object).is_some_and(|kind| kind != Kind::SecretContract);
+    (!is_claim).then(|| object.namespace().unwrap_or(namespace).to_owned())
+}
+
+fn kind_of(object: &Object) -> Option<Kind> {
+    Kind::of(object.api_version(), object.kind())
+}
+
+fn read_plain(
+    input: &mut Input,
+    folder: &Folder,
+    repository: &Repository,
+    mut visit: impl FnMut(Item),
+) -> Result<(), Failure> {
+    if Folder::is_empty(repository) {
+        visit(input::empty_path(&folder.path));
+    }
+    input.each_found(&repository.plain_files, visit)
+}
+
+/// The folder of a root, relative to the path that was named.
+fn below(folder: &Folder, root: &Root) -> String {
+    let path = Path::new(&root.folder);
+    path.strip_prefix(&folder.path).unwrap_or(path).to_string_lossy().into_owned()
+}

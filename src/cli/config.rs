@@ -1,0 +1,203 @@
+//! `.covenant.yaml`: the flags of `scan` and `check` that belong to a repository.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::args::namespace;
+use super::exit::Failure;
+use super::input::object::{Object, Place};
+use super::input::source;
+use super::input::yaml::{self, Unreadable, repeated_keys};
+use super::repository::Location;
+use crate::api::Message;
+use crate::go::quote::quote_bounded;
+use crate::rules::scan::Declaration;
+use crate::rules::suggestion::nearest;
+
+const NAME: &str = ".covenant.yaml";
+
+/// The commands, each with the flags that the file can set.
+const KEYS: [(&str, &[&str]); 2] = [
+    ("scan", &["exclude", "made-elsewhere", "namespace", "complete", "strict"]),
+    ("check", &["exclude", "namespace", "strict"]),
+];
+
+/// What the file sets for one command. Without a file, nothing is set.
+#[derive(Default)]
+pub struct Config {
+    /// The folder of the file, as an absolute path.
+    pub folder: PathBuf,
+    /// Whether that folder is itself scanned, so that every entry should match something.
+    pub is_whole: bool,
+    /// `exclude`.
+    pub exclude: Vec<Listed<String>>,
+    /// `made-elsewhere`.
+    pub made_elsewhere: Vec<Listed<Declaration>>,
+    /// `namespace`.
+    pub namespace: Option<String>,
+    /// `complete`.
+    pub complete: bool,
+    /// `strict`.
+    pub strict: bool,
+}
+
+/// An entry of a list.
+pub struct Listed<T> {
+    /// What it means.
+    pub value: T,
+    /// As it is written.
+    pub text: String,
+    /// Where it is written.
+    pub place: Place,
+}
+
+impl Config {
+    /// Reads the file that applies to `paths`, and takes the section of `command`.
+    pub fn of(paths: &[PathBuf], command: &str) -> Result<Self, Failure> {
+        let mut found = paths.iter().filter_map(|path| find(path));
+        let Some((file, location)) = found.next() else { return Ok(Self::default()) };
+        let absolute = location.top.join(&file);
+        let name = location.display(&file);
+        if let Some((other, its)) = found.find(|(other, its)| its.top.join(other) != absolute) {
+            let what = format!("both {name} and {} apply to these paths", its.display(&other));
+            return Err(Failure::new(what, format!("{command} them one at a time")));
+        }
+        if absolute.canonicalize().is_ok_and(|real| !real.starts_with(&location.top)) {
+            return Err(Failure::new(
+                format!("{name} is a link that leaves the repository"),
+                "replace it by a file",
+            ));
+        }
+        let folder = absolute.parent().unwrap_or(&location.top).to_owned();
+        let is_whole = paths.iter().any(|path| path.canonicalize().is_ok_and(|path| path == folder));
+        let mut config = Self { folder, is_whole, ..Self::default() };
+        if let Some(object) = read(&absolute, &name)? {
+            let mut reader = Reader { object: &object, errors: Vec::new() };
+            reader.sections(command, &mut config);
+            if !reader.errors.is_empty() {
+                reader.errors.sort_by_key(|(line, _)| *line);
+                let errors = reader.errors.iter().map(|(line, error)| format!("{name}:{line}: {error}"));
+                return Err(Failure::unusable(errors.collect::<Vec<_>>().join("; ")));
+            }
+        }
+        Ok(config)
+    }
+}
+
+/// The nearest file in or above the folder of `path`, relative to the top of its location. The search ends at the top
+/// of the Git repository; outside of one, at the working directory.
+fn find(path: &Path) -> Option<(String, Location)> {
+    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let location = Location::of(if path.is_dir() && path.as_os_str() != "-" { path } else { parent }).ok()?;
+    let start = location.top.join(&location.folder);
+    let last = if location.is_git {
+        location.top.clone()
+    } else {
+        Path::new(".")
+            .canonicalize()
+            .ok()
+            .filter(|here| start.starts_with(here))
+            .unwrap_or_else(|| start.clone())
+    };
+    let folders = start.ancestors().take_while(|folder| folder.starts_with(&last));
+    let file = folders.map(|folder| folder.join(NAME)).find(|file| file.is_file())?;
+    let file = file.strip_prefix(&location.top).ok()?.to_string_lossy().into_owned();
+    Some((file, location))
+}
+
+/// The one document of the file; none if it is empty.
+fn read(path: &Path, name: &str) -> Result<Option<Object>, Failure> {
+    let failure = |Unreadable { line, problem }| Failure::unusable(format!("{name}:{line}: {problem}"));
+    let text = source::read(path).map_err(failure)?;
+    let mut roots = yaml::documents(&text).map(|document| document.root.map_err(failure));
+    let Some(root) = roots.next().transpose()? else { return Ok(None) };
+    if let Some(second) = roots.next().transpose()? {
+        let problem = Message::new("a second document begins", "write all settings in one");
+        return Err(failure(Unreadable { line: second.lines.line, problem }));
+    }
+    if let Some(first) = root.repeated.first() {
+        return Err(failure(Unreadable { line: first.line, problem: repeated_keys(&root.repeated) }));
+    }
+    let place = Place { file: name.into(), document: 1, line: root.lines.line };
+    Ok(Some(Object { place, value: root.value, lines: root.lines, repeated: Vec::new() }))
+}
+
+/// Reads the settings, and collects every error with its line.
+struct Reader<'a> {
+    object: &'a Object,
+    errors: Vec<(u32, String)>,
+}
+
+impl Reader<'_> {
+    /// All sections are validated, so that one command finds a mistake in the section of the other.
+    fn sections(&mut self, command: &str, config: &mut Config) {
+        self.keys(&[], &KEYS.map(|(section, _)| section));
+        for (section, keys) in KEYS {
+            self.keys(&[section], keys);
+            let mut other = Config::default();
+            let config = if section == command { &mut *config } else { &mut other };
+            config.exclude = self.list(&[section, "exclude"], |text| Ok(text.to_owned()));
+            config.namespace = self.text(&[section, "namespace"], namespace).map(|listed| listed.value);
+            config.strict = self.switch(&[section, "strict"]);
+            if section == "scan" {
+                config.made_elsewhere = self.list(&[section, "made-elsewhere"], str::parse);
+                config.complete = self.switch(&[section, "complete"]);
+            }
+        }
+    }
+
+    fn keys(&mut self, path: &[&str], known: &[&str]) {
+        match self.object.at(path) {
+            None | Some(Value::Null) => {}
+            Some(Value::Object(fields)) => {
+                for key in fields.keys().filter(|key| !known.contains(&key.as_str())) {
+                    let remedy = match nearest(key, known.iter().copied()) {
+                        Some(meant) => format!("is \"{meant}\" meant?"),
+                        None => format!("the keys here are {}", known.join(", ")),
+                    };
+                    let line = self.object.lines.line_of(path.iter().chain([&key.as_str()]));
+                    self.errors.push((line, format!("unknown key {} ({remedy})", quote_bounded(key))));
+                }
+            }
+            Some(_) => self.error(path, &format!("must be a map; its keys are {}", known.join(", "))),
+        }
+    }
+
+    /// A single entry need not be written as a list.
+    fn list<T>(&mut self, path: &[&str], parse: fn(&str) -> Result<T, &'static str>) -> Vec<Listed<T>> {
+        let Some(Value::Array(items)) = self.object.at(path) else {
+            return self.text(path, parse).into_iter().collect();
+        };
+        (0..items.len())
+            .filter_map(|index| self.text(&[path, &[&index.to_string()]].concat(), parse))
+            .collect()
+    }
+
+    fn text<T>(&mut self, path: &[&str], parse: fn(&str) -> Result<T, &'static str>) -> Option<Listed<T>> {
+        let parsed = match self.object.at(path)? {
+            Value::Null => return None,
+            Value::String(text) => parse(text).map(|value| (value, text.clone())),
+            _ => Err("must be a string; put it in quotes"),
+        };
+        let (value, text) = parsed.inspect_err(|error| self.error(path, error)).ok()?;
+        Some(Listed { value, text, place: self.object.place_of(path) })
+    }
+
+    fn switch(&mut self, path: &[&str]) -> bool {
+        let value = self.object.at(path).unwrap_or(&Value::Null);
+        if !value.is_null() && !value.is_boolean() {
+            self.error(path, "must be true or false, without quotes");
+        }
+        value.as_bool().unwrap_or_default()
+    }
+
+    fn error(&mut self, path: &[&str], error: &str) {
+        let subject = match path {
+            [] => "the file".to_owned(),
+            [section, key, _] => format!("an entry of {section}.{key}"),
+            _ => path.join("."),
+        };
+        self.errors.push((self.object.lines.line_of(path), format!("{subject} {error}")));
+    }
+}

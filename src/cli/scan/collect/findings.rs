@@ -1,0 +1,141 @@
+//! The findings of all roots as entries. A finding that several roots share is listed once, with those roots.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use super::Sources;
+use crate::cli::input::object::Place;
+use crate::cli::report::{Entry, Finding};
+use crate::rules::scan::roots::{Evaluated, Role, Root};
+use crate::rules::scan::{self, ObjectRef, ScanReason};
+
+/// The findings so far.
+pub struct Findings<'a> {
+    sources: &'a Sources,
+    /// Each with the roots that have it.
+    found: Vec<(scan::Finding, Vec<&'a Root>)>,
+    /// Indices into `found`.
+    indices: HashMap<Key<'a>, usize>,
+    /// The users without a finding, by id. Each is a passed test in JUnit.
+    passed: BTreeMap<usize, ObjectRef>,
+}
+
+/// Reason, place and key of a finding, and one more thing that it must have in common with another to be the same.
+type Key<'a> = (&'static str, &'a Place, Option<String>, Likeness<'a>);
+
+#[derive(Hash, PartialEq, Eq)]
+enum Likeness<'a> {
+    /// The text, although each overlay may have its own maker.
+    Text(String),
+    /// The place of the maker, although each overlay may have its own names.
+    Related(Option<&'a Place>),
+}
+
+impl<'a> Findings<'a> {
+    pub fn new(sources: &'a Sources) -> Self {
+        Self { sources, found: Vec::new(), indices: HashMap::new(), passed: BTreeMap::new() }
+    }
+
+    pub fn len(&self) -> usize {
+        self.found.len()
+    }
+
+    /// Adds the users of a root that have no finding.
+    pub fn add_users(&mut self, evaluated: &Evaluated<'_>) {
+        let failed: HashSet<_> =
+            evaluated.findings.iter().chain(&evaluated.older).map(|it| it.object.id).collect();
+        let rows = evaluated.rows.iter().filter(|row| !evaluated.unchanged.contains(row.secret));
+        for (user, _) in rows.flat_map(|row| &row.users).filter(|(user, _)| !failed.contains(&user.object.id))
+        {
+            self.passed.entry(user.object.id).or_insert_with(|| user.object.clone());
+        }
+    }
+
+    pub fn add(&mut self, root: &'a Root, finding: &scan::Finding) {
+        let keys = self.keys(finding).into_iter().flatten().collect::<Vec<_>>();
+        let is_of_others = |index: &&usize| {
+            self.found
+                .get(**index)
+                .is_some_and(|(_, roots)| roots.last().is_none_or(|last| !std::ptr::eq(*last, root)))
+        };
+        let index = keys.iter().find_map(|key| self.indices.get(key).filter(is_of_others)).copied();
+        let index = index.unwrap_or(self.found.len());
+        if let Some((first, roots)) = self.found.get_mut(index) {
+            roots.push(root);
+            if finding.severity < first.severity {
+                *first = finding.clone();
+            }
+        } else {
+            self.found.push((finding.clone(), vec![root]));
+        }
+        for key in keys {
+            self.indices.entry(key).or_insert(index);
+        }
+    }
+
+    /// None for an object of the cluster.
+    fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
+        let place =
+            self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());
+        let likenesses =
+            [Likeness::Text(finding.text.summary.to_string()), Likeness::Related(self.related(finding))];
+        Some(likenesses.map(|likeness| (finding.reason.as_str(), place, finding.key.clone(), likeness)))
+    }
+
+    fn related(&self, finding: &scan::Finding) -> Option<&'a Place> {
+        Some(&self.sources.get(&finding.related.as_ref()?.id)?.place)
+    }
+
+    /// One entry for each object and set of roots, and one for each user without a finding.
+    pub fn into_entries(self) -> Vec<Entry> {
+        let mut entries = BTreeMap::new();
+        for (found, roots) in &self.found {
+            let roots = roots.iter().filter(|root| root.role != Role::Named).map(|root| root.name.clone());
+            let roots: Vec<_> = roots.collect();
+            let entry = entries
+                .entry((found.object.id, roots.clone()))
+                .or_insert_with(|| Entry { roots, ..self.entry(&found.object) });
+            entry.findings.push(self.describe(found));
+            entry.cause = entry.cause.take().or_else(|| self.related(found).cloned());
+        }
+        let identity =
+            |it: &Entry| (it.file.clone(), it.line, [&it.kind, &it.namespace, &it.name].map(Clone::clone));
+        let mut listed: HashSet<_> = entries.values().map(identity).collect();
+        for (id, user) in &self.passed {
+            let entry = self.entry(user);
+            if !entry.has_position() || listed.insert(identity(&entry)) {
+                entries.insert((*id, Vec::new()), entry);
+            }
+        }
+        entries.into_values().collect()
+    }
+
+    fn entry(&self, object: &ObjectRef) -> Entry {
+        Entry {
+            api_version: Some(object.api_version.clone()),
+            kind: Some(object.kind.clone()),
+            namespace: Some(object.namespace.clone()).filter(|namespace| !namespace.is_empty()),
+            name: Some(object.name.clone()),
+            ..self.sources.get(&object.id).map(|source| Entry::at(&source.place)).unwrap_or_default()
+        }
+    }
+
+    fn describe(&self, found: &scan::Finding) -> Finding {
+        let source = self.sources.get(&found.object.id);
+        let hint = found.related.as_ref().zip(self.related(found)).map(|(other, place)| {
+            let place = place.relative_to(source.map_or("", |source| &source.place.file));
+            match found.reason {
+                ScanReason::MakerDefinedTwice => format!("the other is {place}"),
+                ScanReason::MakerRemoved => format!("{other} was {place}"),
+                _ => format!("{other} is {place}"),
+            }
+        });
+        let finding =
+            Finding::new(found.severity, found.reason.as_str(), &found.text.summary, &found.text.remedy);
+        let finding = match source {
+            Some(source) => finding.in_place(source.place_of(found.secret.as_ref(), found.key.as_deref())),
+            None => finding,
+        };
+        let place = found.secret.as_ref().map(|secret| format!("{}/{}", secret.namespace, secret.name));
+        Finding { key: found.key.clone(), place, hint, ..finding }
+    }
+}

@@ -1,0 +1,170 @@
+//! Makes one report of the results of all roots.
+
+mod findings;
+mod notes;
+mod secrets;
+
+use std::collections::{HashMap, HashSet};
+
+use self::findings::Findings;
+use self::secrets::Secrets;
+use super::inventory::Source;
+use super::report::{Gap, Located, Report, Summary};
+use super::side::Side;
+use crate::cli::check::report::API_VERSION;
+use crate::cli::config::Config;
+use crate::cli::gaps::{self, Effect, Gaps};
+use crate::cli::report::{self as shared, Entry};
+use crate::cli::repository::{Problem, ProblemKind};
+use crate::rules::finding::Severity;
+use crate::rules::scan::Tally;
+use crate::rules::scan::roots::{Baseline, Roots};
+
+/// Where the objects are, by their id. Those of a cluster are not in it.
+type Sources = HashMap<usize, Source>;
+
+/// Everything that a scan has read.
+pub struct Scan {
+    /// The objects of the work tree, or of the cluster.
+    pub roots: Roots,
+    /// What else was read there.
+    pub side: Side,
+    /// The revision of `--base`.
+    pub base: Option<Base>,
+    /// Where the objects of both sides are.
+    pub sources: Sources,
+    /// Objects that neither use nor make Secrets.
+    pub skipped: usize,
+    /// Whether `--complete` is given.
+    pub is_complete: bool,
+}
+
+/// The revision of `--base`.
+pub struct Base {
+    /// As it was named.
+    pub name: String,
+    /// Its results.
+    pub baseline: Baseline,
+    /// What else was read of it.
+    pub side: Side,
+}
+
+impl Scan {
+    /// Runs the rules. With `names_all`, a note names all its causes.
+    pub fn report(mut self, config: &Config, names_all: bool) -> Report {
+        let (mut findings, mut secrets) = (Findings::new(&self.sources), Secrets::new(&self.sources));
+        let (mut older, mut references) = (Findings::new(&self.sources), Tally::default());
+        for (root, evaluated) in
+            self.roots.iter().zip(self.roots.evaluate(self.base.as_ref().map(|it| &it.baseline)))
+        {
+            references += Tally::of(&evaluated.rows);
+            secrets.add(root, &evaluated);
+            findings.add_users(&evaluated);
+            evaluated.findings.iter().for_each(|finding| findings.add(root, finding));
+            evaluated.older.iter().for_each(|finding| older.add(root, finding));
+        }
+        let (mut older, mut entries) = (older.len(), findings.into_entries());
+        if self.base.is_none() {
+            entries
+                .extend(gaps::unused_excludes(self.side.unused_excludes.iter().map(Vec::as_slice), config));
+            let unused =
+                config.made_elsewhere.iter().filter(|it| config.is_whole && !secrets.has_any(&it.value));
+            entries
+                .extend(unused.map(|it| gaps::unused_setting("made-elsewhere", &it.text, Some(&it.place))));
+        }
+        let (in_use, secrets) = secrets.finish();
+        let gaps = self.gaps(&mut older);
+        entries.extend(gaps.errors().chain(self.unreadable_objects(&mut older)));
+        let pod_templates = self.roots.iter().map(|root| root.estate.pod_templates()).sum();
+        let mut notes = gaps.notes(!self.is_complete, names_all);
+        let is_new =
+            |chart: &&String| self.base.as_ref().is_none_or(|base| !base.side.charts.contains(*chart));
+        notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
+        notes.extend(notes::unchecked(&secrets));
+        // What cannot be read may hold the Pod templates, and has its own error.
+        if pod_templates == 0
+            && (self.is_complete || self.base.is_none())
+            && !entries.iter().any(Entry::is_unreadable)
+        {
+            notes.push(notes::no_pod_template(self.is_complete));
+        }
+        entries.extend((!notes.is_empty()).then(|| Entry { findings: notes, ..Entry::default() }));
+        entries.sort_by(|left, right| order(left).cmp(&order(right)));
+        let count = |severity| entries.iter().flat_map(|entry| entry.with_severity(severity)).count();
+        let summary = Summary {
+            pod_templates,
+            secrets: in_use,
+            references,
+            errors: count(Severity::Error),
+            warnings: count(Severity::Warning),
+            skipped: self.skipped,
+            unreadable: entries.iter().filter(|entry| entry.is_unreadable()).count(),
+            roots: self.side.roots.len(),
+            base: self.base.map(|base| base.name),
+            older,
+        };
+        let findings = shared::findings(&entries).map(Located::new).collect();
+        if self.roots.iter().len() == 1 {
+            // People need not be told the only root.
+            entries.iter_mut().for_each(|entry| entry.roots.clear());
+        }
+        let gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).collect();
+        Report { api_version: API_VERSION, secrets, findings, gaps, summary, entries }
+    }
+
+    /// The problems of the build that the base revision does not have. `older` counts the errors that it has too.
+    fn gaps(&self, older: &mut usize) -> Gaps {
+        let key =
+            |problem: &Problem| (problem.kind, problem.place.file.clone(), problem.message.summary.clone());
+        let base = self.base.iter().map(|base| &base.side);
+        let of_roots = base.clone().flat_map(|side| &side.roots).flat_map(|root| &root.problems);
+        let known: HashSet<_> =
+            of_roots.chain(base.clone().flat_map(|side| &side.problems)).map(|(_, it)| key(it)).collect();
+        let built: HashSet<_> =
+            base.flat_map(|side| &side.roots).filter(|root| root.builds).map(|root| &root.id).collect();
+        let of_roots =
+            self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
+        let (mut new, mut old) = (Gaps::default(), Gaps::default());
+        for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
+            // Where the key of git-crypt is present, the build works.
+            let is_newly_broken = root.is_some_and(|root| !root.builds && built.contains(&root.id))
+                && problem.kind != ProblemKind::Encrypted
+                && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);
+            let name = root.map(|root| root.name.as_str());
+            if is_newly_broken {
+                new.insert(Effect::NewlyBroken.min(*effect), problem, name);
+            } else {
+                if known.contains(&key(problem)) { &mut old } else { &mut new }
+                    .insert(*effect, problem, name);
+            }
+        }
+        *older += old.errors().count();
+        new
+    }
+
+    /// The objects and files that cannot be read, each once, as far as the base revision does not have them.
+    fn unreadable_objects(&mut self, older: &mut usize) -> Vec<Entry> {
+        let messages = |entry: &Entry| entry.findings.iter().map(|it| it.message.clone()).collect::<Vec<_>>();
+        let known = self.base.iter().flat_map(|base| &base.side.entries);
+        let known: HashSet<_> =
+            known.map(|entry| (entry.file.clone(), entry.name.clone(), messages(entry))).collect();
+        let (mut entries, mut indices) = (Vec::<Entry>::new(), HashMap::new());
+        for entry in std::mem::take(&mut self.side.entries) {
+            let index =
+                *indices.entry((entry.file.clone(), entry.line, messages(&entry))).or_insert(entries.len());
+            match entries.get_mut(index).filter(|_| !entry.roots.is_empty()) {
+                Some(first) => first.roots.extend(entry.roots),
+                None => entries.push(entry),
+            }
+        }
+        let (old, new): (Vec<_>, _) = entries
+            .into_iter()
+            .partition(|it| known.contains(&(it.file.clone(), it.name.clone(), messages(it))));
+        *older += old.len();
+        new
+    }
+}
+
+fn order(entry: &Entry) -> (bool, &str, u32) {
+    (!entry.has_position(), &entry.file, entry.line)
+}

@@ -1,0 +1,52 @@
+//! The notes about a scan as a whole.
+
+use crate::cli::report::Finding;
+use crate::cli::scan::report::{Outcome, Secret};
+use crate::go::quote::quote_bounded;
+use crate::rules::finding::Severity;
+use crate::rules::scan::ScanReason;
+
+/// One note for all charts, each of which is given as an argument of a command.
+pub fn charts(charts: Vec<&String>) -> Option<Finding> {
+    let first = charts.first()?;
+    let more = if charts.len() > 1 { format!(" and of {} more", charts.len() - 1) } else { String::new() };
+    let summary = format!("templates of the chart {first}{more} are skipped");
+    let remedy = format!("scan what Helm renders: helm template {first} | covenant scan -");
+    Some(Finding::new(Severity::Note, ScanReason::ChartNotRendered.as_str(), &summary, &remedy))
+}
+
+/// What the scan as a whole could not check: one note for each cause.
+pub fn unchecked(secrets: &[Secret]) -> Vec<Finding> {
+    let note =
+        |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);
+    let named = |outcome| {
+        let mut secrets = secrets.iter().filter(|secret| secret.result == outcome);
+        let first = quote_bounded(&secrets.next()?.name);
+        Some(match secrets.count() {
+            0 => format!("Secret {first}"),
+            more => format!("Secret {first} and {more} more"),
+        })
+    };
+    let no_maker = named(Outcome::NoMaker).map(|secrets| {
+        let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
+        note(ScanReason::MakerUnknown, &format!("nothing in the input makes {secrets}"), remedy)
+    });
+    let unread = named(Outcome::NotReadable).map(|secrets| {
+        note(
+            ScanReason::NotReadable,
+            &format!("you may not read {secrets}"),
+            "ask for the permission to get Secrets",
+        )
+    });
+    [no_maker, unread].into_iter().flatten().collect()
+}
+
+/// With `--complete` it is an error: a pipeline must not pass because its renderer has failed.
+pub fn no_pod_template(is_complete: bool) -> Finding {
+    Finding::new(
+        if is_complete { Severity::Error } else { Severity::Note },
+        ScanReason::NoPodTemplate.as_str(),
+        "no Pod template was found, so no workload is checked",
+        "scan what helm template or kubectl kustomize renders, or the cluster with --server -A",
+    )
+}

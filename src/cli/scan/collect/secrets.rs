@@ -1,0 +1,100 @@
+//! The Secrets of all roots, each once.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use super::Sources;
+use crate::cli::scan::report::{Object, Outcome, Secret};
+use crate::rules::finding::Severity;
+use crate::rules::scan::roots::{Evaluated, Role, Root};
+use crate::rules::scan::{Declaration, Evaluation, ObjectRef, Row, SecretName};
+
+/// The Secrets so far.
+pub struct Secrets<'a> {
+    sources: &'a Sources,
+    in_use: BTreeSet<&'a SecretName>,
+    /// With `--base`, only those about which there is something new.
+    listed: BTreeMap<&'a SecretName, Secret>,
+}
+
+impl<'a> Secrets<'a> {
+    pub fn new(sources: &'a Sources) -> Self {
+        Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new() }
+    }
+
+    /// Adds those of one root. A Secret of several roots has the worst of their results, and the keys that all of them make.
+    pub fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
+        let mut worst = HashMap::new();
+        for finding in &evaluated.findings {
+            let severity = worst.entry(finding.secret.as_ref()).or_insert(finding.severity);
+            *severity = finding.severity.min(*severity);
+        }
+        self.in_use.extend(evaluated.rows.iter().map(|row| row.secret));
+        for row in evaluated.rows.iter().filter(|row| !evaluated.unchanged.contains(row.secret)) {
+            let mut secret = self.secret(row, worst.get(&Some(row.secret)).copied());
+            secret.roots.extend((root.role != Role::Named).then(|| root.name.clone()));
+            let Some(known) = self.listed.get_mut(row.secret) else {
+                self.listed.insert(row.secret, secret);
+                continue;
+            };
+            if secret.result < known.result {
+                // The table names the first makers and users, which should be those of the worst root.
+                std::mem::swap(known, &mut secret);
+            }
+            let keys = known.keys.take().zip(secret.keys);
+            known.keys = keys.map(|(keys, also)| keys.into_iter().filter(|key| also.contains(key)).collect());
+            known.made_elsewhere |= secret.made_elsewhere;
+            known.made_by.extend(secret.made_by);
+            known.used_by.extend(secret.used_by);
+            known.roots.extend(secret.roots);
+        }
+    }
+
+    /// Whether a declaration covers a Secret that is used.
+    pub fn has_any(&self, declaration: &Declaration) -> bool {
+        self.in_use.iter().any(|secret| declaration.covers(secret))
+    }
+
+    /// How many Secrets are used, and those that the report lists.
+    pub fn finish(mut self) -> (usize, Vec<Secret>) {
+        for secret in self.listed.values_mut().filter(|secret| !secret.roots.is_empty()) {
+            secret.roots.sort();
+            for objects in [&mut secret.made_by, &mut secret.used_by] {
+                let mut seen = HashSet::new();
+                objects.retain(|object| seen.insert(object.clone()));
+            }
+        }
+        (self.in_use.len(), self.listed.into_values().collect())
+    }
+
+    fn secret(&self, row: &Row<'_>, worst: Option<Severity>) -> Secret {
+        let object = |object: &ObjectRef| {
+            let place = self.sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
+            Object {
+                kind: object.kind.clone(),
+                name: object.name.clone(),
+                file: place.map(|place| place.file.to_string()),
+                line: place.map(|place| place.line),
+            }
+        };
+        let result = match (worst, row.evaluation()) {
+            (Some(Severity::Error), _) => Outcome::Error,
+            (Some(Severity::Warning), _) => Outcome::Warning,
+            (_, Evaluation::NoMaker) => Outcome::NoMaker,
+            (_, Evaluation::NotReadable) => Outcome::NotReadable,
+            (_, Evaluation::KeysUnknown) => Outcome::KeysUnknown,
+            (_, Evaluation::MakerPresumed) => Outcome::MakerPresumed,
+            (_, Evaluation::Optional) => Outcome::Optional,
+            (_, Evaluation::Compared) => Outcome::Ok,
+        };
+        Secret {
+            namespace: row.secret.namespace.clone(),
+            name: row.secret.name.clone(),
+            result,
+            keys: row.keys.clone().map(Vec::from_iter),
+            made_by: row.made_by().into_iter().map(object).collect(),
+            made_elsewhere: row.is_made_elsewhere,
+            used_by: row.users.iter().map(|(user, _)| object(&user.object)).collect(),
+            roots: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! The files of a Git revision, for `--base`. They are read through `git`, from its objects: the work tree and the index
+//! are not touched, no filter or hook runs, and nothing is fetched.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashMap};
+use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
+use std::path::Path;
+use std::process::{Child, ChildStdout, Command, Output, Stdio};
+
+use crate::cli::exit::Failure;
+use crate::cli::input::source::MAX_BYTES;
+use crate::cli::repository::{FileKind, Files};
+use crate::go::quote::quote_bounded;
+
+/// The tree of one commit.
+pub struct Revision {
+    name: String,
+    /// Kind and object name of the entries of each folder.
+    folders: HashMap<String, BTreeMap<String, (FileKind, String)>>,
+    blobs: RefCell<Blobs>,
+}
+
+/// A running `git cat-file --batch`.
+struct Blobs {
+    git: Child,
+    answers: BufReader<ChildStdout>,
+    /// The first file that Git did not deliver.
+    missing: Option<String>,
+}
+
+impl Revision {
+    /// Opens the revision `name` of the repository whose work tree is `top`.
+    pub fn open(top: &Path, name: &str) -> Result<Self, Failure> {
+        let mut folders = HashMap::from([(String::new(), BTreeMap::new())]);
+        if let Some(commit) = resolve(top, name)? {
+            let tree = run(top, &["ls-tree", "-r", "-t", "-z", "--full-tree", &commit])?;
+            if !tree.status.success() {
+                return Err(incomplete(name, "its list of files"));
+            }
+            for (path, kind, object) in String::from_utf8_lossy(&tree.stdout).split('\0').filter_map(entry) {
+                let (folder, name) = split(path);
+                folders
+                    .entry(folder.to_owned())
+                    .or_default()
+                    .insert(name.to_owned(), (kind, object.to_owned()));
+            }
+        }
+        let mut command = git(top, &["cat-file", "--batch"]);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut git = command.spawn().map_err(not_started)?;
+        let answers =
+            BufReader::new(git.stdout.take().ok_or_else(|| Failure::internal("git has no output"))?);
+        Ok(Self {
+            name: name.to_owned(),
+            folders,
+            blobs: RefCell::new(Blobs { git, answers, missing: None }),
+        })
+    }
+
+    /// Fails if a file could not be read. A comparison with part of a revision would miss what the change removes.
+    pub fn finish(self) -> Result<(), Failure> {
+        let missing = self.blobs.borrow_mut().missing.take();
+        missing
+            .map_or(Ok(()), |file| Err(incomplete(&self.name, &format!("its file {}", quote_bounded(&file)))))
+    }
+
+    fn entry(&self, path: &str) -> Option<&(FileKind, String)> {
+        let (folder, name) = split(path);
+        self.folders.get(folder)?.get(name)
+    }
+}
+
+impl Files for Revision {
+    fn kind(&self, path: &str) -> Option<FileKind> {
+        if path.is_empty() { Some(FileKind::Folder) } else { self.entry(path).map(|(kind, _)| *kind) }
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<(String, FileKind)>> {
+        let entries = self.folders.get(folder).ok_or(io::ErrorKind::NotFound)?;
+        Ok(entries.iter().map(|(name, (kind, _))| (name.clone(), *kind)).collect())
+    }
+
+    fn read(&self, file: &str) -> io::Result<Vec<u8>> {
+        let is_blob = |(kind, _): &&(FileKind, String)| matches!(kind, FileKind::File | FileKind::Link);
+        let (_, object) = self.entry(file).filter(is_blob).ok_or(io::ErrorKind::NotFound)?;
+        let mut blobs = self.blobs.borrow_mut();
+        blobs.read(object).inspect_err(|_| {
+            blobs.missing.get_or_insert_with(|| file.to_owned());
+        })
+    }
+
+    fn read_link(&self, link: &str) -> io::Result<String> {
+        String::from_utf8(self.read(link)?).map_err(io::Error::other)
+    }
+}
+
+impl Blobs {
+    /// The content of a blob, up to one byte more than a file may have.
+    fn read(&mut self, object: &str) -> io::Result<Vec<u8>> {
+        self.git
+            .stdin
+            .as_mut()
+            .ok_or(io::ErrorKind::BrokenPipe)?
+            .write_all(format!("{object}\n").as_bytes())?;
+        let mut header = String::new();
+        self.answers.read_line(&mut header)?;
+        // "OBJECT blob SIZE", or "OBJECT missing".
+        let size = header.split_whitespace().nth(2).and_then(|size| size.parse::<u64>().ok());
+        let size = size.ok_or(io::ErrorKind::NotFound)?;
+        let kept = size.min(MAX_BYTES as u64 + 1);
+        let mut content = Vec::new();
+        self.answers.by_ref().take(kept).read_to_end(&mut content)?;
+        // A line break follows the content.
+        let rest = size - kept + 1;
+        if io::copy(&mut self.answers.by_ref().take(rest), &mut io::sink())? < rest {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        Ok(content)
+    }
+}
+
+impl Drop for Blobs {
+    fn drop(&mut self) {
+        let _ = self.git.kill();
+        let _ = self.git.wait();
+    }
+}
+
+/// The commit that `name` means. None for `HEAD` before the first commit, when a pre-commit hook has everything to report.
+fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
+    let found =
+        run(top, &["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")])?;
+    if found.status.success() {
+        return Ok(Some(text(&found.stdout)));
+    }
+    let shallow = run(top, &["rev-parse", "--is-shallow-repository"])?;
+    if !shallow.status.success() {
+        let what = format!("--base: git cannot read the repository {}", top.display());
+        return Err(Failure::new(what, text(&shallow.stderr)));
+    }
+    if name == "HEAD" && run(top, &["symbolic-ref", "--quiet", "HEAD"])?.status.success() {
+        return Ok(None);
+    }
+    let name = quote_bounded(name);
+    Err(if text(&shallow.stdout) == "true" {
+        Failure::new(
+            format!("--base: this clone is shallow, and does not have the revision {name}"),
+            "get it with git fetch --unshallow; in CI, set fetch-depth: 0 (GitHub) or GIT_DEPTH: 0 (GitLab)",
+        )
+    } else {
+        Failure::new(
+            format!("--base: the repository has no revision {name}"),
+            "correct the name, or get it with git fetch; a remote branch is named like origin/main",
+        )
+    })
+}
+
+fn git(top: &Path, arguments: &[&str]) -> Command {
+    let mut git = Command::new("git");
+    git.args(arguments).current_dir(top).stdin(Stdio::null());
+    // A hook of another repository may have set these.
+    git.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE");
+    // A partial clone would fetch the objects that it lacks. Older versions of Git know only the second variable.
+    git.env("GIT_NO_LAZY_FETCH", "1").env("GIT_ALLOW_PROTOCOL", "");
+    git
+}
+
+fn run(top: &Path, arguments: &[&str]) -> Result<Output, Failure> {
+    git(top, arguments).output().map_err(not_started)
+}
+
+fn not_started(error: io::Error) -> Failure {
+    Failure::new(
+        format!("--base: git cannot be started: {}", error.kind()),
+        "install it, and put it on the PATH",
+    )
+}
+
+fn incomplete(name: &str, lacking: &str) -> Failure {
+    let what = format!("--base: this clone has the revision {}, but not {lacking}", quote_bounded(name));
+    Failure::new(what, "clone without --filter, or check that revision out once so that git fetches it")
+}
+
+fn text(output: &[u8]) -> String {
+    String::from_utf8_lossy(output).trim().to_owned()
+}
+
+/// Path, kind and object name from a line of `git ls-tree`: "MODE TYPE OBJECT", a tab, and the path.
+fn entry(line: &str) -> Option<(&str, FileKind, &str)> {
+    let (fields, path) = line.split_once('\t')?;
+    let mut fields = fields.split(' ');
+    let kind = match (fields.next()?, fields.next()?) {
+        ("120000", _) => FileKind::Link,
+        (_, "blob") => FileKind::File,
+        (_, "tree") => FileKind::Folder,
+        _ => FileKind::Other,
+    };
+    Some((path, kind, fields.next()?))
+}
+
+/// The folder of a path, and its last name.
+fn split(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("", path))
+}

@@ -1,0 +1,222 @@
+//! Reads one side of a scan, the work tree or the base revision, into roots for the rules.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::path::Path;
+
+use super::inventory::Inventory;
+use super::revision::Revision;
+use crate::cli::exit::Failure;
+use crate::cli::gaps::Effect;
+use crate::cli::input::object::Item;
+use crate::cli::input::{self, Input, builds};
+use crate::cli::paths::{Folder, Named, require_one_environment};
+use crate::cli::report::Entry;
+use crate::cli::repository::{self, Problem, ProblemKind, Repository};
+use crate::rules::scan::roots::{Holdings, Role, Root, Roots, Skipped};
+use crate::rules::scan::{Estate, Settings};
+
+/// What was read of one side, apart from the objects.
+#[derive(Default)]
+pub struct Side {
+    /// The roots of the folders.
+    pub roots: Vec<Built>,
+    /// The problems that belong to no root.
+    pub problems: Vec<(Effect, Problem)>,
+    /// The objects and named files that cannot be read.
+    pub entries: Vec<Entry>,
+    /// The Helm charts that are not rendered.
+    pub charts: BTreeSet<String>,
+    /// For each folder, the exclude patterns that match nothing in it.
+    pub unused_excludes: Vec<Vec<String>>,
+}
+
+/// How the build of a root went.
+pub struct Built {
+    /// What identifies it on both sides.
+    pub id: String,
+    /// Its name in messages.
+    pub name: String,
+    /// Whether kustomize could build it, as far as that is known.
+    pub builds: bool,
+    /// Its problems.
+    pub problems: Vec<(Effect, Problem)>,
+}
+
+/// Hands the objects of one side to the inventory, root by root.
+pub struct Reader<'a> {
+    inventory: &'a mut Inventory,
+    settings: &'a Settings,
+    /// The flag for which all roots must be one input.
+    joined_for: Option<&'static str>,
+    roots: Vec<Root>,
+    ids: HashSet<String>,
+    side: Side,
+}
+
+impl<'a> Reader<'a> {
+    /// With `joined_for`, the objects of all roots stay in the estate of the inventory.
+    pub fn new(
+        inventory: &'a mut Inventory,
+        settings: &'a Settings,
+        joined_for: Option<&'static str>,
+    ) -> Self {
+        Self {
+            inventory,
+            settings,
+            joined_for,
+            roots: Vec::new(),
+            ids: HashSet::new(),
+            side: Side::default(),
+        }
+    }
+
+    /// Reads the folders in the work tree, and then all named files as one input.
+    pub fn work_tree(&mut self, paths: &[Named]) -> Result<(), Failure> {
+        let mut files = Vec::new();
+        for path in paths {
+            match path {
+                Named::File(file) => files.push(file.as_path()),
+                Named::Folder(folder) => {
+                    let repository = folder.read();
+                    if Folder::is_empty(&repository) {
+                        self.inventory.add(input::empty_path(&folder.path));
+                        self.side.entries.append(&mut self.inventory.entries);
+                    }
+                    self.folder(folder, repository);
+                }
+            }
+        }
+        if let Some(flag) = self.joined_for {
+            let roots: Vec<_> = self.roots.iter().map(|root| (root.name.as_str(), &root.holdings)).collect();
+            require_one_environment(flag, &roots)?;
+        }
+        if files.is_empty() { Ok(()) } else { self.files(&files) }
+    }
+
+    /// Reads the folders as they are in a revision.
+    pub fn revision(&mut self, paths: &[Named], name: &str) -> Result<(), Failure> {
+        for path in paths {
+            let folder = match path {
+                Named::Folder(folder) if folder.location.is_git => folder,
+                Named::Folder(Folder { path, .. }) => {
+                    let what = format!("--base: {} is not in a Git repository", path.display());
+                    return Err(Failure::new(what, "scan a clone, or leave --base out"));
+                }
+                Named::File(path) => {
+                    let what = format!("--base compares folders, and {} is not one", path.display());
+                    return Err(Failure::new(what, "name the folder, as in covenant scan . --base main"));
+                }
+            };
+            let revision = Revision::open(&folder.location.top, name)?;
+            let repository = folder.read_from(&revision);
+            revision.finish()?;
+            self.folder(folder, repository);
+        }
+        Ok(())
+    }
+
+    /// The roots, each with its own estate.
+    pub fn finish(self) -> (Roots, Side) {
+        (Roots::new(self.roots), self.side)
+    }
+
+    /// All roots as one. `complete` adds what the cluster has.
+    pub fn finish_joined(
+        mut self,
+        complete: impl FnOnce(&mut Inventory) -> Result<(), Failure>,
+    ) -> Result<(Roots, Side), Failure> {
+        complete(self.inventory)?;
+        self.side.entries.append(&mut self.inventory.entries);
+        let skipped = self.roots.iter().map(|root| root.skipped).max().unwrap_or_default();
+        let estate = std::mem::take(&mut self.inventory.estate);
+        Ok((Roots::single(Root { role: Role::Named, skipped, estate, ..Root::default() }), self.side))
+    }
+
+    fn folder(&mut self, folder: &Folder, repository: Repository) {
+        let Repository { roots, problems, charts, unused_excludes, .. } = repository;
+        let is_strict = self.settings.is_complete;
+        self.side.problems.extend(problems.into_iter().map(|it| (Effect::of(&it, None, is_strict), it)));
+        self.side.charts.extend(charts.iter().map(|chart| builds::argument(Path::new(chart))));
+        self.side.unused_excludes.push(unused_excludes);
+        for root in roots {
+            // Two paths may overlap.
+            if self.ids.insert(folder.id_of(&root)) {
+                self.root(folder.id_of(&root), root);
+            }
+        }
+    }
+
+    fn root(&mut self, id: String, root: repository::Root) {
+        let effect = |problem: &Problem| {
+            (Effect::of(problem, Some(&root), self.settings.is_complete), problem.clone())
+        };
+        // In a root that is left out, the steps that are not followed make no difference.
+        let problems =
+            root.problems.iter().map(effect).filter(|(it, _)| !root.is_broken || *it != Effect::NotFollowed);
+        self.side.roots.push(Built {
+            id: id.clone(),
+            name: root.name.clone(),
+            builds: !root.is_broken && root.problems.iter().all(|problem| problem.kind != ProblemKind::Patch),
+            problems: problems.collect(),
+        });
+        // Flux may replace `${NAME}` by what only the cluster knows.
+        self.open(root.is_deployed);
+        let mut holdings = Holdings::default();
+        for object in root.objects().take_while(|_| !root.is_broken) {
+            holdings.insert(&object.value, &self.inventory.namespace, &root.hashed_names);
+            self.inventory.add(Item::Object(object));
+        }
+        let role = if root.is_stray { Role::Stray } else { Role::Applied };
+        let skipped = root.problems.iter().map(skipped).max().unwrap_or_default();
+        let repository::Root { name, hashed_names, .. } = root;
+        self.close(Root { id, name, role, skipped, holdings, hashed_names, ..Root::default() });
+    }
+
+    fn files(&mut self, files: &[&Path]) -> Result<(), Failure> {
+        let (mut input, mut holdings) = (Input::default(), Holdings::default());
+        self.open(false);
+        let has_roots = !self.roots.is_empty();
+        for file in files {
+            input.each(file, |item| {
+                if has_roots && let Item::Object(object) = &item {
+                    holdings.insert(&object.value, &self.inventory.namespace, &BTreeMap::new());
+                }
+                self.inventory.add(item);
+            })?;
+        }
+        self.side.charts.extend(input.unrendered_charts);
+        self.close(Root {
+            name: "the named files".to_owned(),
+            role: Role::Named,
+            holdings,
+            ..Root::default()
+        });
+        Ok(())
+    }
+
+    /// Begins the estate of a root.
+    fn open(&mut self, substitutes_variables: bool) {
+        if self.joined_for.is_none() {
+            self.inventory.estate = Estate::new(Settings { substitutes_variables, ..self.settings.clone() });
+        }
+    }
+
+    /// Gives `root` what was added since it was opened.
+    fn close(&mut self, mut root: Root) {
+        let roots = if root.role == Role::Named { Vec::new() } else { vec![root.name.clone()] };
+        let entries = self.inventory.entries.drain(..).map(|entry| Entry { roots: roots.clone(), ..entry });
+        self.side.entries.extend(entries);
+        if self.joined_for.is_none() {
+            root.estate = std::mem::take(&mut self.inventory.estate);
+        }
+        self.roots.push(root);
+    }
+}
+
+const fn skipped(problem: &Problem) -> Skipped {
+    match problem.kind {
+        ProblemKind::Replacements => Skipped::Replacements,
+        ProblemKind::Remote | ProblemKind::Encrypted | ProblemKind::Template => Skipped::Manifests,
+        _ => Skipped::Step,
+    }
+}

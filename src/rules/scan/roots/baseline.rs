@@ -1,0 +1,239 @@
+//! `--base`: what a change breaks. Two revisions are compared by root, namespace and Secret, never by file or line.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use super::{Evaluated, Holdings, Root, Roots, Skipped, is_about_maker, lacks_maker, lower, replace, unmade};
+use crate::go::quote::quote_bounded;
+use crate::rules::finding::Severity;
+use crate::rules::scan::makers::{Maker, Reach};
+use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
+
+/// What the comparison needs of the base revision. Its Secrets are named without kustomize's hash.
+#[derive(Debug, Default)]
+pub struct Baseline {
+    /// By the id of the root.
+    roots: BTreeMap<String, Former>,
+    /// The Secrets that some root needed and had no maker for.
+    unmade: HashSet<SecretName>,
+}
+
+/// One root of the base revision.
+#[derive(Debug, Default)]
+struct Former {
+    holdings: Holdings,
+    used: HashSet<SecretName>,
+    /// The Secrets that it made or borrowed, each with a maker and the id of that maker's root.
+    made: HashMap<SecretName, (ObjectRef, String)>,
+    /// The Secrets that it used and that had a presumed maker.
+    presumed: HashSet<SecretName>,
+    /// The highest severity of each finding.
+    findings: HashMap<Key, Severity>,
+}
+
+/// What makes a finding the same in both revisions.
+#[derive(Debug, Hash, PartialEq, Eq)]
+struct Key {
+    reason: &'static str,
+    secret: Option<SecretName>,
+    /// Kind, namespace and name of its object. None for a missing maker, which is reported at just one of the users.
+    object: Option<[String; 3]>,
+    /// The key of the Secret, or the text of a finding that is about no Secret.
+    detail: Option<String>,
+}
+
+/// A finding names only the first of the keys that its user lacks; the comparison needs all of them.
+fn keys(root: &Root, finding: &Finding, rows: &[Row<'_>]) -> Vec<Key> {
+    let ObjectRef { kind, namespace, name, id, .. } = &finding.object;
+    let name = root.hashed_names.get(name).unwrap_or(name);
+    let key = |detail: Option<&str>| Key {
+        reason: finding.reason.as_str(),
+        secret: finding.secret.as_ref().map(|secret| root.unhashed(secret)),
+        object: (!is_about_maker(finding)).then(|| [kind, namespace, name].map(String::clone)),
+        detail: detail.map(str::to_owned),
+    };
+    let Some(secret) = &finding.secret else { return vec![key(Some(&finding.text.summary))] };
+    let mut keys = vec![key(finding.key.as_deref())];
+    let row = rows.binary_search_by(|row| row.secret.cmp(secret)).ok().and_then(|index| rows.get(index));
+    if let Some(Row { users, keys: Some(made), .. }) =
+        row.filter(|_| finding.reason == ScanReason::KeyNotMade)
+    {
+        let uses = users.iter().filter(|(user, _)| user.object.id == *id).flat_map(|(_, uses)| uses);
+        let taken = uses.filter(|used| !used.optional).filter_map(|used| used.key.as_deref());
+        keys.extend(taken.filter(|taken| !made.contains(*taken)).map(|taken| key(Some(taken))));
+    }
+    keys
+}
+
+impl Baseline {
+    /// Evaluates the roots of the base revision.
+    pub fn new(roots: &Roots) -> Self {
+        let mut baseline = Self::default();
+        for (root, foreign) in roots.roots.iter().zip(&roots.foreign) {
+            let Evaluated { rows, findings, .. } = roots.evaluate_root(root, foreign);
+            let mut former = Former { holdings: root.holdings.clone(), ..Former::default() };
+            for maker in root.estate.makers.iter().filter(|maker| maker.reach == Reach::Namespace) {
+                former.made.insert(root.unhashed(&maker.target()), (maker.object.clone(), root.id.clone()));
+            }
+            for row in &rows {
+                let secret = root.unhashed(row.secret);
+                if let Some(maker) = row.makers.first().filter(|_| row.presence == Presence::Made) {
+                    let lender = foreign.get(row.secret).and_then(|maker| roots.roots.get(maker.root));
+                    let made = (maker.object.clone(), lender.unwrap_or(root).id.clone());
+                    // A reference to any namespace has a row in the namespace of its maker only while there is one.
+                    let wanted =
+                        row.users.iter().flat_map(|(_, uses)| uses).map(|used| root.unhashed(&used.secret));
+                    former.made.extend(wanted.map(|secret| (secret, made.clone())));
+                }
+                if lacks_maker(row) {
+                    baseline.unmade.insert(secret.clone());
+                }
+                if root.estate.is_presumed(row.secret) {
+                    former.presumed.insert(secret.clone());
+                }
+                if row.is_required() {
+                    former.used.insert(secret);
+                }
+            }
+            for finding in &findings {
+                for key in keys(root, finding, &rows) {
+                    let severity = former.findings.entry(key).or_insert(finding.severity);
+                    *severity = finding.severity.min(*severity);
+                }
+            }
+            baseline.roots.insert(root.id.clone(), former);
+        }
+        baseline
+    }
+
+    /// Pairs the roots of both revisions, and finds the makers that are new.
+    pub(super) fn changes<'a>(&'a self, roots: &'a Roots) -> Changes<'a> {
+        let current: HashMap<&str, &Root> = roots.iter().map(|root| (root.id.as_str(), root)).collect();
+        let gone: Vec<_> = self.roots.iter().filter(|(id, _)| !current.contains_key(id.as_str())).collect();
+        let (mut formers, mut new_makers) = (HashMap::new(), HashMap::<_, Vec<_>>::new());
+        for root in roots.iter() {
+            // A root that was moved or renamed still holds the objects of one that is gone.
+            let moved = || {
+                let shared =
+                    gone.iter().map(|(_, former)| (former.holdings.shared_with(&root.holdings), *former));
+                shared
+                    .filter(|(count, _)| *count > 0)
+                    .max_by_key(|(count, _)| *count)
+                    .map(|(_, former)| former)
+            };
+            let former = self.roots.get(&root.id).or_else(moved);
+            formers.extend(former.map(|former| (root.id.as_str(), former)));
+            let used = root.estate.referenced();
+            for maker in
+                root.estate.makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct)
+            {
+                let secret = maker.target();
+                let is_new = former.is_none_or(|former| !former.made.contains_key(&root.unhashed(&secret)));
+                let anywhere = SecretName::new(SecretName::ANY_NAMESPACE, &secret.name);
+                if is_new && !used.contains(&secret) && !used.contains(&anywhere) && !roots.is_lent(maker) {
+                    new_makers.entry(Near::Name(&maker.secret)).or_default().push(maker);
+                    new_makers.entry(Near::Namespace(&root.id, secret.namespace)).or_default().push(maker);
+                }
+            }
+        }
+        Changes { baseline: self, current, formers, new_makers }
+    }
+}
+
+/// What a reference and a maker that one change adds can have in common.
+#[derive(Hash, PartialEq, Eq)]
+enum Near<'a> {
+    Name(&'a str),
+    /// The id of the root, and the namespace.
+    Namespace(&'a str, String),
+}
+
+/// The base revision beside the current roots.
+pub(super) struct Changes<'a> {
+    baseline: &'a Baseline,
+    /// By id.
+    current: HashMap<&'a str, &'a Root>,
+    /// By the id of the current root.
+    formers: HashMap<&'a str, &'a Former>,
+    /// The makers that the change adds and nothing uses.
+    new_makers: HashMap<Near<'a>, Vec<&'a Maker>>,
+}
+
+impl<'a> Changes<'a> {
+    /// Adds what only the comparison shows, and sets apart what is not new.
+    pub(super) fn apply(&self, root: &'a Root, evaluation: &mut Evaluated<'a>) {
+        let none = Former::default();
+        let former = self.formers.get(root.id.as_str()).copied().unwrap_or(&none);
+        let Evaluated { rows, findings, older, unchanged } = evaluation;
+        for row in rows.iter().filter(|row| lacks_maker(row)) {
+            let has_finding = |it: &Finding| is_about_maker(it) && it.secret.as_ref() == Some(row.secret);
+            if let Some(finding) = self.removed(root, former, row) {
+                replace(findings, finding);
+            } else if !findings.iter().any(has_finding) {
+                findings.extend(self.mismatched(root, row));
+            }
+        }
+        let is_older = |finding: &Finding| {
+            let was_there =
+                |key| former.findings.get(key).is_some_and(|severity| *severity <= finding.severity);
+            keys(root, finding, rows).iter().all(was_there)
+        };
+        (*older, *findings) = std::mem::take(findings).into_iter().partition(is_older);
+        let [reported, known]: [BTreeSet<_>; 2] = [&*findings, &*older]
+            .map(|findings| findings.iter().filter_map(|it| it.secret.as_ref()).collect());
+        let is_unchanged = |row: &&Row<'_>| {
+            let secret = root.unhashed(row.secret);
+            known.contains(row.secret)
+                || !row.is_required()
+                || former.used.contains(&secret)
+                || lacks_maker(row) && self.baseline.unmade.contains(&secret)
+        };
+        *unchanged = rows
+            .iter()
+            .filter(is_unchanged)
+            .map(|row| row.secret)
+            .filter(|it| !reported.contains(it))
+            .collect();
+    }
+
+    /// The error for a Secret whose maker the root has lost.
+    fn removed(&self, root: &Root, former: &Former, row: &Row<'_>) -> Option<Finding> {
+        let secret = root.unhashed(row.secret);
+        let (maker, holder) = former.made.get(&secret)?;
+        if root.estate.is_presumed(row.secret) && !former.presumed.contains(&secret) {
+            // The change has replaced the maker by a Job or an operator.
+            return None;
+        }
+        let remedy = "restore the maker or remove the reference; if something else makes the Secret now, declare it with \
+                      --made-elsewhere";
+        let finding = unmade(row, ScanReason::MakerRemoved, "the change removes what makes", remedy)?;
+        let mut finding = finding.related_to(Some(maker));
+        if root.estate.is_complete() {
+            return Some(finding);
+        }
+        if !self.baseline.roots.contains_key(&root.id) {
+            // It may be no moved root but a base whose last overlay was deleted.
+            finding.severity = Severity::Warning;
+        } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
+            lower(&mut finding);
+        }
+        Some(finding)
+    }
+
+    /// The warning for a change that adds both a reference without a maker and a maker without a user.
+    fn mismatched(&self, root: &'a Root, row: &Row<'a>) -> Option<Finding> {
+        let SecretName { namespace, name } = row.secret;
+        if self.baseline.unmade.contains(row.secret) || root.estate.is_presumed(row.secret) {
+            return None;
+        }
+        let near = [Near::Name(name), Near::Namespace(&root.id, namespace.clone())];
+        let maker = near.iter().find_map(|near| self.new_makers.get(near)?.first())?;
+        let made = if maker.secret == *name {
+            format!("it in namespace {}", quote_bounded(&maker.target().namespace))
+        } else {
+            quote_bounded(&maker.secret)
+        };
+        let remedy = format!("the new {} makes {made}, and nothing uses that: is it meant?", maker.object);
+        let finding = unmade(row, ScanReason::SimilarSecret, "nothing makes", &remedy)?;
+        Some(finding.related_to(Some(&maker.object)))
+    }
+}

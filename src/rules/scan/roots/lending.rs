@@ -1,0 +1,134 @@
+//! What a root borrows from the others: the makers of Secrets that it does not make, and the contracts that inject.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use super::Root;
+use crate::rules::scan::makers::Role;
+use crate::rules::scan::supply::Borrowed;
+use crate::rules::scan::{ObjectRef, SecretName};
+
+/// A maker in another root.
+#[derive(Clone, Debug)]
+pub(super) struct Foreign {
+    /// The index of that root.
+    pub root: usize,
+    pub object: ObjectRef,
+}
+
+/// The roots that have a maker in each slot, so that no root is compared with all others.
+type Index = HashMap<SecretName, BTreeSet<usize>>;
+
+/// The makers of all roots.
+pub(super) struct Lenders<'a> {
+    roots: &'a [Root],
+    creating: Index,
+    /// The makers that add keys to a Secret which something else creates.
+    merging: Index,
+}
+
+impl<'a> Lenders<'a> {
+    pub fn new(roots: &'a [Root]) -> Self {
+        let (mut creating, mut merging) = (Index::new(), Index::new());
+        for (number, root) in roots.iter().enumerate() {
+            for maker in root.estate.makers.iter() {
+                let index = if maker.role == Role::Merges { &mut merging } else { &mut creating };
+                for slot in [maker.slot(), SecretName::new(SecretName::ANY_NAMESPACE, &maker.secret)] {
+                    index.entry(slot).or_default().insert(number);
+                }
+            }
+        }
+        Self { roots, creating, merging }
+    }
+
+    /// What `root` borrows, and one foreign maker for each Secret that it does not make: a borrowed one if there is any, else
+    /// one that is out of reach.
+    pub fn lend_to(&self, root: &Root) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, Foreign>) {
+        let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
+        for secret in root.estate.referenced() {
+            let mut borrowed = Borrowed { makers: Vec::new(), keys: Some(BTreeSet::new()) };
+            if root.estate.own_makers(secret).is_empty() {
+                foreign
+                    .extend(self.creators(root, secret, &mut borrowed).map(|maker| (secret.clone(), maker)));
+            }
+            for (_, holder) in self.holders(&self.merging, secret).filter(|(_, it)| root.borrows_from(it)) {
+                let makers = holder.estate.makers.of_secret(&secret.namespace, &secret.name).into_iter();
+                for maker in makers.filter(|maker| maker.role == Role::Merges) {
+                    if !borrowed.makers.contains(maker) {
+                        add_keys(&mut borrowed, maker.keys.clone());
+                        borrowed.makers.push(maker.clone());
+                    }
+                }
+            }
+            if !borrowed.makers.is_empty() {
+                all.insert(secret.clone(), borrowed);
+            }
+        }
+        (all, foreign)
+    }
+
+    /// Adds the makers of the roots that create the Secret and lend to `root`.
+    fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
+        let (mut in_reach, mut out_of_reach) = (None, None);
+        for (number, holder) in self.holders(&self.creating, secret) {
+            let is_lender = root.borrows_from(holder);
+            if !is_lender && out_of_reach.is_some() {
+                continue;
+            }
+            let makers = holder.estate.own_makers(secret);
+            let Some(first) = makers.first() else { continue };
+            let found = if is_lender { &mut in_reach } else { &mut out_of_reach };
+            found.get_or_insert_with(|| Foreign { root: number, object: first.object.clone() });
+            if is_lender {
+                add_keys(borrowed, holder.estate.own_keys(secret));
+                borrowed.makers.extend(makers.into_iter().cloned());
+            }
+        }
+        in_reach.or(out_of_reach)
+    }
+
+    /// The roots that may have a maker of the Secret.
+    fn holders(
+        &self,
+        index: &Index,
+        secret: &SecretName,
+    ) -> impl Iterator<Item = (usize, &'a Root)> + use<'a> {
+        let slots = [secret, &SecretName::new(&secret.namespace, ""), &SecretName::new("", &secret.name)];
+        let numbers: BTreeSet<usize> =
+            slots.into_iter().filter_map(|slot| index.get(slot)).flatten().copied().collect();
+        let roots = self.roots;
+        numbers.into_iter().filter_map(move |number| Some((number, roots.get(number)?)))
+    }
+}
+
+/// It is not known which of the lenders is in the cluster, so a key of any of them counts.
+fn add_keys(borrowed: &mut Borrowed, keys: Option<BTreeSet<String>>) {
+    borrowed.keys = borrowed.keys.take().zip(keys).map(|(all, keys)| all.into_iter().chain(keys).collect());
+}
+
+/// Gives the workloads of each root their variables, also from the contracts of other roots.
+pub(super) fn lend_contracts(roots: &mut [Root]) {
+    let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
+    for root in roots.iter() {
+        for (namespace, contracts) in
+            root.estate.injecting_contracts().iter().filter(|(_, it)| !it.is_empty())
+        {
+            by_namespace.entry(namespace).or_default().push((root, contracts));
+        }
+    }
+    let in_reach = |root: &Root| {
+        let mut found = Vec::new();
+        for namespace in root.estate.namespaces_of_users() {
+            let lenders =
+                by_namespace.get(namespace).into_iter().flatten().filter(|(it, _)| root.borrows_from(it));
+            found.extend(lenders.map(|(_, contracts)| (namespace.to_owned(), (*contracts).clone())));
+        }
+        found
+    };
+    let borrowed: Vec<_> = roots.iter().map(in_reach).collect();
+    for (root, borrowed) in roots.iter_mut().zip(borrowed) {
+        for (namespace, contracts) in borrowed {
+            root.estate.borrow_contracts(&namespace, contracts);
+        }
+        root.estate.finish_contracts(root.estate.is_complete());
+    }
+}

@@ -1,0 +1,120 @@
+//! `scan --base` reports what a change breaks.
+
+use super::{Repository, deployment, expected, external};
+use crate::check::harness::run;
+
+const BASE: [&str; 2] = ["--base", "HEAD"];
+
+#[test]
+fn a_removed_maker_is_an_error_unless_it_is_declared_or_unused() {
+    let repository = Repository::with_overlays("removed", &["dev", "prod"]);
+    assert_eq!(repository.commit().scan(&BASE), expected(0, ""));
+    repository.overlay("prod", "", &[]);
+    assert_eq!(repository.scan(&BASE), expected(1, "error MakerRemoved base/web.yaml:10 [prod]"));
+    let text = repository.run(&["scan", "prod", "--base", "HEAD"]).out;
+    assert!(text.contains("ExternalSecret \"mail\" was at prod/mail.yaml:1"), "{text}");
+    assert_eq!(repository.scan(&["--base", "HEAD", "--made-elsewhere", "mail"]), expected(0, ""));
+    repository.file(
+        "base/web.yaml",
+        &deployment("web", "mail", "token").replace("key: token", "key: token, optional: true"),
+    );
+    assert_eq!(repository.scan(&BASE), expected(0, ""));
+}
+
+#[test]
+fn a_removed_root_or_generator_takes_its_makers_along() {
+    let repository = Repository::with_overlays("removed-root", &[]);
+    repository.kustomization("secrets", "", &[("mail.yaml", &external("mail", "token"))]).commit();
+    repository.git(&["rm", "-rq", "secrets"]);
+    assert_eq!(repository.scan(&BASE), expected(1, "error MakerRemoved base/web.yaml:10 [base]"));
+    repository.overlay("prod", "secretGenerator: [{name: mail, literals: [token=CANARY]}]\n", &[]).commit();
+    repository.overlay("prod", "", &[]);
+    assert_eq!(repository.scan(&BASE), expected(1, "error MakerRemoved base/web.yaml:10 [prod]"));
+}
+
+#[test]
+fn an_older_finding_stays_silent_when_lines_hashes_and_folders_change() {
+    let repository = Repository::with_overlays("older", &[]);
+    let generator = |value: &str| format!("secretGenerator: [{{name: mail, literals: [login={value}]}}]\n");
+    assert_eq!(repository.overlay("prod", &generator("CANARY-1"), &[]).commit().scan(&[]).0, 1);
+    repository.overlay("prod", &generator("CANARY-2"), &[]);
+    repository.file("base/web.yaml", &format!("# A comment\n{}", deployment("web", "mail", "token")));
+    assert_eq!(repository.scan(&BASE), expected(0, ""));
+    let text = repository.run(&["scan", ".", "--base", "HEAD"]).out;
+    assert!(text.contains("1 older finding") && !text.contains("fine"), "{text}");
+    repository.git(&["mv", "prod", "production"]);
+    assert_eq!(repository.scan(&BASE), expected(0, ""));
+}
+
+#[test]
+fn a_second_missing_key_is_new() {
+    let repository = Repository::with_overlays("second-key", &["prod"]);
+    let first = deployment("web", "mail", "a");
+    repository.file("base/web.yaml", &first).commit();
+    let second = "        - {name: b, valueFrom: {secretKeyRef: {name: mail, key: b}}}\n";
+    assert_eq!(repository.file("base/web.yaml", &(first + second)).scan(&BASE).0, 1);
+}
+
+#[test]
+fn a_new_reference_without_a_maker_is_a_note_or_points_to_a_new_maker() {
+    let repository = Repository::with_overlays("new", &[]);
+    let (api, queue) = (deployment("api", "mail", "token"), deployment("api", "queue", "url"));
+    repository.commit().overlay("prod", "", &[("api.yaml", &api)]);
+    assert_eq!(repository.scan(&BASE), expected(0, ""), "the base already lacked this maker");
+    assert_eq!(
+        repository.commit().file("prod/api.yaml", &queue).scan(&BASE),
+        expected(0, "note MakerUnknown")
+    );
+    repository.overlay("prod", "", &[("api.yaml", &queue), ("broker.yaml", &external("broker", "host"))]);
+    assert_eq!(repository.scan(&BASE), expected(0, "warning SimilarSecret prod/api.yaml:10 [prod]"));
+    assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
+}
+
+#[test]
+fn a_root_that_no_longer_builds_is_an_error() {
+    let repository = Repository::with_overlays("broken", &["dev", "prod"]);
+    repository.commit().git(&["rm", "-q", "prod/mail.yaml"]);
+    assert_eq!(repository.scan(&BASE), expected(1, "error RootBroken prod/kustomization.yaml:2 [prod]"));
+    assert_eq!(repository.commit().scan(&BASE), expected(0, ""));
+    let patch = "patches:\n- target: {kind: Deployment}\n  patch: '[{op: remove, path: /spec/nothing}]'\n";
+    let (code, findings) =
+        repository.overlay("dev", patch, &[("mail.yaml", &external("mail", "token"))]).scan(&BASE);
+    assert!(code == 1 && findings.starts_with("error RootBroken dev/kustomization.yaml"), "{findings}");
+}
+
+#[test]
+fn work_tree_and_index_are_not_touched() {
+    let repository = Repository::with_overlays("untouched", &["prod"]);
+    repository.commit().file("prod/mail.yaml", &external("mail", "staged")).git(&["add", "."]);
+    repository.file("prod/mail.yaml", &external("mail", "edited"));
+    let state = || {
+        let read = |name| std::fs::read(repository.0.0.join(name)).unwrap();
+        ([read(".git/index"), read(".git/HEAD"), read("prod/mail.yaml")], repository.git(&["count-objects"]))
+    };
+    let before = state();
+    assert_eq!(repository.scan(&BASE).0, 1);
+    assert_eq!(state(), before);
+}
+
+#[test]
+fn a_revision_that_cannot_be_read_is_refused_with_the_remedy() {
+    let repository = Repository::with_overlays("revision", &["prod"]);
+    repository.commit().file("prod/mail.yaml", &external("mail", "login")).commit();
+    let refusal = |folder: &str, arguments: &[&str]| {
+        let run = run(&[&["scan"], arguments].concat(), &repository.0.0.join(folder), "");
+        assert!(run.code == 2 && run.out.is_empty(), "{arguments:?}: {}{}", run.out, run.err);
+        run.err
+    };
+    assert!(refusal("", &[".", "--base", "mian"]).contains("no revision \"mian\"; correct the name"));
+    assert!(refusal("", &[".", "--base=--all"]).contains("no revision \"--all\""));
+    assert!(refusal("", &["prod/mail.yaml", "--base", "HEAD"]).contains("name the folder"));
+    repository.git(&["config", "uploadpack.allowFilter", "true"]);
+    let url = format!("file://{}", repository.0.0.display());
+    repository.git(&["clone", "-q", "--depth=1", &url, "shallow"]);
+    assert!(refusal("shallow", &[".", "--base", "HEAD^"]).contains("git fetch --unshallow"));
+    // Git would fetch the missing file if it were allowed to.
+    repository.git(&["clone", "-q", "--filter=blob:none", &url, "partial"]);
+    assert!(
+        refusal("partial", &[".", "--base", "HEAD^"]).contains("\"prod/mail.yaml\"; clone without --filter")
+    );
+}

@@ -1,0 +1,79 @@
+//! `check` builds kustomizations as `scan` does, and lowers nothing.
+
+use super::{Repository, external};
+use crate::check::harness::{GOOD, SECRET};
+
+fn with_contract(name: &str) -> Repository {
+    let repository = Repository::new(name);
+    repository.kustomization("base", "", &[("contract.yaml", GOOD)]);
+    repository.overlay("dev", "", &[("secret.yaml", SECRET)]).overlay("prod", "", &[("secret.yaml", SECRET)]);
+    repository
+}
+
+#[test]
+fn each_overlay_is_checked_with_its_own_secret() {
+    let repository = with_contract("check");
+    let same = repository.run(&["check", ".", "--strict"]);
+    assert_eq!(
+        (same.code, same.out.as_str()),
+        (0, "1 object: 1 admitted, 0 refused; contracts: 1 Ready, 0 not Ready, 0 Unknown\n")
+    );
+    let remote = "- https://git.example.com/shop//base?ref=v1\n";
+    let run =
+        repository.overlay("dev", remote, &[("secret.yaml", &external("web", "login"))]).run(&["check", "."]);
+    assert!(run.code == 1 && run.out.contains("dev): would be admitted, and not Ready"), "{}", run.out);
+    assert!(run.out.contains("steps are skipped in 1 root"), "{}", run.out);
+}
+
+#[test]
+fn a_finding_points_into_the_patch() {
+    let repository = with_contract("check-patch");
+    repository.overlay("prod", "patches: [{path: patch.yaml}]\n", &[("secret.yaml", SECRET)]);
+    repository.file("prod/patch.yaml", &GOOD.replace("{name: token}", "{name: token, minLength: 99}"));
+    let run = repository.run(&["check", "."]);
+    assert!(run.code == 1 && run.out.contains("prod/patch.yaml:4: error"), "{}", run.out);
+}
+
+#[test]
+fn plain_folders_and_roots_without_alternatives_supply_secrets() {
+    let repository = with_contract("check-shared");
+    repository.overlay("dev", "", &[]).overlay("prod", "", &[]);
+    for overlay in ["dev", "prod"] {
+        std::fs::remove_file(repository.0.0.join(overlay).join("secret.yaml")).unwrap();
+    }
+    assert_eq!(repository.run(&["check", ".", "--strict"]).code, 1);
+    repository.file("secrets/web.yaml", SECRET).file("contracts/other.yaml", &GOOD.replace("good", "other"));
+    let run = repository.run(&["check", ".", "--strict"]);
+    assert!(run.code == 0 && run.out.contains("2 Ready"), "{}", run.out);
+}
+
+#[test]
+fn a_contract_outside_the_overlays_is_checked_against_each() {
+    let repository = Repository::new("check-common");
+    repository.file("contracts/web.yaml", GOOD);
+    repository.kustomization("dev", "", &[("secret.yaml", SECRET)]).kustomization(
+        "prod",
+        "",
+        &[("secret.yaml", SECRET)],
+    );
+    assert_eq!(repository.run(&["check", ".", "--strict"]).code, 0);
+    repository.file("dev/secret.yaml", &SECRET.replace("token", "login"));
+    let run = repository.run(&["check", "."]);
+    assert!(run.code == 1 && run.out.contains("dev): would be admitted, and not Ready"), "{}", run.out);
+}
+
+#[test]
+fn a_root_that_cannot_be_built_is_unreadable_unless_excluded() {
+    let repository = with_contract("check-broken");
+    let run = repository.overlay("dev", "- nowhere.yaml\n", &[]).run(&["check", "."]);
+    assert!(run.code == 2 && run.out.contains("dev/kustomization.yaml:3"), "{}", run.out);
+    assert_eq!(repository.run(&["check", ".", "--exclude", "dev"]).code, 0);
+    assert_eq!(repository.file(".covenant.yaml", "check: {exclude: [dev]}\n").run(&["check", "."]).code, 0);
+}
+
+#[test]
+fn a_contract_that_no_kustomization_lists_gets_a_note() {
+    let repository = with_contract("check-left-out");
+    let run = repository.file("prod/forgotten.yaml", &GOOD.replace("good", "forgotten")).run(&["check", "."]);
+    assert!(run.code == 0 && run.out.contains("prod/forgotten.yaml:1"), "{}", run.out);
+}

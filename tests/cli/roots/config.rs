@@ -1,0 +1,75 @@
+//! `--exclude` and `.covenant.yaml`.
+
+use super::{Repository, deployment, expected, external};
+
+#[test]
+fn an_excluded_folder_holds_no_root_but_can_be_included() {
+    let repository = Repository::with_overlays("exclude", &["dev", "prod"]);
+    repository.file("dev/mail.yaml", &external("mail", "login"));
+    assert_eq!(repository.scan(&["--exclude", "base"]).0, 1);
+    assert_eq!(repository.scan(&["--exclude", "dev/"]), expected(0, ""));
+    assert_eq!(
+        repository.scan(&["--exclude", "dev/", "--exclude", "hack"]),
+        expected(0, "note UnusedSetting")
+    );
+}
+
+#[test]
+fn flags_add_to_the_file_or_override_it() {
+    let repository = Repository::with_overlays("config", &[]);
+    repository.kustomization("hack", "", &[("api.yaml", &deployment("api", "queue", "url"))]);
+    repository.file(
+        ".covenant.yaml",
+        "scan:\n  complete: true\n  namespace: shop\n  made-elsewhere: [shop/mail]\n",
+    );
+    assert_eq!(repository.scan(&[]), expected(1, "error SecretNotMade hack/api.yaml:10 [hack]"));
+    assert_eq!(repository.scan(&["--made-elsewhere", "queue"]), expected(0, ""));
+    assert_eq!(repository.run(&["scan", "base"]).code, 0, "the file is found above the folder");
+    assert_eq!(repository.run(&["scan", "base", "-n", "other"]).code, 1);
+    repository
+        .file(".covenant.yaml", "scan:\n  exclude: [hack/, gone/]\n  made-elsewhere:\n  - mail\n  - queue\n");
+    let unused = "note UnusedSetting .covenant.yaml:2 []; note UnusedSetting .covenant.yaml:5 []";
+    assert_eq!(repository.scan(&[]), expected(0, unused));
+    assert!(
+        !repository.run(&["scan", "base"]).out.contains("note"),
+        "entries may be meant for other folders"
+    );
+}
+
+#[test]
+fn every_mistake_in_the_file_is_named_with_its_line() {
+    let repository = Repository::with_overlays("misspelt", &["prod"]);
+    for (content, errors) in [
+        (
+            "scan:\n  exlude: [a]\n  strict: 'yes'\n",
+            &[":2: unknown key \"exlude\" (is \"exclude\" meant?)", ":3: scan.strict must"][..],
+        ),
+        ("exclude: [a]\n", &[":1: unknown key \"exclude\" (the keys here are scan, check)"]),
+        ("check: {complete: true}\n", &[":1: unknown key \"complete\""]),
+        (
+            "scan:\n  made-elsewhere:\n  - a,b\n  - 1\n",
+            &[":3: an entry of scan.made-elsewhere must be one", ":4: "],
+        ),
+        ("scan: [a]\n", &[":1: scan must be a map"]),
+        ("scan: {}\nscan: {}\n", &[":2: "]),
+        ("scan: {}\n---\nscan: {}\n", &[":3: a second document"]),
+    ] {
+        let run = repository.file(".covenant.yaml", content).run(&["scan", "."]);
+        assert!(
+            run.code == 2 && errors.iter().all(|error| run.err.contains(error)),
+            "{content}: {}",
+            run.err
+        );
+    }
+    assert_eq!(repository.file(".covenant.yaml", "# Nothing yet\n").scan(&[]), expected(0, ""));
+}
+
+#[test]
+fn a_file_outside_the_repository_is_not_read() {
+    let outer = Repository::new("outer");
+    outer.file(".covenant.yaml", "CANARY: 1\n").file("inner/web.yaml", &deployment("web", "mail", "token"));
+    outer.git(&["init", "-q", "inner"]);
+    assert_eq!(outer.run(&["scan", "inner"]).code, 0);
+    std::os::unix::fs::symlink("../.covenant.yaml", outer.0.0.join("inner/.covenant.yaml")).unwrap();
+    assert!(outer.run(&["scan", "inner"]).err.contains("leaves the repository"));
+}

@@ -1,0 +1,115 @@
+//! `scan` and `check` at the root of a repository: which roots share makers, `--base`, and `.covenant.yaml`.
+
+mod base;
+mod check;
+mod config;
+mod scan;
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::check::harness::{Folder, run};
+use crate::program::Run;
+
+/// Keeps the developer's own settings of Git out of the tests.
+pub(crate) const GIT_ENVIRONMENT: [(&str, &str); 6] = [
+    ("GIT_CONFIG_GLOBAL", "/dev/null"),
+    ("GIT_CONFIG_NOSYSTEM", "1"),
+    ("GIT_AUTHOR_NAME", "test"),
+    ("GIT_AUTHOR_EMAIL", "test@example.com"),
+    ("GIT_COMMITTER_NAME", "test"),
+    ("GIT_COMMITTER_EMAIL", "test@example.com"),
+];
+
+/// A Git repository of one test.
+struct Repository(Folder);
+
+impl Repository {
+    fn new(name: &str) -> Self {
+        let repository = Self(Folder::new(&format!("roots-{name}")));
+        repository.git(&["init", "-q"]);
+        repository
+    }
+
+    /// `base` has a Deployment that takes the key `token` of Secret `mail`. Each overlay makes that Secret.
+    fn with_overlays(name: &str, overlays: &[&str]) -> Self {
+        let repository = Self::new(name);
+        repository.kustomization("base", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
+        for overlay in overlays {
+            repository.overlay(overlay, "", &[("mail.yaml", &external("mail", "token"))]);
+        }
+        repository
+    }
+
+    fn file(&self, name: &str, content: &str) -> &Self {
+        self.0.file(name, content);
+        self
+    }
+
+    /// A kustomization that lists these files, followed by the lines `more`.
+    fn kustomization(&self, folder: &str, more: &str, files: &[(&str, &str)]) -> &Self {
+        let mut text = "resources:\n".to_owned();
+        for (name, content) in files {
+            self.file(&format!("{folder}/{name}"), content);
+            text = text + "- " + name + "\n";
+        }
+        self.file(&format!("{folder}/kustomization.yaml"), &(text + more))
+    }
+
+    fn overlay(&self, folder: &str, more: &str, files: &[(&str, &str)]) -> &Self {
+        self.kustomization(folder, &format!("- ../base\n{more}"), files)
+    }
+
+    fn git(&self, arguments: &[&str]) -> String {
+        let mut git = Command::new("git");
+        let output = git.args(arguments).current_dir(&self.0.0).envs(GIT_ENVIRONMENT).output().unwrap();
+        assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    fn commit(&self) -> &Self {
+        self.git(&["add", "."]);
+        self.git(&["commit", "-qm", "change"]);
+        self
+    }
+
+    fn run(&self, arguments: &[&str]) -> Run {
+        let run = run(arguments, &self.0.0, "");
+        assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}{}", run.out, run.err);
+        run
+    }
+
+    /// The exit code of `scan .`, and each finding with its position and roots.
+    fn scan(&self, flags: &[&str]) -> (i32, String) {
+        let run = self.run(&[&["scan", ".", "-o", "json"], flags].concat());
+        let findings: Vec<_> = run.json()["findings"].as_array().unwrap().iter().map(finding).collect();
+        (run.code, findings.join("; "))
+    }
+}
+
+fn finding(finding: &Value) -> String {
+    let mut text = format!("{} {}", finding["severity"], finding["reason"]);
+    if !finding["file"].is_null() {
+        text = format!("{text} {}:{} {}", finding["file"], finding["line"], finding["roots"]);
+    }
+    text.replace('"', "").replace("./", "")
+}
+
+fn expected(code: i32, findings: &str) -> (i32, String) {
+    (code, findings.to_owned())
+}
+
+/// The reference is on line 10.
+fn deployment(name: &str, secret: &str, key: &str) -> String {
+    format!(
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}}}\nspec:\n  template:\n    spec:\n      containers:\n      \
+         - name: app\n        env:\n        - {{name: {key}, valueFrom: {{secretKeyRef: {{name: {secret}, key: {key}}}}}}}\n"
+    )
+}
+
+fn external(name: &str, key: &str) -> String {
+    format!(
+        "apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: {{name: {name}}}\nspec: {{data: [{{secretKey: {key}}}]}}\n"
+    )
+}

@@ -1,0 +1,203 @@
+//! `scan` evaluates each root by itself.
+
+use super::{Repository, deployment, expected, external};
+use crate::check::harness::SECRET;
+use crate::json_schema;
+
+#[test]
+fn overlays_do_not_see_each_others_makers() {
+    let repository = Repository::with_overlays("overlays", &["dev", "prod"]);
+    assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
+    repository.file("prod/mail.yaml", &external("mail", "login"));
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+    repository.overlay("prod", "", &[]);
+    let left_out = "MakerLeftOut base/web.yaml:10 [prod]";
+    assert_eq!(repository.scan(&[]), expected(0, &format!("warning {left_out}")));
+    assert_eq!(repository.scan(&["--strict"]), expected(1, &format!("warning {left_out}")));
+    assert_eq!(repository.scan(&["--complete"]), expected(1, "error SecretNotMade base/web.yaml:10 [prod]"));
+    assert_eq!(repository.scan(&["--made-elsewhere", "mail", "--strict"]), expected(0, ""));
+}
+
+#[test]
+fn a_key_of_any_root_that_is_no_alternative_counts() {
+    let repository = Repository::with_overlays("borrow", &[]);
+    repository.kustomization("secrets/dev", "", &[("mail.yaml", &external("mail", "login"))]);
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [base]"));
+    repository.kustomization("secrets/prod", "", &[("mail.yaml", &external("mail", "token"))]);
+    assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
+    // The root's own maker wins.
+    repository.overlay("prod", "", &[("mail.yaml", &external("mail", "other"))]);
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+}
+
+#[test]
+fn a_stray_root_lends_only_to_stray_roots_and_named_files() {
+    let repository = Repository::new("stray");
+    repository.file("examples/mail.yaml", &external("mail", "token"));
+    repository.file("plain/web.yaml", &deployment("web", "mail", "token"));
+    assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
+    assert_eq!(repository.run(&["scan", "examples", "plain/web.yaml", "--complete"]).code, 0);
+    repository.kustomization("app", "", &[("api.yaml", &deployment("api", "mail", "token"))]);
+    assert_eq!(repository.scan(&[]), expected(0, "warning MakerLeftOut app/api.yaml:10 [app]"));
+}
+
+#[test]
+fn a_maker_that_another_root_uses_is_not_suggested() {
+    let repository = Repository::new("lent");
+    let files =
+        [("a.yaml", &*external("mail-token", "a")), ("b.yaml", &deployment("web", "mail-tokens", "a"))];
+    repository.kustomization("web", "", &files);
+    assert_eq!(repository.scan(&[]), expected(0, "warning SimilarSecret web/b.yaml:10 [web]"));
+    repository.kustomization("api", "", &[("api.yaml", &deployment("api", "mail-token", "a"))]);
+    assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
+}
+
+#[test]
+fn a_contract_in_another_root_injects() {
+    let repository = Repository::new("injection");
+    let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\nspec:\n  \
+                    secretRef: {name: mail}\n  requiredKeys: [{name: token}]\n  injection: {mode: EnvVars}\n  \
+                    workloadRefs: [{kind: Deployment, name: web}]\n";
+    repository.kustomization("contracts", "", &[("mail.yaml", contract)]);
+    let files =
+        [("web.yaml", &*deployment("web", "mail", "token")), ("mail.yaml", &external("mail", "token"))];
+    let (code, findings) = repository.kustomization("web", "", &files).scan(&[]);
+    assert!(code == 1 && findings.starts_with("error NotInjected web/web.yaml:1 [web]"), "{findings}");
+}
+
+#[test]
+fn a_finding_points_into_the_patch() {
+    let repository = Repository::with_overlays("patch", &["dev"]);
+    repository.overlay(
+        "prod",
+        "patches: [{path: patch.yaml}]\n",
+        &[("mail.yaml", &external("mail", "token"))],
+    );
+    repository.file("prod/patch.yaml", &format!("# Two\n# lines\n{}", deployment("web", "mail", "login")));
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade prod/patch.yaml:12 [prod]"));
+    for (format, position) in [
+        ("text", "prod/patch.yaml:12: error"),
+        ("markdown", "prod/patch.yaml:12`"),
+        ("github", "file=prod/patch.yaml,line=12"),
+        ("junit", "prod/patch.yaml\" line=\"12\""),
+        ("sarif", "\"uri\": \"prod/patch.yaml\""),
+    ] {
+        let out = repository.run(&["scan", ".", "-o", format]).out;
+        assert!(out.contains(position) && out.contains("in the root "), "{out}");
+    }
+}
+
+#[test]
+fn the_same_finding_in_many_overlays_is_shown_once() {
+    let repository = Repository::new("many");
+    let files = [("web.yaml", &*deployment("web", "web", "login")), ("secret.yaml", SECRET)];
+    repository.kustomization("base", "", &files);
+    for number in 10..50 {
+        repository.overlay(
+            &format!("o{number}"),
+            &format!("namespace: n{number}\nnameSuffix: -{number}\n"),
+            &[],
+        );
+    }
+    let report = repository.run(&["scan", ".", "-o", "json"]).json();
+    assert_eq!(report["findings"].as_array().unwrap().len(), 1, "{report}");
+    assert_eq!(report["findings"][0]["roots"].as_array().unwrap().len(), 40);
+    let schema = repository.run(&["scan", "--print-schema"]).json();
+    assert_eq!(json_schema::faults(&schema, &report), [""; 0]);
+    let text = repository.run(&["scan", "."]).out;
+    assert!(text.lines().count() < 15 && text.contains("and 37 more"), "{text}");
+}
+
+#[test]
+fn a_step_that_is_not_followed_lowers_the_errors_of_its_root_only() {
+    let repository = Repository::with_overlays("remote", &["dev"]);
+    let wrong = external("mail", "login");
+    repository.overlay("prod", "- https://git.example.com/shop//base?ref=v1\n", &[("mail.yaml", &wrong)]);
+    let finding = "KeyNotMade base/web.yaml:10";
+    assert_eq!(repository.scan(&[]), expected(0, &format!("warning {finding} [prod]; note NotFollowed")));
+    assert_eq!(
+        repository.scan(&["--complete"]),
+        expected(1, &format!("error {finding} [prod]; note NotFollowed"))
+    );
+    repository.file("dev/mail.yaml", &wrong);
+    assert_eq!(
+        repository.scan(&[]),
+        expected(1, &format!("error {finding} [dev]; warning {finding} [prod]; note NotFollowed"))
+    );
+}
+
+#[test]
+fn no_warning_is_a_guess_about_what_a_skipped_step_does() {
+    let repository = Repository::with_overlays("guess", &["dev"]);
+    repository.overlay("prod", "- https://git.example.com/shop//secrets?ref=v1\n", &[]);
+    assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
+    let replacements =
+        "replacements: [{source: {kind: Deployment}, targets: [{select: {kind: ExternalSecret}}]}]\n";
+    repository.overlay("prod", replacements, &[("mail.yaml", &external("mial", "token"))]);
+    assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
+}
+
+#[test]
+fn what_cannot_be_built_is_a_note_unless_complete() {
+    let template =
+        "apiVersion: v1\nkind: Secret\n{{- if .enabled }}\nmetadata: {name: {{ .name }}}\n{{- end }}\n";
+    let patch = "resources: [../dev]\npatches:\n- target: {kind: Deployment}\n  patch: '[{op: remove, path: /spec/nothing}]'\n";
+    for (name, file, content) in [
+        ("missing", "prod/kustomization.yaml", "resources: [../nowhere]\n"),
+        ("cycle", "prod/kustomization.yaml", "resources: [../prod]\n"),
+        ("failing-patch", "prod/kustomization.yaml", patch),
+        ("encrypted", "plain/secret.yaml", "\0GITCRYPT\0CANARY"),
+        ("template", "hack/secret.yaml", template),
+    ] {
+        let repository = Repository::with_overlays(name, &["dev", "test"]);
+        let (code, findings) = repository.file(file, content).scan(&[]);
+        assert!(code == 0 && findings.starts_with("note ") && !findings.contains(';'), "{name}: {findings}");
+        assert!(repository.run(&["scan", "."]).out.contains(file), "{name}");
+        assert_eq!(repository.scan(&["--complete"]).0, 2, "{name}");
+        repository.file("test/mail.yaml", &external("mail", "login"));
+        assert_eq!(repository.scan(&[]).0, 1, "{name}: the rest is scanned");
+    }
+}
+
+#[test]
+fn a_syntax_error_in_an_included_file_and_an_empty_folder_cannot_be_read() {
+    let repository = Repository::with_overlays("syntax", &["dev", "prod"]);
+    repository.file("base/web.yaml", "kind: Pod\n\tspec: 1\n");
+    assert_eq!(repository.scan(&[]), expected(2, "error InputUnreadable base/web.yaml:2 [dev,prod]"));
+    let empty = Repository::new("empty");
+    assert_eq!(empty.scan(&[]).0, 2);
+    assert_eq!(empty.file("rendered.yaml", "").scan(&[]).0, 2);
+}
+
+#[test]
+fn all_charts_get_one_note() {
+    let repository = Repository::with_overlays("charts", &["dev"]);
+    for chart in ["a", "b", "c"] {
+        repository.file(&format!("{chart}/Chart.yaml"), "name: a\n");
+        repository
+            .file(&format!("{chart}/templates/web.yaml"), "{{- if .Values.on }}\nkind: Pod\n{{- end }}\n");
+    }
+    assert_eq!(repository.scan(&[]), expected(0, "note ChartNotRendered"));
+}
+
+#[test]
+fn contracts_need_one_environment() {
+    let repository = Repository::with_overlays("contracts", &["dev", "prod"]);
+    let refused = repository.run(&["scan", ".", "--contracts"]);
+    assert!(refused.code == 2 && refused.out.is_empty(), "{}", refused.out);
+    assert!(refused.err.contains("dev, ") && refused.err.contains("prod;"), "{}", refused.err);
+    let written = repository.run(&["scan", "prod", "--contracts"]);
+    assert!(written.code == 0 && written.out.contains("kind: SecretContract"), "{}", written.err);
+}
+
+#[test]
+fn markdown_fits_a_comment_and_says_what_it_left_out() {
+    let repository = Repository::new("markdown");
+    let users: Vec<_> =
+        (0..400).map(|at| deployment(&format!("web-{at}"), &format!("mail-{at}"), "a")).collect();
+    repository.file("all.yaml", &users.join("---\n"));
+    let run = repository.run(&["scan", ".", "--complete", "-o", "markdown"]);
+    let left_out = 400 - run.out.matches("**error**").count();
+    assert!(run.code == 1 && run.out.len() < 65_536 && left_out < 300, "{}", run.out.len());
+    assert!(run.out.contains(&format!("Left out to fit a comment: {left_out} findings and ")), "{}", run.out);
+}
