@@ -1,5 +1,6 @@
 //! What an earlier release has stored, key by key as etcd had it: today's manifests open it, and today's controller works on.
 
+mod rotations;
 mod store;
 
 use std::collections::BTreeMap;
@@ -51,7 +52,7 @@ impl Cluster {
     /// Finds what became of every row. Returns the custom resources: each as it was stored, and as it is now.
     #[track_caller]
     fn objects(&self) -> Vec<(Value, Value)> {
-        let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,pods,secretcontracts,\
+        let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
                      postgresqlinstances,postgresqldatabases,postgresqltenants";
         let list: Value = serde_json::from_str(&self.kubectl(&["get", kinds, "-A", "-o", "json"])).unwrap();
         let objects = list["items"].as_array().unwrap();
@@ -76,8 +77,9 @@ impl Cluster {
     }
 
     /// Points every Instance at a server of the test: nobody may dial the addresses that were stored.
-    fn point_at(&self, main: &PostgreSql, spare: &PostgreSql) {
-        for (name, secret, server) in [("main", "main-admin", main), ("spare", "spare-admin", spare)] {
+    fn point_at(&self, servers: &[(&str, &PostgreSql)]) {
+        for (name, server) in servers {
+            let secret = &format!("{name}-admin");
             let credential = json!({"username": server.administrator, "password": server.administrator_password,
                 "ca.crt": server.authority});
             self.edit(&["secret", secret, "-n", "covenant-system"], &json!({"stringData": credential}));
@@ -86,7 +88,16 @@ impl Cluster {
         }
         let addresses = "jsonpath={.items[*].spec.endpoint.hostaddr}";
         let addresses = self.kubectl(&["get", "postgresqlinstances", "-o", addresses]);
-        assert_eq!(addresses, "127.0.0.1 127.0.0.1");
+        assert_eq!(addresses, vec!["127.0.0.1"; servers.len()].join(" "));
+    }
+
+    /// Loads the dump that belongs to the rows, and confirms that this is the server of the Instance `main`.
+    fn load(&self, dump: &str, main: &PostgreSql) {
+        main.psql("postgres", &dump.replace("platform_admin", &main.administrator)).success();
+        let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
+        let confirmed =
+            json!({"metadata": {"annotations": {names::CONFIRMED_SERVER_ANNOTATION: identifier.trim()}}});
+        self.edit(&["postgresqlinstance", "main"], &confirmed);
     }
 
     /// Whether the Secret that a Tenant was given lets its application in.
@@ -129,7 +140,7 @@ fn what_597d864_stored_opens_and_works_on() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
     let server = server(majors()[0]);
-    cluster.point_at(&server, &server);
+    cluster.point_at(&[("main", &server), ("spare", &server)]);
 
     // The Lease of the former leader would only be waited for.
     let arguments = ["--leader-elect=false"];
@@ -173,14 +184,9 @@ fn what_3bbf7ba_stored_opens_with_its_server_and_keeps_passwords_and_data() {
     }
     // The dump is of version 15. The server of the Instance `spare` never answered.
     let (main, spare) = (server(*majors().last().unwrap()), server(majors()[0]));
-    let dump = include_str!("3bbf7ba.sql").replace("platform_admin", &main.administrator);
-    main.psql("postgres", &dump).success();
     spare.stop().unwrap();
-    cluster.point_at(&main, &spare);
-    let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
-    let confirmed =
-        json!({"metadata": {"annotations": {names::CONFIRMED_SERVER_ANNOTATION: identifier.trim()}}});
-    cluster.edit(&["postgresqlinstance", "main"], &confirmed);
+    cluster.point_at(&[("main", &main), ("spare", &spare)]);
+    cluster.load(include_str!("3bbf7ba.sql"), &main);
     let secrets = cluster.secrets();
 
     let arguments = ["--leader-elect=false"];

@@ -1,0 +1,154 @@
+//! The release 54e7fb5 has stored rotations in every stage. Each Tenant of the namespace `shop` is named for its stage:
+//!
+//! - `plain` has no `spec.rotation`.
+//! - `once` uses the twin, and `twice` the owner again.
+//! - `revoked` was rotated and then revoked.
+//! - `midway` has both logins open, because a Pod holds the overlap.
+//! - `released` was deleted while it used the twin.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use covenant::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
+use covenant::controlplane::postgresql::PostgreSql;
+use serde_json::{Value, json};
+
+use super::{Cluster, store};
+use crate::binding::lab::{DATABASE, ready};
+use crate::controller::Controller;
+use crate::dataplane::team::rotation;
+use crate::dataplane::world::{majors, server};
+use crate::installation::shipped;
+use crate::support::{Finished as _, eventually};
+
+const TENANTS: [&str; 5] = ["plain", "once", "twice", "revoked", "midway"];
+
+/// A user name and its password.
+type Login = [String; 2];
+
+fn login_in(data: &Value) -> Login {
+    ["username", "password"]
+        .map(|key| String::from_utf8(STANDARD.decode(data[key].as_str().unwrap()).unwrap()).unwrap())
+}
+
+/// Whether a login reads the marker row of a database.
+fn reads(server: &PostgreSql, [username, password]: &Login, database: &str) -> bool {
+    server.psql_as(username, password, database, "TABLE marker").stdout.trim() == database
+}
+
+impl Cluster {
+    fn delivered(&self, tenant: &str) -> Login {
+        login_in(&self.secrets()[&format!("shop/main-{tenant}-postgresql")])
+    }
+
+    #[track_caller]
+    fn until_tenant(&self, tenant: &str, what: &str, holds: impl Fn(&Value) -> bool) {
+        eventually(&format!("{tenant}: {what}"), || {
+            let found = self.kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]);
+            holds(&serde_json::from_str(&found).unwrap()).then_some(())
+        });
+    }
+}
+
+/// Runs the controller until it has verified every bound database on the new server, and checks that nothing else changed.
+fn assert_opens_unchanged(cluster: &Cluster, main: &PostgreSql) {
+    let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
+    let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());
+    let controller =
+        Controller::start_as(cluster.plane(), "covenant-controller", "opened", &["--leader-elect=false"]);
+    let port = json!(STANDARD.encode(main.port.to_string()));
+    eventually("every delivered Secret has the new port", || {
+        (cluster.secrets().values().filter(|data| data["port"] == port).count() == TENANTS.len())
+            .then_some(())
+    });
+    let is_done = |(stored, now): &(Value, Value)| {
+        let is_bound = stored["kind"] == DATABASE && stored["status"]["phase"] == "Bound";
+        let is_verified = !is_bound || now["status"]["identity"] != stored["status"]["identity"];
+        let is_checked = stored["kind"] != "SecretContract"
+            || now["status"]["lastCheckedTime"] != stored["status"]["lastCheckedTime"];
+        is_verified
+            && is_checked
+            && ready(now) == ready(stored)
+            && rotation(now)["reason"] == rotation(stored)["reason"]
+    };
+    let objects = eventually("every object is checked again, and has the reasons that it had", || {
+        Some(cluster.objects()).filter(|objects| objects.iter().all(is_done))
+    });
+    assert_eq!(controller.stop(), Some(0));
+
+    for (stored, now) in &objects {
+        for field in ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login"] {
+            assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
+        }
+    }
+    // A request that was replayed would have changed a password.
+    assert_eq!(main.psql("postgres", verifiers).success(), passwords);
+    let secrets_now = cluster.secrets();
+    for (name, data) in &secrets {
+        assert_eq!(secrets_now[name]["password"], data["password"], "{name}");
+    }
+    for tenant in TENANTS {
+        assert!(reads(main, &cluster.delivered(tenant), tenant), "{tenant}");
+    }
+}
+
+fn assert_rotates_on(cluster: &Cluster, main: &PostgreSql) {
+    let before = TENANTS.map(|tenant| cluster.delivered(tenant));
+    cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
+    let edit = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "next"}}, "spec": {"rotation": {"minOverlap": "0s"}}});
+    for tenant in TENANTS {
+        cluster.edit(&["pgt", tenant, "-n", "shop"], &edit);
+    }
+    for ((tenant, old), username) in
+        TENANTS.into_iter().zip(&before).zip(["_plain", "once", "_twice", "_revoked", "midway"])
+    {
+        cluster.until_tenant(tenant, "rotated", |found| {
+            found["status"]["login"]["request"] == "next" && rotation(found)["status"] == "True"
+        });
+        let new = cluster.delivered(tenant);
+        assert_eq!(new[0], username);
+        assert!(reads(main, &new, tenant) && !reads(main, old, tenant), "{tenant}");
+    }
+
+    let leaked = cluster.delivered("revoked");
+    cluster.edit(
+        &["pgt", "revoked", "-n", "shop"],
+        &json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "2"}}}),
+    );
+    cluster.until_tenant("revoked", "revoked again", |found| found["status"]["login"]["revoked"] == "2");
+    assert!(reads(main, &cluster.delivered("revoked"), "revoked") && !reads(main, &leaked, "revoked"));
+}
+
+fn assert_reopening_ends_the_access(cluster: &Cluster, main: &PostgreSql) {
+    let (released, _) =
+        cluster.objects().into_iter().find(|(stored, _)| stored["status"]["phase"] == "Released").unwrap();
+    let [name, uid] = ["name", "uid"].map(|field| released["metadata"][field].as_str().unwrap());
+    let former = login_in(&cluster.secrets()[&format!("covenant-credentials/{uid}")]);
+    assert!(reads(main, &former, "released"), "a Released Database keeps its password");
+
+    cluster.edit(&["pgdb", name], &json!({"spec": {"tenantRef": null}}));
+    let tenant = json!({"apiVersion": released["apiVersion"], "kind": "PostgreSQLTenant",
+        "metadata": {"name": "next", "namespace": "shop"}, "spec": {"databaseRef": {"name": name}}});
+    cluster.plane().kubectl(&["create", "-f", "-"], Some(&tenant.to_string())).unwrap().success();
+    cluster.until_tenant("next", "Ready", |found| found["status"]["phase"] == "Ready");
+    assert!(reads(main, &cluster.delivered("next"), "released") && !reads(main, &former, "released"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn what_54e7fb5_stored_opens_without_a_replayed_request_and_rotates_on() {
+    let cluster = Cluster::start(include_str!("54e7fb5.jsonl"));
+    cluster.kubectl(&["apply", "-k", &shipped("injection")]);
+    for (stored, now) in cluster.objects() {
+        assert_eq!(store::content(now), store::content(stored), "it is whole");
+    }
+    // The dump is of version 15.
+    let main = server(*majors().last().unwrap());
+    cluster.point_at(&[("main", &main)]);
+    cluster.load(include_str!("54e7fb5.sql"), &main);
+
+    assert_opens_unchanged(&cluster, &main);
+    let _controller =
+        Controller::start_as(cluster.plane(), "covenant-controller", "rotating", &["--leader-elect=false"]);
+    assert_reopening_ends_the_access(&cluster, &main);
+    assert_rotates_on(&cluster, &main);
+}
