@@ -12,7 +12,7 @@ use crate::binding::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
 use crate::support::running::Running;
 use crate::support::{Finished as _, eventually, wait_for_definitions};
 
-const CREDENTIALS: &str = "covenant-credentials";
+pub(super) const CREDENTIALS: &str = "covenant-credentials";
 const HAND_BACK: &str = "database.ayatori.ddupan.top/hand-back";
 
 fn world(id: &str) -> World {
@@ -97,7 +97,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
 }
 
 /// The objects of a cluster in the order in which Velero restores them: Secrets, then the other kinds by name.
-fn back_up(world: &World) -> Vec<Value> {
+pub(super) fn back_up(world: &World) -> Vec<Value> {
     let selections: [&[&str]; 6] = [
         &["secrets", "-n", CREDENTIALS],
         &["secrets", "-n", &world.lab.namespace],
@@ -126,19 +126,19 @@ fn stripped(backup: &[Value]) -> String {
 }
 
 /// Removes the objects while the controller is stopped.
-fn lose(world: &World, backup: &[Value]) {
+pub(super) fn lose(world: &World, backup: &[Value]) {
     let (all, no_finalizers) = (stripped(backup), r#"{"metadata":{"finalizers":null}}"#);
     world.lab.kubectl(&["patch", "-f", "-", "--type=merge", "-p", no_finalizers], Some(&all));
     world.lab.kubectl(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], Some(&all));
 }
 
 /// Creates the objects as Velero does: with new UIDs and without owners.
-fn restore(world: &World, backup: &[Value]) {
+pub(super) fn restore(world: &World, backup: &[Value]) {
     world.lab.kubectl(&["create", "-f", "-"], Some(&stripped(backup)));
 }
 
 /// Velero restores a status in a second request, if at all.
-fn restore_status(world: &World, backup: &[Value]) {
+pub(super) fn restore_status(world: &World, backup: &[Value]) {
     for object in backup.iter().filter(|object| !object["status"].is_null()) {
         let (kind, name) = (object["kind"].as_str().unwrap(), object["metadata"]["name"].as_str().unwrap());
         world.lab.patch_status(kind, name, &object["status"]);

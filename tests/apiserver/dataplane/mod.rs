@@ -7,6 +7,7 @@ mod accidents;
 pub mod crashes;
 mod drops;
 mod foreign_tables;
+mod model;
 mod neighbours;
 mod observability;
 mod overlap;

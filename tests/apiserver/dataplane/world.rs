@@ -58,9 +58,13 @@ pub struct World {
 impl World {
     /// The controllers run, and there is no Instance yet.
     pub fn without_instance(id: &str, server: PostgreSql) -> Self {
+        Self::inspected_every(DatabaseController::INSPECT_INTERVAL, id, server)
+    }
+
+    /// The same with another interval between inspections.
+    pub fn inspected_every(inspect_interval: Duration, id: &str, server: PostgreSql) -> Self {
         let (running, flags, lab) = (Mutex::default(), Mutex::default(), Arc::new(Lab::new(id)));
-        let world =
-            Self { running, flags, inspect_interval: DatabaseController::INSPECT_INTERVAL, server, lab };
+        let world = Self { running, flags, inspect_interval, server, lab };
         world.start();
         world
     }
