@@ -121,9 +121,8 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     // What a new leader does that has inspected the server before the role was created.
     world.on_credential("shop", "delete", &[]);
     let database = world.drop_tenant("shop");
-    lab.until(DATABASE, &database, "being deleted", |found| {
-        !found["metadata"]["deletionTimestamp"].is_null()
-    });
+    lab.until_gone(TENANT, "shop");
+    lab.delete(DATABASE, &database);
     lab.patch(DATABASE, &database, &json!({"metadata": {"finalizers": null}})).unwrap();
 
     release.send(()).unwrap();
