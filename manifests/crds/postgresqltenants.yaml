@@ -108,10 +108,10 @@ spec:
                       maxLength: 4096
                       type: string
                     description: >-
-                      Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are replaced by
-                      the standard key of that name, `${username-encoded}` and `${password-encoded}` by the
-                      percent-encoded forms, and `${owner}` by the role that owns the database. All other text
-                      is copied. A value has at most 4096 characters.
+                      Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are
+                      replaced by the standard key of that name, `${username-encoded}` and
+                      `${password-encoded}` by the percent-encoded forms, and `${owner}` by the role that owns the
+                      database. All other text is copied. A value has at most 4096 characters.
                     maxProperties: 32
                     type: object
                   labels:
