@@ -13,6 +13,13 @@ const COMPARED: usize = 32;
 /// Names with more words are not compared.
 const WORDS: usize = 12;
 
+/// Keys that so many Secrets have that they do not point to one.
+#[rustfmt::skip]
+const COMMON_KEYS: [&str; 12] = [
+    "tls.crt", "tls.key", "ca.crt", "token", "password", "username", "user", "key", "api-key", "api-token", "credentials",
+    "values.yaml",
+];
+
 /// A Secret that exists or is made.
 #[derive(Default)]
 pub(super) struct Candidate<'a> {
@@ -100,8 +107,7 @@ impl<'a> Candidates<'a> {
         let is_spare =
             |other: &SecretName| self.all.get(other).is_some_and(|it| it.taken.is_none() && !it.is_byproduct);
         found.extend(parts(name).map(|part| SecretName::new(&secret.namespace, part)).filter(is_spare));
-        // Every certificate has the same keys.
-        if let Some(key) = keys.iter().find(|key| !["tls.crt", "tls.key", "ca.crt"].contains(key)) {
+        if let Some(key) = keys.iter().find(|key| !COMMON_KEYS.contains(&key.to_lowercase().as_str())) {
             found.extend(self.with(secret, Feature::Key((*key).to_owned())));
         }
         found
@@ -118,7 +124,7 @@ impl<'a> Candidates<'a> {
                 let is_alike = match &candidate.taken {
                     _ if candidate.is_byproduct && osa_distance(&secret.name, &other.name) > 1 => false,
                     Some(taken) => shared >= 3 && !keys.is_empty() && taken == keys,
-                    None => is_mistyped || shared >= 2,
+                    None => is_mistyped || (shared >= 2 && !share_one_word(&secret.name, &other.name)),
                 };
                 found.extend(is_alike.then(|| (candidate.taken.is_some(), !is_mistyped, other)));
             }
@@ -136,6 +142,16 @@ impl<'a> Candidates<'a> {
     pub(super) fn is_used(&self, secret: &SecretName) -> bool {
         self.all.get(secret).is_some_and(|candidate| candidate.taken.is_some())
     }
+}
+
+/// Whether each name has a word of its own, and they share only one besides "secret".
+fn share_one_word(name: &str, other: &str) -> bool {
+    let [words, others] = [name, other].map(|name| {
+        name.split(['-', '.', '_'])
+            .filter(|word| !matches!(*word, "secret" | "secrets"))
+            .collect::<HashSet<_>>()
+    });
+    words.intersection(&others).count() < 2 && !words.is_subset(&others) && !others.is_subset(&words)
 }
 
 /// The first words and the last words of a name.

@@ -184,7 +184,7 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &ControlPlane) {
     let rbac = "rbac.authorization.k8s.io/v1";
     let groups = ["", "apps", "batch", "networking.k8s.io", "storage.k8s.io", "example.com"];
     let rules = json!([{"apiGroups": groups, "resources": ["*"], "verbs": ["get", "list"]}]);
-    let binding = json!({"roleRef": {"kind": "ClusterRole", "name": "reader"},
+    let binding = json!({"roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "reader"},
         "subjects": [{"kind": "ServiceAccount", "namespace": "shop", "name": "reader"}]});
     let objects = [
         object("apiregistration.k8s.io/v1", "APIService", "v1.down.example.com", json!({"spec": spec})),

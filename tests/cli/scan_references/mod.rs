@@ -130,6 +130,8 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
         (vec![user("mail", "tls.crt"), maker("mail-relay-login", "tls.crt")], warning),
         (vec![user("old-smtp-mail", "tls.crt"), maker("mail", "tls.crt")], warning),
         (vec![user("mail", "tls.crt"), maker("other", "tls.crt")], note),
+        (vec![user("mail", "token"), maker("other", "token")], note),
+        (vec![user("mail-db-secret", "token"), maker("mail-secret-env", "token")], note),
         (vec![user("mail", "a"), maker("mail-7g2hk9t4bm", "a"), hashed], warning),
         (vec![user("mail", "a"), placed(maker("mail", "a"), "other")], warning),
         // An object without a namespace may be applied to any.

@@ -154,6 +154,13 @@ impl<'a> Composer<'_, 'a> {
                 (Event::MappingEnd, _) => break,
                 found => found,
             };
+            if let Event::Alias(id) = event {
+                let key =
+                    self.alias(id, &span, depth)?.scalar().ok_or_else(|| self.at(&span, problem::KEY))?;
+                let (line, found) = (self.line(&span), self.next()?);
+                entries.push(((key.into(), self.node(found, depth + 1)?.on_line(line)), false));
+                continue;
+            }
             let Event::Scalar(text, style, anchor, tag) = event else {
                 return Err(self.at(&span, problem::KEY));
             };

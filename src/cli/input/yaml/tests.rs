@@ -122,6 +122,8 @@ fn small_documents_do_not_unfold_to_large_ones() {
     }
     assert_eq!(one(&laughs), Err(problem::ALIASES));
     assert_eq!(one("a: &a [*a]"), Err(problem::ALIAS));
+    assert_eq!(one("a: &a web\n*a : 1"), one("{a: web, web: 1}"));
+    assert_eq!(one("a: &a [web]\n*a : 1"), Err(problem::KEY));
     assert!(one(&format!("a: {}{}", "[".repeat(240), "]".repeat(240))).is_err());
     assert!(one(&format!("{}x", "- ".repeat(10_000))).is_err());
     let mut deep = String::from("a0: &a0 [x]\n");

@@ -57,7 +57,7 @@ const RULES: &[Rule] = &[
     (Meaning::Sure, Shape::Named, &[
         "*secret", "*secretref", "*secretsref", "*secretreference", "*secretselector",
         "*secretkey", "*secretkeyref", "*secretkeyreference", "*secretkeyselector",
-        "certificaterefs", "credentialrefs", "admincredentialref",
+        "certificaterefs", "credentialrefs", "admincredentialref", "secrettargetref",
     ]),
     (Meaning::Sure, Shape::OfKind, &["*from", "*ref"]),
     (Meaning::Sure, Shape::OfType, &["*"]),
@@ -119,6 +119,7 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     ("*", "*Class"),
     ("config.openshift.io", "*"),
     ("networking.istio.io", "*"),
+    ("cilium.io", "*"),
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 

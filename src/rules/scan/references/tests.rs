@@ -92,6 +92,10 @@ fn outputs_are_makers() {
         (json!({"writeConnectionSecretsToNamespace": "b"}), ""),
         (json!({"managedSecretReference": {"secretName": "a", "secretNamespace": "b"}}), "makes b/a"),
         (json!({"acme": {"privateKeySecretRef": {"name": "a"}}}), "makes shop/a"),
+        (
+            json!({"template": {"metadata": {"annotations": annotations}, "spec": {"tls": [{"secretName": "a"}]}}}),
+            "Sure shop/a, makes shop/a",
+        ),
         (json!({"privateKeySecretRef": {"name": "a"}}), "Sure shop/a"),
         (json!({"operatorSpec": {"secrets": {"primary": {"name": "a", "key": "k"}}}}), "makes shop/a"),
         (json!({"passwordSecretKeyRef": {"name": "a", "key": "k", "generate": true}}), "makes shop/a"),

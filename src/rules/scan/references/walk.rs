@@ -264,12 +264,15 @@ impl<'a> Walk<'a> {
 
     /// Annotations are not searched for references, but some ask an operator for a Secret.
     fn annotations(&mut self, field: Field<'_>, value: &Value, siblings: &Fields, scope: Scope<'_>) {
-        let annotations = match field.name {
-            "metadata" => value.get("annotations"),
-            name => name.ends_with("annotations").then_some(value),
+        let (annotations, tls) = match field.name {
+            // The object's own TLS section is read by its row in the table of makers.
+            "metadata" => {
+                let spec = siblings.get("spec").filter(|_| self.path.len() > 1);
+                (value.get("annotations"), spec.and_then(|spec| spec.get("tls")))
+            }
+            name => (name.ends_with("annotations").then_some(value), siblings.get("tls")),
         };
-        for maker in annotations.map(|it| makers::of_annotations(it, siblings.get("tls"))).unwrap_or_default()
-        {
+        for maker in annotations.map(|it| makers::of_annotations(it, tls)).unwrap_or_default() {
             self.add_output(maker, scope.namespace, scope);
         }
     }
