@@ -90,7 +90,10 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
     delivered["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
     let mut ready = app("ready", taking("unneeded", "token"));
     ready["status"] = json!({"conditions": [{"type": "Ready", "status": "True"}]});
+    let mut revision = app("revision", taking("retired", "token"));
+    revision["metadata"]["ownerReferences"] = json!([{"apiVersion": "example.com/v1", "kind": "Gone", "name": "a", "uid": "1", "controller": true}]);
     let mut objects = vec![
+        revision,
         secret("mail"),
         secret("chat-tokens"),
         secret("shared"),
@@ -130,6 +133,7 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
         "error SecretNotMade like-used",
         "error SecretNotMade typo",
         "warning SecretNotMade ready",
+        "warning SecretNotMade revision",
     ];
     assert_eq!(found, expected, "{messages}");
     assert!(messages.contains("\"chat-tokens\", which nothing uses"), "{messages}");

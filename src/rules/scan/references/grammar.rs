@@ -106,6 +106,10 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     ("*", "*Report"),
     ("apiextensions.crossplane.io", "Composit*"),
     ("kustomize.config.k8s.io", "*"),
+    // These are copies of references, in namespaces that do not have the Secrets.
+    ("acme.cert-manager.io", "*"),
+    ("operators.coreos.com", "ClusterServiceVersion"),
+    ("packages.operators.coreos.com", "*"),
     ("*kyverno.io", "*"),
     ("*gatekeeper.sh", "*"),
     ("policy.open-cluster-management.io", "*"),

@@ -7,6 +7,7 @@ use super::keys::{self, Key, step};
 use super::{Grade, Mentions, Reference};
 use crate::format::{dns_label, dns_subdomain};
 use crate::rules::scan::makers::{self, Maker};
+use crate::rules::scan::users::controller;
 use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
 
 /// Fields that are nested deeper are not read, so that no input can exhaust the stack.
@@ -27,7 +28,8 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     };
     let scope = Scope {
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
-        may_be_idle: kind.ends_with("Template"),
+        // An operator may keep old revisions, or copy its objects to where they have no effect.
+        may_be_idle: kind.ends_with("Template") || controller(object).is_some(),
         ..Scope::default()
     };
     let mut walk = Walk {
