@@ -40,6 +40,8 @@ pub struct Estate {
     pub(super) settings: Settings,
     pub(super) makers: Makers,
     pub(super) borrowed: BTreeMap<SecretName, Borrowed>,
+    /// The Secrets that other roots make and that nothing uses. A wrong name may mean one of them.
+    pub(super) spare: BTreeMap<SecretName, Maker>,
     pub(super) presumptions: Presumptions,
     /// The SecretProviderClasses that something mounts.
     pub(super) mounted_classes: BTreeSet<SecretName>,

@@ -54,6 +54,10 @@ impl Estate {
                 candidates.insert(secret, candidate);
             }
         }
+        // Among so many makers, having the same keys says little.
+        for secret in self.spare.keys().filter(|it| !made.contains(it) && !used.contains_key(it)) {
+            candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
+        }
         candidates
     }
 
@@ -63,9 +67,11 @@ impl Estate {
         // A Secret that would not have the keys is not the one that was meant.
         let taken = row.required_keys();
         let fits = |other: &SecretName| {
-            self.promised_keys(other).is_none_or(|keys| taken.iter().all(|key| keys.contains(*key)))
+            let keys = self.promised_keys(other).or_else(|| self.spare.get(other)?.keys.clone());
+            keys.is_none_or(|keys| taken.iter().all(|key| keys.contains(*key)))
         };
-        let has_namespace = user.has_namespace || secret.namespace != user.object.namespace;
+        let has_namespace = (user.has_namespace && !used.origin.assumes_namespace)
+            || secret.namespace != user.object.namespace;
         let meant = (named.is_none() && row.presumed.is_none())
             .then(|| candidates.similar(secret, &taken, has_namespace).into_iter().find(fits))
             .flatten();
@@ -83,7 +89,7 @@ impl Estate {
             meant?;
             (ScanReason::SimilarSecret, Severity::Warning, format!("nothing makes {needed}"))
         };
-        let maker = meant.and_then(|meant| self.own_makers(meant).first().copied());
+        let maker = meant.and_then(|meant| self.own_makers(meant).first().copied().or(self.spare.get(meant)));
         let remedy = match (meant, named, row.presumed) {
             (Some(meant), ..) => suggestion(secret, meant, maker, candidates.is_used(meant)),
             (_, Some(maker), _) => self.why_not_made(maker),

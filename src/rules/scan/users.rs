@@ -48,6 +48,7 @@ pub struct Use {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Origin {
     pub(super) grade: Grade,
+    pub(super) assumes_namespace: bool,
     /// JSON pointers to the name and to the key; empty for what is not written, such as an injected variable.
     name: Box<str>,
     key: Box<str>,
@@ -167,7 +168,12 @@ impl User {
                 way: if it.is_for_kubelet { Way::ImagePull } else { Way::Field },
                 optional: it.is_optional,
                 container: None,
-                origin: Origin { grade: it.grade, name: it.path.into(), key: Box::default() },
+                origin: Origin {
+                    grade: it.grade,
+                    assumes_namespace: it.assumes_namespace,
+                    name: it.path.into(),
+                    key: Box::default(),
+                },
             };
             let with_key = |(key, path): &(String, String)| Use {
                 key: Some(key.clone()),

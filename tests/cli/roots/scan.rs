@@ -53,6 +53,16 @@ fn a_maker_that_another_root_uses_is_not_suggested() {
 }
 
 #[test]
+fn an_unused_maker_in_another_root_may_be_meant() {
+    let (repository, namespace) = (Repository::new("spare"), "namespace: shop\n");
+    repository.kustomization("secrets", namespace, &[("a.yaml", &external("mail-token", "a"))]);
+    repository.kustomization("web", namespace, &[("b.yaml", &deployment("web", "mail", "a"))]);
+    assert_eq!(repository.scan(&[]), expected(0, "warning SimilarSecret web/b.yaml:10 [web]"));
+    repository.kustomization("api", namespace, &[("api.yaml", &deployment("api", "mail-token", "a"))]);
+    assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
+}
+
+#[test]
 fn a_contract_in_another_root_injects() {
     let repository = Repository::new("injection");
     let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\nspec:\n  \

@@ -134,6 +134,15 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
         (vec![user("mail-db-secret", "token"), maker("mail-secret-env", "token")], note),
         (vec![user("mail", "a"), maker("mail-7g2hk9t4bm", "a"), hashed], warning),
         (vec![user("mail", "a"), placed(maker("mail", "a"), "other")], warning),
+        // The kind may have no namespaces, and its operator read from its own.
+        (
+            vec![
+                placed(custom("Operator", "a", json!({"secretRef": {"name": "mail"}})), "shop"),
+                placed(maker("mail", "a"), "other"),
+                web(taking("", &[])),
+            ],
+            note,
+        ),
         // An object without a namespace may be applied to any.
         (vec![user("mail", "a"), external("mail", "a", json!({}))], note),
     ] {

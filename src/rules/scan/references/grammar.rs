@@ -127,6 +127,17 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 
+/// Groups whose other kinds are known to read Secrets from their own namespace. An unknown kind may have no namespace at all,
+/// although kustomize has given it one.
+const OWN_NAMESPACE: &[&str] = &[
+    "",
+    "*.fluxcd.io",
+    "cert-manager.io",
+    "external-secrets.io",
+    "monitoring.coreos.com",
+    "postgresql.cnpg.io",
+];
+
 /// Where a kind holds the values of a Helm chart.
 pub(super) struct HelmValues {
     pub(super) kind: &'static str,
@@ -224,6 +235,11 @@ pub(crate) fn is_skipped_kind(group: &str, kind: &str) -> bool {
 /// Whether the Secrets of this kind may be in any namespace. A kind that is called just `Cluster` is a database or the like.
 pub(super) fn reads_any_namespace(group: &str, kind: &str) -> bool {
     kind != "Cluster" && is_listed(ANY_NAMESPACE, group, kind)
+}
+
+/// Whether it is known that a reference without a namespace means that of its object.
+pub(super) fn reads_own_namespace(group: &str) -> bool {
+    OWN_NAMESPACE.iter().any(|groups| matches(groups, group))
 }
 
 fn is_listed(kinds: &[(&str, &str)], group: &str, kind: &str) -> bool {

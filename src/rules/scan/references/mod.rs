@@ -39,6 +39,8 @@ pub(super) struct Reference {
     pub(super) keys: Vec<(String, String)>,
     pub(super) grade: Grade,
     pub(super) is_optional: bool,
+    /// Whether the namespace is only assumed to be that of the object.
+    pub(super) assumes_namespace: bool,
     /// Whether the field is `imagePullSecrets`.
     pub(super) is_for_kubelet: bool,
 }

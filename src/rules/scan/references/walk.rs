@@ -189,7 +189,7 @@ impl<'a> Walk<'a> {
             let (scope, at) = (Scope { may_be_idle, ..scope }, pointer(&self.path));
             let secret = SecretName::new(namespace_in(map, scope), &fill_in(name, scope));
             let paths = (format!("{at}/name"), at.as_str());
-            self.push(field, secret, grade(meaning, scope), map, paths, keys);
+            self.push(field, secret, (meaning, scope), map, paths, keys);
         }
         self.fields(map, field.name, scope);
     }
@@ -227,7 +227,7 @@ impl<'a> Walk<'a> {
             _ => (Vec::new(), String::new()),
         };
         let secret = SecretName::new(namespace, &fill_in(name, scope));
-        self.push(field, secret, grade(meaning, scope), siblings, (pointer(&self.path), &parent), keys);
+        self.push(field, secret, (meaning, scope), siblings, (pointer(&self.path), &parent), keys);
     }
 
     /// Records a reference. `paths` point to the name and to the `map` that holds it.
@@ -235,16 +235,21 @@ impl<'a> Walk<'a> {
         &mut self,
         field: Field<'_>,
         secret: SecretName,
-        grade: Grade,
+        (meaning, scope): (Meaning, Scope<'_>),
         map: &Fields,
         (path, parent): (String, &str),
         keys: Vec<Key<'_>>,
     ) {
+        let assumes_namespace = secret.namespace == self.reference.namespace
+            && scope.release.is_none()
+            && !grammar::reads_own_namespace(self.reference.group())
+            && !["namespace", "secretNamespace"].iter().any(|field| map.contains_key(*field));
         self.found.references.push(Reference {
             secret,
             path,
             keys: keys.into_iter().map(|(key, path)| (key.to_owned(), format!("{parent}{path}"))).collect(),
-            grade,
+            grade: grade(meaning, scope),
+            assumes_namespace,
             is_optional: map.get("optional") == Some(&Value::Bool(true)),
             is_for_kubelet: field.name == "imagepullsecrets",
         });

@@ -8,6 +8,7 @@
 mod baseline;
 mod holdings;
 mod lending;
+mod spare;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -116,6 +117,7 @@ impl Roots {
         for (root, borrowed) in roots.iter_mut().zip(borrowed) {
             root.estate.borrowed = borrowed;
         }
+        spare::offer(&mut roots, &lent);
         Self { roots, foreign, lent }
     }
 

@@ -1,0 +1,42 @@
+//! Secrets that one root makes and that nothing uses: a wrong name in another root may mean one of them.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use super::{Role, Root};
+use crate::rules::scan::SecretName;
+use crate::rules::scan::makers::{Maker, Reach};
+
+/// For each Secret that a root lacks, offers it the unused Secrets of that namespace and of that name. `lent` has the makers
+/// that other roots borrow.
+pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
+    let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
+    for root in roots.iter().filter(|root| root.role != Role::Stray) {
+        let used: HashSet<_> = root.estate.referenced().into_iter().map(|secret| &secret.name).collect();
+        for maker in root.estate.makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct) {
+            let is_used =
+                used.contains(&maker.secret) || lent.contains(&(maker.object.id, maker.secret.clone()));
+            if maker.namespace.is_some() && !is_used {
+                for key in keys(&maker.target()) {
+                    index.entry(key).or_default().push((root, maker));
+                }
+            }
+        }
+    }
+    let spare = |root: &Root| -> BTreeMap<_, _> {
+        let estate = &root.estate;
+        let lacking = estate.referenced().into_iter().filter(|secret| estate.makers_of(secret).0.is_empty());
+        let keys: BTreeSet<_> = lacking.flat_map(keys).collect();
+        let makers = keys.iter().filter_map(|key| index.get(key)).flatten();
+        let in_reach = makers.filter(|(holder, _)| root.borrows_from(holder));
+        in_reach.map(|(_, maker)| (maker.target(), (*maker).clone())).collect()
+    };
+    let offered: Vec<_> = roots.iter().map(spare).collect();
+    for (root, spare) in roots.iter_mut().zip(offered) {
+        root.estate.spare = spare;
+    }
+}
+
+/// The namespace alone, and the name alone.
+fn keys(secret: &SecretName) -> [SecretName; 2] {
+    [SecretName::new(&secret.namespace, ""), SecretName::new("", &secret.name)]
+}
