@@ -1,5 +1,5 @@
-//! Names of environment variables that work everywhere. Kubernetes itself allows more (since 1.34 any printable ASCII
-//! but `=`); what shells and languages can read back is this much.
+//! Portable environment variable names. Kubernetes allows more (since 1.34, any printable ASCII except `=`),
+//! but shells and languages can read only these.
 
 use super::name::{MAX_NAME_BYTES, regex_message, too_long};
 
@@ -13,8 +13,8 @@ pub fn is_portable(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
 }
 
-/// What is wrong with `name` as a declared variable name, in the style of the API server's own messages; empty where
-/// nothing is. At most 253 characters, the grammar of [`is_portable`].
+/// Validates a declared variable name: at most 253 characters, and [`is_portable`]. Returns errors worded
+/// like the API server's.
 pub fn messages(name: &str) -> Vec<String> {
     let mut messages = too_long(name, MAX_NAME_BYTES);
     if !is_portable(name) {
@@ -42,7 +42,7 @@ mod tests {
     }
 
     #[test]
-    fn says_what_is_wrong() {
+    fn reports_invalid_and_long_names() {
         assert_eq!(messages("DATABASE_URL"), Vec::<String>::new());
         assert_eq!(
             messages("9BAD"),

@@ -1,4 +1,4 @@
-//! Is a value a JSON text (RFC 8259)? Syntax alone: no schema, no reading of what it says.
+//! Checks JSON syntax (RFC 8259), without a schema.
 
 use serde::de::IgnoredAny;
 
@@ -7,7 +7,7 @@ use serde::de::IgnoredAny;
 /// Refused: a byte order mark, invalid UTF-8, comments, trailing commas, `NaN`. Accepted, as RFC 8259 does: any depth,
 /// numbers of any size, duplicate names, lone surrogates written as escapes. Time and memory grow linearly.
 pub fn is_valid(value: &[u8]) -> bool {
-    // Bytes that pass for text first: the parser alone would let broken UTF-8 through inside an ignored string.
+    // Check UTF-8 first: the parser does not validate the strings that it ignores.
     std::str::from_utf8(value).is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
 }
 
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn depth_is_no_limit_and_no_danger() {
+    fn deep_nesting_is_accepted_without_stack_overflow() {
         let depth = 200_000;
         let deep = [b"[".repeat(depth), b"]".repeat(depth)].concat();
         assert!(is_valid(&deep));
@@ -94,7 +94,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_have_an_answer(value in prop::collection::vec(any::<u8>(), 0..64)) {
+        fn arbitrary_input_does_not_panic(value in prop::collection::vec(any::<u8>(), 0..64)) {
             is_valid(&value);
         }
 

@@ -1,9 +1,8 @@
-//! Syntax checks of values and names: JSON, URI, PEM, RFC 3339, environment names, Kubernetes names. Pure, and silent
-//! about what it read: whoever checks a Secret value learns yes or no, never where or why.
+//! Syntax checks of values and names: JSON, URI, PEM, RFC 3339, environment names, Kubernetes names. They are
+//! pure, and a check of a Secret value returns only yes or no, never a position or reason.
 //!
-//! The checks of values take bytes and copy none of them (the URI check copies a list of hosts, and wipes the copy).
-//! The checks of names take text and answer with the messages that the API server itself would give, because a name
-//! is part of a specification and no secret.
+//! Value checks take bytes and do not copy them, except that the URI check copies a host list and zeroizes
+//! it. Name checks return the API server's own messages, because names are part of a spec and not secret.
 //!
 //! A format for keys has its parser here, its name in `api/secret_contract/effective.rs`, and its check in
 //! `rules/secret_contract/state/keys.rs`.

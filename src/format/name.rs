@@ -1,5 +1,5 @@
-//! The grammars of Kubernetes names, with the messages of `k8s.io/apimachinery` (1.37) word for word: whoever knows a
-//! refusal from a built-in kind meets the same text here. Each function answers with what is wrong, or with nothing.
+//! Validates Kubernetes names with the exact messages of `k8s.io/apimachinery` (1.37), so that users see the
+//! same text as for built-in kinds. Each function returns the errors, if any.
 
 /// The longest DNS subdomain, and with it the longest Secret key, in bytes.
 pub const MAX_NAME_BYTES: usize = 253;
@@ -111,12 +111,12 @@ pub(crate) fn label_value(value: &str) -> Vec<String> {
     messages
 }
 
-/// The API server's words for a value longer than `limit`; it counts bytes and says characters.
+/// The API server's message for a value longer than `limit`. It counts bytes, although it says characters.
 pub(super) fn too_long(value: &str, limit: usize) -> Vec<String> {
     if value.len() > limit { vec![format!("must be no more than {limit} characters")] } else { Vec::new() }
 }
 
-/// The API server's words for a value that does not match a grammar, its peculiar spacing included.
+/// The API server's message for a value that does not match a grammar, including its odd spacing.
 pub(super) fn regex_message(rule: &str, grammar: &str, examples: &[&str]) -> String {
     let examples: Vec<String> = examples.iter().map(|example| format!("'{example}', ")).collect();
     format!("{rule} (e.g. {}regex used for validation is '{grammar}')", examples.join(" or "))

@@ -1,5 +1,5 @@
-//! Is a value a PEM text (RFC 7468, with the headers of RFC 1421)? Syntax alone: what the base64 holds, a key or a
-//! certificate or nothing of sense, is not looked at. Certificates that this program itself serves are read elsewhere.
+//! Checks PEM syntax (RFC 7468, with the headers of RFC 1421), without decoding the content. Covenant's own
+//! certificates are parsed in `pki`.
 //!
 //! Stricter than most readers, because those skip what they do not understand: a truncated block or a stray line would
 //! pass as "no certificate" instead of failing.
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_of_a_megabyte_is_judged() {
+    fn handles_a_megabyte_line() {
         let body = "TUlJ".repeat(1 << 18);
         assert!(is_valid(format!("-----BEGIN A-----\n{body}\n-----END A-----\n").as_bytes()));
         assert!(!is_valid("-----BEGIN ".repeat(1 << 16).as_bytes()));
@@ -163,7 +163,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_have_an_answer(value in "(-----(BEGIN|END) A-----|[-\n\r :=A]|TUlJ){0,12}") {
+        fn arbitrary_input_does_not_panic(value in "(-----(BEGIN|END) A-----|[-\n\r :=A]|TUlJ){0,12}") {
             is_valid(value.as_bytes());
         }
 

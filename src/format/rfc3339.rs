@@ -1,5 +1,4 @@
-//! Points in time as RFC 3339 writes them, read strictly. What a time means for a contract, its age or a clock's skew,
-//! is judged elsewhere.
+//! Parses RFC 3339 timestamps strictly. The rules check age and clock skew.
 
 use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
@@ -11,7 +10,7 @@ use jiff::tz::Offset;
 /// Digits finer than a nanosecond are cut off. The last day of the year 9999 is beyond what [`Timestamp`] holds and
 /// reads as its greatest value.
 pub fn parse(text: &str) -> Option<Timestamp> {
-    // jiff reads many more forms, so the form is checked here and only the calendar there.
+    // jiff accepts many more forms, so check the form here and leave only the calendar to jiff.
     let (civil, rest) = text.split_at_checked(19)?;
     if !has_form(civil, "9999-19-39T29:59:59") {
         return None;
@@ -34,7 +33,7 @@ fn offset(zone: &str) -> Option<Offset> {
     Some(if zone.starts_with('-') { -offset } else { offset })
 }
 
-/// Whether `text` looks like `form`, in which each digit is the highest that may stand in its place.
+/// Whether `text` matches `form`, where each digit is the maximum for its position.
 fn has_form(text: &str, form: &str) -> bool {
     let fits = |(byte, wanted): (u8, u8)| {
         byte == wanted || wanted.is_ascii_digit() && (b'0'..wanted).contains(&byte)
@@ -119,12 +118,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_has_an_answer(text in "[-+:.TZ0-9]{0,30}|.{0,30}") {
+        fn arbitrary_text_does_not_panic(text in "[-+:.TZ0-9]{0,30}|.{0,30}") {
             parse(&text);
         }
 
         #[test]
-        fn what_a_library_writes_reads_back(second in -60_000_000_000_i64..250_000_000_000, nanosecond in 0..1_000_000_000_i32) {
+        fn jiff_output_round_trips(second in -60_000_000_000_i64..250_000_000_000, nanosecond in 0..1_000_000_000_i32) {
             let instant = Timestamp::new(second, nanosecond).unwrap();
             prop_assert_eq!(parse(&instant.to_string()), Some(instant));
         }

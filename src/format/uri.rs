@@ -8,8 +8,8 @@ use zeroize::Zeroizing;
 /// Whether `value` is a URI with a scheme; a fragment is allowed, nothing is trimmed.
 ///
 /// Two departures from RFC 3986, both on purpose:
-/// - A scheme with nothing behind it (`https:`, `https://`) is refused: it is what a template with an empty variable
-///   leaves behind.
+/// - A bare scheme (`https:`, `https://`) is rejected, because it usually comes from a template with an empty
+///   variable.
 /// - For every scheme but `http` and `https` the authority may be a comma-separated list of `host[:port]`, as the
 ///   connection strings of `MongoDB`, PostgreSQL and Kafka have it; each item by the grammar of RFC 3986, which allows
 ///   an empty host.
@@ -26,9 +26,9 @@ pub fn is_valid(value: &[u8]) -> bool {
     Uri::parse(text).is_ok() || (!is_http(scheme) && has_host_list(scheme, rest))
 }
 
-/// `text` as it may stand in any part of a URI: everything but letters, digits and `-._~` becomes `%XX`.
+/// Percent-encodes everything except letters, digits and `-._~`, so that `text` is safe in any part of a URI.
 pub fn escape(text: &str) -> Zeroizing<String> {
-    // Large enough from the start: a buffer that grows leaves copies behind.
+    // Preallocate, because reallocation would leave copies in memory.
     let mut escaped = Zeroizing::new(String::with_capacity(text.len() * 3));
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
@@ -45,7 +45,7 @@ fn is_http(scheme: &str) -> bool {
     scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https")
 }
 
-/// Whether `scheme:rest` is a URI but for a list of hosts in its authority.
+/// Whether `scheme:rest` is a valid URI apart from a list of hosts in its authority.
 fn has_host_list(scheme: &str, rest: &str) -> bool {
     let Some(hierarchy) = rest.strip_prefix("//") else {
         return false;
@@ -58,13 +58,14 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
         Some((user, hosts)) => (Some(user), hosts),
         None => (None, authority),
     };
-    // A password with a raw `@` in it: the item behind would look like user information of its own.
+    // Reject a raw `@` in the password: the host item after it would parse as having its own user
+    // information.
     if hosts.contains('@') {
         return false;
     }
     let mut items = hosts.split(',');
     let first = items.next().unwrap_or_default();
-    // Everything with the first host alone, then the other hosts alone: each byte is judged once.
+    // Parse the URI with only the first host, then each other host alone, so that each byte is parsed once.
     let (user, at) = user.map_or(("", ""), |user| (user, "@"));
     let with_first = Zeroizing::new([scheme, "://", user, at, first, tail].concat());
     Uri::parse(with_first.as_str()).is_ok()
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_megabyte_of_hosts_is_judged() {
+    fn handles_a_megabyte_of_hosts() {
         let list = format!("kafka://b:1{}", ",b:1".repeat(1 << 18));
         assert!(is_valid(list.as_bytes()));
         assert!(!is_valid(format!("{list},b:b").as_bytes()));
@@ -203,12 +204,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_have_an_answer(value in prop::collection::vec(any::<u8>(), 0..64)) {
+        fn arbitrary_input_does_not_panic(value in prop::collection::vec(any::<u8>(), 0..64)) {
             is_valid(&value);
         }
 
         #[test]
-        fn what_the_standard_takes_is_taken(text in "[a-z]{1,4}:[-a-z0-9/:@,.?#%\\[\\]]{1,24}") {
+        fn accepts_rfc_3986_uris(text in "[a-z]{1,4}:[-a-z0-9/:@,.?#%\\[\\]]{1,24}") {
             let behind = text.split_once(':').map_or("", |(_, rest)| rest);
             if Uri::parse(text.as_str()).is_ok() && behind != "//" {
                 prop_assert!(is_valid(text.as_bytes()));

@@ -1,5 +1,5 @@
-//! Go's `time.Duration` as text: [`parse`] is `time.ParseDuration`, `Display` is `Duration.String`. No clock, no
-//! calendar: there is no unit longer than an hour, and what range a field allows is its rule's business.
+//! Go's `time.Duration` as text: [`parse`] is `time.ParseDuration`, `Display` is `Duration.String`. The
+//! longest unit is the hour. Each field's rule checks its own range.
 
 use std::fmt;
 
@@ -12,15 +12,15 @@ pub struct GoDuration {
 }
 
 impl GoDuration {
-    /// No time at all.
+    /// The zero duration.
     pub const ZERO: Self = Self { nanoseconds: 0 };
 
-    /// The duration of so many nanoseconds.
+    /// Creates a duration from nanoseconds.
     pub const fn from_nanoseconds(nanoseconds: i64) -> Self {
         Self { nanoseconds }
     }
 
-    /// The duration of so many hours, held at the longest (about 2.56 million hours) where there are more.
+    /// Creates a duration from hours, saturating at about 2.56 million hours.
     pub const fn from_hours(hours: i32) -> Self {
         Self { nanoseconds: (hours as i64).saturating_mul(HOUR.cast_signed()) }
     }
@@ -36,10 +36,10 @@ impl GoDuration {
     }
 }
 
-/// Why a text is no duration, in Go's own words. The text itself is part of them, cut after 64 characters.
+/// A parse error with Go's message. It quotes up to 64 characters of the input.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DurationError {
-    /// Neither digits nor a point where a number must stand, or a value out of range.
+    /// A missing number, or a value out of range.
     #[error("time: invalid duration {}", quoted(.text))]
     Invalid {
         /// The whole text.
@@ -54,7 +54,7 @@ pub enum DurationError {
     /// A unit other than ns, us, µs, ms, s, m and h.
     #[error("time: unknown unit {} in duration {}", quoted(.unit), quoted(.text))]
     UnknownUnit {
-        /// What stands in the unit's place.
+        /// The unknown unit.
         unit: String,
         /// The whole text.
         text: String,
@@ -73,8 +73,7 @@ const LIMIT: u64 = 1 << 63;
 /// Reads what Go's `time.ParseDuration` reads: an optional sign, then `0` or numbers with units such as `1h30m`,
 /// `.5s` or `1.h`, adding up to less than 2^63 nanoseconds. What is finer than a nanosecond is cut off.
 ///
-/// Go's own sum wraps around to zero where two terms of exactly 2^63 ns meet; here that is out of range like any
-/// other excess.
+/// Go's sum wraps to zero when two terms are exactly 2^63 ns; here that is an error like any other overflow.
 pub fn parse(text: &str) -> Result<GoDuration, DurationError> {
     let invalid = || DurationError::Invalid { text: text.to_owned() };
     let (negative, unsigned) = match text.strip_prefix('-') {
@@ -132,8 +131,8 @@ fn split_while(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {
 
 /// `0.digits` of a unit in whole nanoseconds.
 ///
-/// Go computes this in floating point, and its rounding is part of what a text means (`0.3333333333333333333h` is 20
-/// minutes sharp), so the same operations stand here in the same order.
+/// Go computes this in floating point, and its rounding affects the result (`0.3333333333333333333h` is
+/// exactly 20 minutes), so this uses the same operations in the same order.
 #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
 fn fraction_nanoseconds(digits: &str, unit: u64) -> u64 {
     let mut fraction = 0_u64;
@@ -190,13 +189,13 @@ fn unsigned_text(nanoseconds: u64) -> String {
     }
 }
 
-/// `value / unit` with the fraction's trailing zeros, or the whole of it, left off.
+/// Formats `value / unit` as a decimal without trailing zeros.
 fn decimal(value: u64, unit: u64, digits: usize) -> String {
     let text = format!("{}.{:0digits$}", value / unit, value % unit);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// The quoting that package `time` has of its own: every byte beyond ASCII as `\x..`, nothing named.
+/// Quotes as Go's `time` package does: control and non-ASCII bytes become `\x..`, with no named escapes.
 fn quoted(text: &str) -> String {
     use fmt::Write as _;
     let mut quoted = String::from('"');

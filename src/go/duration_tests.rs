@@ -1,4 +1,4 @@
-//! Tables for durations; the results were read off Go 1.27.
+//! Duration test cases; the expected results come from Go 1.27.
 
 use super::*;
 use proptest::prelude::*;
@@ -144,15 +144,14 @@ fn converts_to_the_standard_type() {
 
 proptest! {
     #[test]
-    fn what_is_written_reads_back(nanoseconds in any::<i64>()) {
+    fn display_round_trips(nanoseconds in any::<i64>()) {
         let duration = GoDuration::from_nanoseconds(nanoseconds);
-        // Fractions below a second are exact in floating point only to what Go itself promises: a text of Go's own
-        // making reads back to the nanosecond.
+        // Parsing uses floating point, but Go guarantees that its own output round-trips to the nanosecond.
         prop_assert_eq!(parse(&duration.to_string()), Ok(duration));
     }
 
     #[test]
-    fn any_text_has_an_answer(text in "[-+.0-9hmsnuµμd ]{0,24}|.{0,12}") {
+    fn arbitrary_text_does_not_panic(text in "[-+.0-9hmsnuµμd ]{0,24}|.{0,12}") {
         if let Err(error) = parse(&text) {
             prop_assert!(error.to_string().starts_with("time: "));
         }

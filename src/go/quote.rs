@@ -1,6 +1,5 @@
-//! Text put between quotes as Go does it: `%q` for people, `encoding/json` for everything else. The API server
-//! writes its refusals this way, so ours read alike. Rust's `{:?}` is a different language (`\u{7f}`, no `\a`).
-//! Nothing here decides what may be shown: never hand it a Secret value.
+//! Quotes text as Go's `%q` and `encoding/json` do, so that our errors read like the API server's. Rust's
+//! `{:?}` differs (`\u{7f}`, no `\a`). This module redacts nothing: never pass it a Secret value.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -20,8 +19,8 @@ pub fn quote(text: &str) -> String {
     quoted
 }
 
-/// As [`quote`], but of a text longer than [`QUOTED_CHARACTERS`] only that many characters (counted before any is
-/// escaped), then `…` inside the closing quote.
+/// Like [`quote`], but truncates to [`QUOTED_CHARACTERS`] characters (before escaping) and adds `…` inside
+/// the closing quote.
 pub fn quote_bounded(text: &str) -> String {
     match text.char_indices().nth(QUOTED_CHARACTERS).and_then(|(end, _)| text.get(..end)) {
         None => quote(text),
@@ -40,14 +39,14 @@ pub fn json_string(text: &str) -> String {
     json(&text.into())
 }
 
-/// The same for any value.
+/// Like [`json_string`], for any JSON value.
 pub(crate) fn json(value: &serde_json::Value) -> String {
     let is_escaped = |character| matches!(character, '<' | '>' | '&' | '\u{2028}' | '\u{2029}');
     escaped_json(&value.to_string(), is_escaped).into_owned()
 }
 
-/// `text` for a terminal or a log: what does not print is written as [`quote`] writes it, all else stays. So nothing in it
-/// steers the terminal, ends the line, or turns round what stands beside it.
+/// Escapes unprintable characters as [`quote`] does, for a terminal or a log. The result cannot control the
+/// terminal, break the line or reverse the text direction.
 pub fn visible(text: &str) -> String {
     let mut visible = String::with_capacity(text.len());
     for character in text.chars() {
@@ -60,10 +59,10 @@ pub fn visible(text: &str) -> String {
     visible
 }
 
-/// JSON with every character that does not print written as JSON's escape: it means the same to a program, and neither steers
-/// a terminal nor turns round what a person reads.
+/// Escapes unprintable characters in JSON. The result parses to the same value, and cannot control a terminal
+/// or reverse the text direction.
 pub fn visible_json(json: &str) -> Cow<'_, str> {
-    // Line breaks and spaces between the values are JSON's own; inside a text such characters are escaped already.
+    // Keep the whitespace between values; control characters inside strings are already escaped.
     escaped_json(json, |character| character >= '\u{7f}' && !is_print(character))
 }
 
@@ -149,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_print_is_seen_and_the_rest_stays() {
+    fn visible_escapes_only_unprintable_characters() {
         assert_eq!(visible(r#"a "b" \ é日🙂 <&>"#), r#"a "b" \ é日🙂 <&>"#);
         assert_eq!(
             visible("a\n\u{1b}[31m\u{9b}\u{202e}b\u{200b}\u{e0001}"),

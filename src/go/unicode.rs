@@ -1,5 +1,4 @@
-//! Sets of code points by Unicode property, read once from the tables of `regex-syntax`. What a set is used for
-//! (printable characters, classes of a pattern) is the business of the modules that ask.
+//! Sets of code points by Unicode property, from the tables of `regex-syntax`.
 
 use regex_syntax::hir::{Class, HirKind};
 

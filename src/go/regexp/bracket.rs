@@ -6,7 +6,7 @@ use super::error::{PatternCode, PatternError};
 use super::escape;
 use super::set::{Named, Set};
 
-/// Reads a class; its `[` lies ahead. The last `:]` of the pattern stands at `last_name_end`.
+/// Parses a class, starting at its `[`. `last_name_end` is the position of the pattern's last `:]`.
 pub(super) fn class(
     cursor: &mut Cursor<'_>,
     fold: bool,
@@ -29,7 +29,7 @@ pub(super) fn class(
     Ok(bracket)
 }
 
-/// Reads `[:name:]` or `[:^name:]`; `None`, with nothing read, where no `:]` follows anywhere in the pattern.
+/// Parses `[:name:]` or `[:^name:]`. Consumes nothing and returns `None` if no `:]` follows in the pattern.
 fn named_class(
     cursor: &mut Cursor<'_>,
     fold: bool,
@@ -50,7 +50,7 @@ fn named_class(
     Ok(Some(Named { table, fold, negate }))
 }
 
-/// Reads one character or a range of two. A `-` with `]` behind it is a character of its own.
+/// Parses one character or a range. A `-` before `]` is a literal.
 fn range(cursor: &mut Cursor<'_>, class_start: usize) -> Result<(u32, u32), PatternError> {
     let start = cursor.position();
     let low = character(cursor, class_start)?;

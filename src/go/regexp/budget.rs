@@ -25,7 +25,7 @@ impl Budget {
         self.total
     }
 
-    /// Lets `work` count down the steps that one value may take.
+    /// Runs `work` with a counter of the steps that one value may take, and deducts what it used.
     pub(super) fn spend<T>(&mut self, work: impl FnOnce(&mut u64) -> T) -> T {
         let granted = self.total.min(STEPS_PER_VALUE);
         let mut left = granted;
@@ -42,7 +42,7 @@ impl Default for Budget {
     }
 }
 
-/// The match was given up because its steps were used up: neither "matches" nor "does not match".
+/// The match ran out of steps, so its result is unknown.
 ///
 /// Says nothing about the value, the pattern or how far the match had come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

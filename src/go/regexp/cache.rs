@@ -1,23 +1,23 @@
-//! Compiled patterns kept between evaluations, bounded by the memory they hold: contracts are judged again and again,
-//! and their patterns seldom change.
+//! An LRU cache of compiled patterns, bounded by memory. Contracts are evaluated often, and their patterns
+//! rarely change.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::{PatternError, Program};
 
-/// The memory that a cache holds unless told otherwise, in bytes.
+/// The default size of a cache, in bytes.
 pub const CACHE_BYTES: usize = 16 * 1024 * 1024;
 
 /// What an entry costs beyond its program and its two copies of the pattern, in bytes: map nodes and their keys.
 const ENTRY_BYTES: usize = 256;
 
-/// Programs by their patterns; the least recently used ones leave when their memory is needed.
+/// Compiled programs by pattern. The least recently used are evicted first.
 #[derive(Debug)]
 pub struct Cache {
     limit: usize,
     held: usize,
-    /// Counts the uses, so that each has a number of its own.
+    /// A counter that orders the uses.
     uses: u64,
     entries: HashMap<Arc<str>, Entry>,
     /// The patterns by the number of their last use.
@@ -36,8 +36,8 @@ impl Cache {
         Self { limit, held: 0, uses: 0, entries: HashMap::new(), by_use: BTreeMap::new() }
     }
 
-    /// The program of `pattern`, compiled if it is not at hand. Faulty patterns are not remembered: they are found out
-    /// before anything is matched.
+    /// The program of `pattern`, compiled on a cache miss. Invalid patterns are not cached, because
+    /// validation rejects them before any match.
     pub fn program(&mut self, pattern: &str) -> Result<Arc<Program>, PatternError> {
         self.uses += 1;
         if let Some(entry) = self.entries.get_mut(pattern) {
@@ -49,7 +49,7 @@ impl Cache {
         }
         let program = Arc::new(Program::compile(pattern)?);
         let cost = cost(pattern, &program);
-        // One that would fill the cache alone is better compiled again.
+        // Do not cache a program that is larger than the whole cache.
         if cost <= self.limit {
             self.make_room(cost);
             let key: Arc<str> = pattern.into();
@@ -107,14 +107,14 @@ mod tests {
     }
 
     #[test]
-    fn faulty_patterns_leave_nothing_behind() {
+    fn invalid_patterns_are_not_cached() {
         let mut cache = Cache::default();
         assert!(cache.program("a(").is_err());
         assert_eq!(cache.size_bytes(), 0);
     }
 
     #[test]
-    fn the_least_recently_used_leaves_first() {
+    fn least_recently_used_is_evicted_first() {
         let one = cost("a", &Program::compile("a").unwrap());
         let mut cache = Cache::new(2 * one);
         let a = cache.program("a").unwrap();

@@ -49,7 +49,7 @@ pub(super) fn posix(name: &str) -> Option<&'static [(u32, u32)]> {
 
 /// `ranges` sorted and joined.
 pub(super) fn normalized(mut ranges: Ranges) -> Ranges {
-    // Mostly a few sorted runs behind one another, which the stable sort joins in linear time.
+    // The input is mostly a few sorted runs, which the stable sort merges in linear time.
     #[allow(clippy::stable_sort_primitive)]
     ranges.sort();
     ranges.dedup_by(|(low, high), (_, last)| {
@@ -95,8 +95,7 @@ pub(super) fn folded(ranges: &[(u32, u32)]) -> Ranges {
     normalized(added)
 }
 
-/// Every code point with another that differs from it only in case; one with several others stands several times.
-/// Sorted, some 3,000 pairs.
+/// All pairs of code points that differ only in case, sorted. There are about 3,000.
 fn case_pairs() -> &'static [(u32, u32)] {
     static PAIRS: OnceLock<Ranges> = OnceLock::new();
     PAIRS.get_or_init(|| {
@@ -177,7 +176,7 @@ mod tests {
             set.case_fold_simple();
             let expected: Ranges =
                 set.iter().map(|range| (range.start().into(), range.end().into())).collect();
-            // That set steps over the surrogates, and so its ranges end before them.
+            // `ClassUnicode` skips the surrogates, so add them back.
             assert_eq!(
                 folded(ranges),
                 normalized(expected.into_iter().chain(surrogates_of(ranges)).collect())
@@ -191,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn asks_below_and_beyond_ascii_alike() {
+    fn contains_handles_ascii_and_non_ascii() {
         let class = [(0x30, 0x39), (0x7F, 0x80), (0x100, MAX_CODE_POINT)];
         for point in [0x30, 0x39, 0x7F, 0x80, 0x100, MAX_CODE_POINT] {
             assert!(unicode::contains(&class, point), "{point:x}");

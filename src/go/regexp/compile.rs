@@ -1,5 +1,5 @@
-//! From a syntax tree to instructions, counted repetition written out. Works backwards, so that each piece knows what
-//! follows it. The parser's limit on nesting bounds the recursion.
+//! Compiles a syntax tree to instructions, expanding counted repetitions. It works backwards, so that each
+//! piece knows its successor. The parser's nesting limit bounds the recursion.
 
 use super::set::Set;
 use super::syntax::{Kind, Look, Node};
@@ -19,9 +19,9 @@ pub(super) enum Instruction {
     CodePoint { code_point: u32, next: Address },
     /// Reads one code point of a class.
     Class { class: u32, next: Address },
-    /// Goes on where the assertion holds.
+    /// Continues if the assertion holds.
     Look { look: Look, next: Address },
-    /// Goes on in both places.
+    /// Continues at both addresses.
     Split { first: Address, second: Address },
 }
 
@@ -32,7 +32,8 @@ pub(super) fn compile(root: &Node) -> (Vec<Instruction>, Address) {
     (code, start)
 }
 
-/// The classes of the sets. One can take kilobytes, so a repeated one stays empty and `code` reads the first instead.
+/// Builds the classes of the sets. A class can take kilobytes, so duplicates stay empty and `code` is
+/// redirected to the first.
 pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     let mut classes: Vec<Class> = Vec::new();
     let mut firsts = Vec::new();
@@ -51,7 +52,7 @@ pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     classes
 }
 
-/// Compiles a node that goes on at `next`. Returns where it begins.
+/// Compiles a node that continues at `next`, and returns its entry address.
 fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address {
     match &this.kind {
         _ if this.instructions == 0 => next,
@@ -86,7 +87,7 @@ fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>
             entry = emit(code, Instruction::Split { first, second: exit });
         }
     } else {
-        // The split leads into the loop, which is not there yet, and out of it.
+        // The split enters or leaves the loop. Its first target is patched once the body is compiled.
         let split = emit(code, Instruction::Split { first: 0, second: exit });
         let body = node(code, of, split);
         if let Some(Instruction::Split { first, .. }) = code.get_mut(split as usize) {

@@ -1,4 +1,4 @@
-//! Where a parser stands in a pattern. Knows text and positions, nothing of syntax.
+//! The parser's position in a pattern. It knows nothing of the syntax.
 
 /// A place in a pattern, always between two characters.
 #[derive(Debug, Clone, Copy)]
@@ -23,7 +23,7 @@ impl<'p> Cursor<'p> {
         self.at
     }
 
-    /// What lies ahead.
+    /// The unread text.
     pub(super) fn rest(&self) -> &'p str {
         self.pattern.get(self.at..).unwrap_or_default()
     }
@@ -38,19 +38,19 @@ impl<'p> Cursor<'p> {
         self.pattern.get(start..).unwrap_or_default()
     }
 
-    /// The next character, left where it is.
+    /// Returns the next character without consuming it.
     pub(super) fn peek(&self) -> Option<char> {
         self.rest().chars().next()
     }
 
-    /// The next character, read.
+    /// Consumes the next character.
     pub(super) fn next(&mut self) -> Option<char> {
         let character = self.peek()?;
         self.at += character.len_utf8();
         Some(character)
     }
 
-    /// Reads `text` if it lies right ahead.
+    /// Consumes `text` if it comes next.
     pub(super) fn take(&mut self, text: &str) -> bool {
         let ahead = self.rest().starts_with(text);
         if ahead {
@@ -59,7 +59,8 @@ impl<'p> Cursor<'p> {
         ahead
     }
 
-    /// Reads up to `end` and past it; gives what stood before it. Reads nothing where `end` does not follow.
+    /// Consumes up to and including `end`, and returns the text before it. Consumes nothing if `end` is not
+    /// found.
     pub(super) fn take_until(&mut self, end: &str) -> Option<&'p str> {
         let (before, _) = self.rest().split_once(end)?;
         self.at += before.len() + end.len();

@@ -1,7 +1,7 @@
 //! Code points out of raw bytes, as Go's `utf8.DecodeRune` finds them. Values are bytes and need not be text; decoding
 //! in place keeps a Secret from being copied.
 
-/// What stands for a byte that begins no valid sequence.
+/// The replacement for an invalid byte.
 const REPLACEMENT: u32 = 0xFFFD;
 
 /// Each byte that is in no valid UTF-8 sequence is one U+FFFD, so a broken sequence of two bytes gives two of them.

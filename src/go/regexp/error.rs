@@ -1,4 +1,4 @@
-//! What can be wrong with a pattern, in the words of Go's `regexp/syntax`.
+//! Pattern errors, with the messages of Go's `regexp/syntax`.
 
 use std::fmt;
 
@@ -6,15 +6,15 @@ use super::{MAX_INSTRUCTIONS, MAX_PATTERN_BYTES};
 
 /// Why a pattern does not compile.
 ///
-/// `Display` gives what Go prints: ``error parsing regexp: CODE: `EXPRESSION` ``, on one line only if the expression is.
-/// The two limits that Go does not have speak in words of their own.
+/// `Display` prints what Go prints: ``error parsing regexp: CODE: `EXPRESSION` ``, which may span lines if
+/// the expression does. The two limits that Go lacks have their own messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PatternError {
     code: PatternCode,
     expression: String,
 }
 
-/// The kinds of fault in a pattern.
+/// The kinds of pattern error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum PatternCode {
     /// An escape that Go does not know, such as `\h` or `\1`.
@@ -29,7 +29,7 @@ pub enum PatternCode {
     UnexpectedParenthesis,
     /// A repetition with nothing before it.
     MissingRepeatArgument,
-    /// A repetition directly behind a repetition.
+    /// A repetition directly after a repetition.
     NestedRepeat,
     /// A repetition of more than 1,000, alone or multiplied, or with its bounds in the wrong order.
     InvalidRepeatCount,
@@ -74,12 +74,12 @@ impl PatternError {
         Self { code, expression: expression.to_owned() }
     }
 
-    /// Which kind of fault it is.
+    /// The kind of error.
     pub fn code(&self) -> PatternCode {
         self.code
     }
 
-    /// The part of the pattern that is at fault, as Go cuts it out. Empty for a trailing backslash.
+    /// The invalid part of the pattern, as Go reports it. Empty for a trailing backslash.
     pub fn expression(&self) -> &str {
         &self.expression
     }

@@ -1,4 +1,4 @@
-//! What begins with a backslash and stands for one code point or for a class, inside and outside of brackets.
+//! Parses backslash escapes for a code point or a class, inside and outside brackets.
 
 use super::class;
 use super::cursor::Cursor;
@@ -6,7 +6,8 @@ use super::error::{PatternCode, PatternError};
 use super::property;
 use super::set::Named;
 
-/// Reads `\d`, `\s`, `\w`, `\pN`, `\p{Name}` or a negation of them; `None`, with nothing read, where none lies ahead.
+/// Parses `\d`, `\s`, `\w`, `\pN`, `\p{Name}` or their negations. Otherwise consumes nothing and returns
+/// `None`.
 pub(super) fn class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>, PatternError> {
     let start = cursor.position();
     let [b'\\', letter, ..] = *cursor.rest().as_bytes() else { return Ok(None) };
@@ -32,11 +33,11 @@ pub(super) fn class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>
     negate ^= name.starts_with('^');
     let table = property::find(name.strip_prefix('^').unwrap_or(name), fold)
         .ok_or_else(|| PatternError::new(PatternCode::InvalidClassRange, cursor.since(start)))?;
-    // The table is a folded one already, where Go has one.
+    // The table is already folded wherever Go folds it.
     Ok(Some(Named { table, fold: false, negate }))
 }
 
-/// Reads an escape that stands for one code point; the backslash lies ahead.
+/// Parses an escape for one code point, starting at the backslash.
 pub(super) fn code_point(cursor: &mut Cursor<'_>) -> Result<u32, PatternError> {
     let start = cursor.position();
     cursor.take("\\");
@@ -57,7 +58,8 @@ pub(super) fn code_point(cursor: &mut Cursor<'_>) -> Result<u32, PatternError> {
     value.ok_or_else(|| PatternError::new(PatternCode::InvalidEscape, cursor.since(start)))
 }
 
-/// The rest of `\0`, `\12` or `\123`. A single digit other than zero would be a back-reference, which there is none of.
+/// Parses the rest of `\0`, `\12` or `\123`. A single non-zero digit would be a back-reference, which Go does
+/// not support.
 fn octal(cursor: &mut Cursor<'_>, first: char) -> Option<u32> {
     let mut value = first.to_digit(8)?;
     let mut digits = 1;
@@ -70,7 +72,7 @@ fn octal(cursor: &mut Cursor<'_>, first: char) -> Option<u32> {
     (digits > 1 || value == 0).then_some(value)
 }
 
-/// The rest of `\x4F` or `\x{…}`. What follows is read even where it is no digit: Go shows it in the error.
+/// Parses the rest of `\x4F` or `\x{…}`. Consumes an invalid digit too, because Go shows it in the error.
 fn hexadecimal(cursor: &mut Cursor<'_>) -> Option<u32> {
     let first = cursor.next()?;
     if first != '{' {

@@ -1,10 +1,10 @@
-//! Go's regular expressions: [`Program::compile`] reads a pattern as Go 1.27 does and refuses it in Go's own words,
-//! [`Program::check`] only says whether it would, [`Program::is_match`] answers whether a value matches within a [`Budget`] of steps. Captures, replacing and
-//! searching for positions do not live here: a contract only asks yes or no.
+//! Go's regular expressions. [`Program::compile`] parses a pattern as Go 1.27 does, with the same errors.
+//! [`Program::check`] only validates it, and [`Program::is_match`] matches a value within a [`Budget`] of
+//! steps. Contracts need only yes or no, so there are no captures, replacements or positions.
 //!
-//! Patterns never go to the `regex` crate. Its language is another one: `\d`, `\s`, `\<`, `[a&&b]`, `\b{start}` and
-//! bytes that are not UTF-8 silently mean something else there, and its programs are neither small nor bounded in time.
-//! It serves as an oracle in tests, where the two languages agree.
+//! The `regex` crate is not used, because its syntax differs: `\d`, `\s`, `\<`, `[a&&b]`, `\b{start}` and
+//! invalid UTF-8 silently mean something else there, and its programs are neither small nor bounded in time.
+//! Tests use it as an oracle where the two syntaxes agree.
 
 mod bracket;
 mod budget;
@@ -19,8 +19,8 @@ mod parse;
 mod property;
 mod set;
 mod simulate;
-mod sound;
 mod syntax;
+mod validated;
 
 use std::fmt;
 
@@ -47,10 +47,10 @@ pub struct Program {
 }
 
 impl Program {
-    /// Compiles `pattern`, or says in Go's words what is wrong with it.
+    /// Compiles `pattern`, or returns Go's error for it.
     ///
-    /// The limits are [`MAX_PATTERN_BYTES`], [`MAX_INSTRUCTIONS`] and [`MAX_NESTING`]. Of several faults the first in
-    /// the pattern is reported, and a pattern that is too large only where nothing else is wrong with it.
+    /// The limits are [`MAX_PATTERN_BYTES`], [`MAX_INSTRUCTIONS`] and [`MAX_NESTING`]. The first syntax error
+    /// in the pattern is reported, and takes precedence over too many instructions.
     pub fn compile(pattern: &str) -> Result<Self, PatternError> {
         let (sets, root) = Self::read(pattern)?;
         let (mut instructions, start) = compile::compile(&root);
@@ -59,10 +59,10 @@ impl Program {
         Ok(Self { instructions: instructions.into(), classes, start, anchored })
     }
 
-    /// Says of `pattern` what [`compile`](Self::compile) says, in a fraction of its time: nothing is written out, and a
-    /// sound pattern is known again.
+    /// Validates `pattern` like [`compile`](Self::compile), but much faster: it builds no program, and caches
+    /// valid patterns.
     pub fn check(pattern: &str) -> Result<(), PatternError> {
-        sound::SOUND.check(pattern, |pattern| Self::read(pattern).map(drop))
+        validated::VALIDATED.check(pattern, |pattern| Self::read(pattern).map(drop))
     }
 
     /// The sets and the tree of a pattern that is within the limits.
@@ -71,22 +71,22 @@ impl Program {
             return Err(PatternError::new(PatternCode::TooLong, pattern));
         }
         let (sets, root) = parse::parse(pattern)?;
-        // One more is the instruction that ends every program.
+        // `>=` leaves room for the final `Match` instruction.
         if root.instructions >= MAX_INSTRUCTIONS as u64 {
             return Err(PatternError::new(PatternCode::TooLarge, pattern));
         }
         Ok((sets, root))
     }
 
-    /// Whether the pattern matches anywhere in `value`, judged on code points: each byte that belongs to no valid UTF-8
-    /// sequence counts as one U+FFFD.
+    /// Whether the pattern matches anywhere in `value`. Matching is by code point, and each invalid UTF-8
+    /// byte counts as one U+FFFD.
     ///
-    /// Takes its steps from `budget`; when they run out the answer is neither yes nor no.
+    /// Takes its steps from `budget`, and fails if they run out.
     pub fn is_match(&self, value: &[u8], budget: &mut Budget) -> Result<bool, StepsExceeded> {
         budget.spend(|steps| simulate::is_match(self, value, steps))
     }
 
-    /// The instructions of the program.
+    /// The number of instructions in the program.
     pub fn instructions(&self) -> usize {
         self.instructions.len()
     }
@@ -100,7 +100,7 @@ impl Program {
 }
 
 impl fmt::Debug for Program {
-    /// The size alone; the instructions of a program are nothing that anyone reads.
+    /// Shows only the size; the instructions would be noise.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Program").field("instructions", &self.instructions()).finish_non_exhaustive()
     }

@@ -1,5 +1,5 @@
-//! The parser of Go's syntax, from a pattern to its tree. It keeps its own stack of open groups, so no pattern can
-//! exhaust the thread's, and finds the same first fault as Go does, with the same part of the pattern cut out.
+//! Parses Go's syntax into a tree. It keeps an explicit stack of open groups, so no pattern can overflow the
+//! thread's stack. It reports the same first error as Go, quoting the same part of the pattern.
 
 use super::MAX_NESTING;
 use super::class;
@@ -28,7 +28,7 @@ pub(super) fn parse(pattern: &str) -> Result<(Vec<Set>, Node), PatternError> {
     }
     let root = parser.end_group()?;
     if !parser.outer.is_empty() {
-        return Err(parser.fault_of_all(PatternCode::MissingParenthesis));
+        return Err(parser.whole_pattern_error(PatternCode::MissingParenthesis));
     }
     Ok((parser.sets, root))
 }
@@ -44,7 +44,7 @@ struct Flags {
 /// What has been read of one group; the whole pattern is the outermost one.
 #[derive(Debug, Default)]
 struct Group {
-    /// The flags to restore behind its closing parenthesis.
+    /// The flags to restore after the closing parenthesis.
     flags_outside: Flags,
     capture: bool,
     alternatives: Vec<Node>,
@@ -55,9 +55,9 @@ struct Parser<'p> {
     cursor: Cursor<'p>,
     sets: Vec<Set>,
     flags: Flags,
-    /// Where the last `:]` stands. To look for one behind every `[:` would cost the square of the pattern's length.
+    /// The position of the last `:]`. Searching for it after every `[:` would be quadratic.
     last_name_end: Option<usize>,
-    /// Where the repetition starts that was read last, if nothing else has been read since.
+    /// The start of the previous token, if that was a repetition.
     last_repeat: Option<usize>,
     /// The groups around the current one.
     outer: Vec<Group>,
@@ -65,10 +65,10 @@ struct Parser<'p> {
 }
 
 impl Parser<'_> {
-    /// Reads the construct that begins with `character`; tells where it starts if it is a repetition.
+    /// Parses the construct that begins with `character`. Returns its start if it is a repetition.
     fn read(&mut self, character: char) -> Result<Option<usize>, PatternError> {
         let start = self.cursor.position();
-        // The readers of these two begin at their first character.
+        // The parsers for these two consume their first character themselves.
         if !matches!(character, '[' | '\\') {
             self.cursor.next();
         }
@@ -98,19 +98,19 @@ impl Parser<'_> {
         Ok(None)
     }
 
-    fn fault(&self, code: PatternCode, start: usize) -> PatternError {
+    fn error(&self, code: PatternCode, start: usize) -> PatternError {
         PatternError::new(code, self.cursor.since(start))
     }
 
-    fn fault_of_all(&self, code: PatternCode) -> PatternError {
+    fn whole_pattern_error(&self, code: PatternCode) -> PatternError {
         PatternError::new(code, self.cursor.pattern())
     }
 
-    /// A node above others.
+    /// Creates an inner node, and checks the nesting limit.
     fn parent(&self, kind: Kind) -> Result<Node, PatternError> {
         let node = Node::new(kind);
         if node.height > MAX_NESTING {
-            return Err(self.fault_of_all(PatternCode::NestsTooDeeply));
+            return Err(self.whole_pattern_error(PatternCode::NestsTooDeeply));
         }
         Ok(node)
     }
@@ -158,21 +158,22 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Repeats what was read last. The operator has been read; a `?` behind it (lazy) is read here and has no effect.
+    /// Repeats the previous node. The operator is already consumed; a following `?` (lazy) is consumed here
+    /// and has no effect.
     fn repeat(&mut self, start: usize, min: u32, max: Option<u32>) -> Result<(), PatternError> {
         if max.unwrap_or(min) > MAX_REPEAT || max.is_some_and(|max| min > max) {
-            return Err(self.fault(PatternCode::InvalidRepeatCount, start));
+            return Err(self.error(PatternCode::InvalidRepeatCount, start));
         }
         self.cursor.take("?");
         if let Some(first) = self.last_repeat {
-            return Err(self.fault(PatternCode::NestedRepeat, first));
+            return Err(self.error(PatternCode::NestedRepeat, first));
         }
         let Some(of) = self.group.sequence.pop() else {
-            return Err(self.fault(PatternCode::MissingRepeatArgument, start));
+            return Err(self.error(PatternCode::MissingRepeatArgument, start));
         };
         let node = self.parent(Kind::Repeat { of: Box::new(of), min, max })?;
         if node.copies > MAX_REPEAT {
-            return Err(self.fault(PatternCode::InvalidRepeatCount, start));
+            return Err(self.error(PatternCode::InvalidRepeatCount, start));
         }
         self.group.sequence.push(node);
         Ok(())
@@ -209,7 +210,7 @@ impl Parser<'_> {
     /// Reads a closing parenthesis.
     fn close(&mut self) -> Result<(), PatternError> {
         let Some(outside) = self.outer.pop() else {
-            return Err(self.fault_of_all(PatternCode::UnexpectedParenthesis));
+            return Err(self.whole_pattern_error(PatternCode::UnexpectedParenthesis));
         };
         let mut node = self.end_group()?;
         if self.group.capture {
@@ -222,14 +223,14 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// What has been read of the current alternative becomes one node.
+    /// Combines the current alternative into one node.
     fn end_alternative(&mut self) -> Result<(), PatternError> {
         let sequence = std::mem::take(&mut self.group.sequence);
         self.group.alternatives.push(self.joined(sequence, Kind::Concat)?);
         Ok(())
     }
 
-    /// What has been read of the current group becomes one node.
+    /// Combines the current group into one node.
     fn end_group(&mut self) -> Result<Node, PatternError> {
         self.end_alternative()?;
         let alternatives = std::mem::take(&mut self.group.alternatives);
@@ -247,7 +248,7 @@ impl Parser<'_> {
     /// Reads what follows `(?`: a named group, flags, or a group with flags.
     fn special_group(&mut self, start: usize) -> Result<(), PatternError> {
         for opening in ["P<", "<"] {
-            // With nothing behind it, Go takes the opening for a wrong flag.
+            // At the end of the pattern, Go reports the opening as an invalid flag.
             if self.cursor.rest().len() > opening.len() && self.cursor.take(opening) {
                 return self.named_group(start);
             }
@@ -277,7 +278,7 @@ impl Parser<'_> {
             }
             seen = true;
         }
-        Err(self.fault(PatternCode::UnsupportedPerlSyntax, start))
+        Err(self.error(PatternCode::UnsupportedPerlSyntax, start))
     }
 
     /// Reads the name of a group and its `>`. Names may repeat; nothing is captured.
@@ -286,14 +287,14 @@ impl Parser<'_> {
             return Err(PatternError::new(PatternCode::InvalidNamedCapture, self.cursor.from(start)));
         };
         if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
-            return Err(self.fault(PatternCode::InvalidNamedCapture, start));
+            return Err(self.error(PatternCode::InvalidNamedCapture, start));
         }
         self.open(true);
         Ok(())
     }
 }
 
-/// Reads a decimal number without leading zeros. One too large to be a repeat count reads as some such number.
+/// Parses a decimal number without leading zeros, saturating on overflow.
 fn integer(cursor: &mut Cursor<'_>) -> Option<u32> {
     let digit = |cursor: &mut Cursor<'_>| cursor.take_if(|byte| byte.is_ascii_digit());
     let first = digit(cursor)?;

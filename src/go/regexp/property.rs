@@ -21,7 +21,7 @@ pub(super) fn find(name: &str, fold: bool) -> Option<&'static [(u32, u32)]> {
     Some(if folds { property.folded.get_or_init(|| class::folded(plain)) } else { plain })
 }
 
-/// What two spellings of one name have in common.
+/// Normalizes a property name.
 fn key_of(name: &str) -> String {
     name.chars()
         .filter(|character| !matches!(character, '_' | '-' | ' '))
@@ -48,7 +48,7 @@ enum Source {
 
 impl Source {
     fn ranges(self) -> Ranges {
-        // The tables are of scalar values, and the surrogates are none.
+        // The tables hold only scalar values, which exclude the surrogates.
         let surrogates = (0xD800, 0xDFFF);
         match self {
             Self::Any => class::ANY.to_vec(),
@@ -82,7 +82,7 @@ fn properties() -> HashMap<String, Property> {
         .collect()
 }
 
-/// The general categories, each with one further name; those with two stand twice.
+/// The general categories with their aliases, one entry for each alias.
 const CATEGORIES: &[(&str, &str)] = &[
     ("C", "Other"),
     ("Cc", "Control"),

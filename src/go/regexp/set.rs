@@ -1,6 +1,6 @@
-//! What a pattern writes for one character: `a` under `(?i)`, `\pL`, `[a-z\d]`. To read it costs as much as its text is
-//! long. Which code points it stands for is worked out for a program alone: no fault of a pattern depends on them, and
-//! a few letters can name hundreds of ranges.
+//! A character set as written in a pattern: `a` under `(?i)`, `\pL`, `[a-z\d]`. Parsing is linear in its
+//! text. It is expanded to code points only during compilation, because validation does not need them and a
+//! few letters can name hundreds of ranges.
 
 use super::class;
 use crate::go::unicode::Ranges;
@@ -10,7 +10,7 @@ use crate::go::unicode::Ranges;
 pub(super) struct Named {
     /// Sorted and joined.
     pub(super) table: &'static [(u32, u32)],
-    /// Whether the other cases are still to be added. That comes before negation, so `(?i)\W` lacks the Kelvin sign.
+    /// Whether case folding must still be applied. It precedes negation, so `(?i)\W` lacks the Kelvin sign.
     pub(super) fold: bool,
     pub(super) negate: bool,
 }
@@ -18,13 +18,13 @@ pub(super) struct Named {
 /// A set of code points as a pattern writes it.
 #[derive(Debug, Default)]
 pub(super) struct Set {
-    /// Whether the other cases of `plain` belong to the set too.
+    /// Whether case folding applies to `plain`.
     pub(super) fold: bool,
-    /// Whether the set is everything else.
+    /// Whether the set is negated.
     pub(super) negate: bool,
-    /// Characters and ranges, as they come.
+    /// Characters and ranges, in pattern order.
     pub(super) plain: Ranges,
-    /// No two alike.
+    /// The named sets, without duplicates.
     pub(super) named: Vec<Named>,
 }
 
@@ -40,21 +40,21 @@ impl Named {
         if self.negate { class::negated(&ranges) } else { ranges }
     }
 
-    /// Tables are told apart by their place: to compare what they hold would cost as much as to add it.
+    /// Compares tables by address, because comparing their contents would cost as much as adding them.
     fn is(self, other: Self) -> bool {
         std::ptr::eq(self.table, other.table) && (self.fold, self.negate) == (other.fold, other.negate)
     }
 }
 
 impl Set {
-    /// Adds a named set. A second time it would cost its size again and add nothing.
+    /// Adds a named set, unless it is a duplicate.
     pub(super) fn add_named(&mut self, named: Named) {
         if !self.named.iter().any(|known| known.is(named)) {
             self.named.push(named);
         }
     }
 
-    /// Everything is sorted and joined once, however much there is.
+    /// Expands the set to sorted, merged ranges.
     pub(super) fn ranges(&self) -> Ranges {
         let mut ranges: Ranges = self.named.iter().flat_map(|named| named.ranges()).collect();
         if self.fold {
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_stands_a_hundred_times_is_held_once() {
+    fn repeated_named_set_is_stored_once() {
         let names = r"\PL\pL\d\D[:word:][:^word:]".repeat(100);
         let (once, often) = (read(r"[\PL\pL\d\D[:word:][:^word:]]", true), read(&format!("[{names}]"), true));
         assert_eq!((once.named.len(), often.named.len()), (6, 6));

@@ -47,7 +47,7 @@ pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Resu
     Ok(false)
 }
 
-/// Whether every way into the program passes the start of the value.
+/// Whether every path through the program asserts the start of the value.
 pub(super) fn is_anchored(instructions: &[Instruction], start: Address) -> bool {
     let mut seen = vec![false; instructions.len()];
     let mut waiting = vec![start];
@@ -82,7 +82,7 @@ fn holds(look: Look, previous: Option<u32>, current: Option<u32>) -> bool {
     }
 }
 
-/// Go's words are ASCII, even where case does not matter.
+/// Go's word characters are ASCII, even with case folding.
 fn is_word(code_point: Option<u32>) -> bool {
     code_point
         .and_then(|point| u8::try_from(point).ok())

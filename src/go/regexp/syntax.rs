@@ -42,7 +42,7 @@ pub(super) struct Node {
     pub(super) instructions: u64,
     /// Levels of nesting, itself included.
     pub(super) height: u32,
-    /// How many copies counted repetition makes of the most copied thing below. The parser limits this, which keeps
+    /// The largest product of nested repeat counts in this subtree. The parser limits it, which keeps
     /// `instructions` from overflowing.
     pub(super) copies: u32,
 }
@@ -66,7 +66,7 @@ impl Node {
             let times = max.unwrap_or(min.max(1));
             let splits = match max {
                 None => 1,
-                // Copies of nothing are nothing.
+                // Repeating an empty node needs no instructions.
                 Some(_) if instructions == 0 => 0,
                 Some(max) => max - min,
             };

@@ -1,11 +1,11 @@
-//! Agreement with two independent judges on generated patterns: a naive matcher on the expressions themselves, and the
-//! `regex` crate where a construct can be written in both languages.
+//! Compares generated patterns with two independent oracles: a naive matcher, and the `regex` crate where a
+//! construct exists in both syntaxes.
 
 use super::matches;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
-/// An expression that both languages can say.
+/// An expression that exists in both syntaxes.
 #[derive(Debug, Clone)]
 enum Expression {
     Empty,
@@ -18,7 +18,7 @@ enum Expression {
     Repeat(Box<Expression>, usize, Option<usize>),
 }
 
-/// A class in both languages and by itself.
+/// A class in both syntaxes, and as a predicate.
 #[derive(Debug)]
 struct Set {
     go: &'static str,
@@ -26,7 +26,7 @@ struct Set {
     holds: fn(char) -> bool,
 }
 
-/// An assertion in both languages and by itself: of the characters before and behind.
+/// An assertion in both syntaxes, and as a predicate on the neighbouring characters.
 #[derive(Debug)]
 struct Position {
     go: &'static str,
@@ -166,7 +166,7 @@ proptest! {
             let starts: BTreeSet<usize> = (0..=text.len()).collect();
             let naive = !ends(&expression, &text, &starts).is_empty();
             prop_assert_eq!(matches(&pattern, value.as_bytes()), naive, "{} {:?}", pattern, value);
-            // Its `\B` also holds inside a character, which Go has no positions for.
+            // The crate's `\B` also matches inside a character, where Go has no position.
             if !pattern.contains(r"\B") {
                 prop_assert_eq!(other.is_match(value.as_bytes()), naive, "regex: {} {:?}", pattern, value);
             }

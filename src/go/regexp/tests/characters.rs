@@ -1,10 +1,10 @@
-//! The table of differences, part one: what stands for a character or a class of them. Row numbers are those of the
-//! table; all results were read off Go 1.27.
+//! Characters, escapes and classes where Go differs from other regex dialects. The expected results come from
+//! Go 1.27.
 
 use super::{check, matches, refuse};
 
 #[test]
-fn row_1_digits_and_words_are_ascii() {
+fn digits_and_words_are_ascii() {
     check(r"^\d$", &["0", "9"], &["\u{660}", "a"]);
     check(r"^\D$", &["\u{660}", "a", "\n"], &["0"]);
     check(r"^\w$", &["a", "Z", "_", "5"], &["é", "-"]);
@@ -12,14 +12,14 @@ fn row_1_digits_and_words_are_ascii() {
 }
 
 #[test]
-fn row_2_space_lacks_the_vertical_tab() {
+fn space_lacks_the_vertical_tab() {
     check(r"^\s$", &["\t", "\n", "\u{c}", "\r", " "], &["\u{b}", "\u{85}", "\u{a0}", "\u{2028}"]);
     check(r"^\S$", &["\u{b}", "\u{a0}"], &[" "]);
     check("^[[:space:]]$", &["\u{b}", " "], &["\u{a0}"]);
 }
 
 #[test]
-fn row_3_classes_fold_before_they_are_negated() {
+fn classes_fold_before_they_are_negated() {
     for pattern in [r"(?i)^\w$", "(?i)^[[:word:]]$", "(?i)^[[:alpha:]]$", "(?i)^[a-z]$"] {
         check(pattern, &["k", "K", "\u{212A}", "s", "\u{17F}"], &["é", "-"]);
     }
@@ -31,7 +31,7 @@ fn row_3_classes_fold_before_they_are_negated() {
 }
 
 #[test]
-fn row_7_octal_escapes_are_code_points() {
+fn octal_escapes_are_code_points() {
     check(r"^\0$", &["\0"], &["0"]);
     check(r"^\12$", &["\n"], &[]);
     check(r"^\012$", &["\n"], &[]);
@@ -55,7 +55,7 @@ fn row_7_octal_escapes_are_code_points() {
 }
 
 #[test]
-fn row_8_hexadecimal_escapes() {
+fn hexadecimal_escapes() {
     check(r"^\x41$", &["A"], &["x41"]);
     check(r"^\x{41}\x{000000041}\x{10FFFF}$", &["AA\u{10FFFF}"], &[]);
     check(r"^[\x41-\x{43}]$", &["B"], &["D"]);
@@ -80,7 +80,7 @@ fn row_8_hexadecimal_escapes() {
 }
 
 #[test]
-fn row_9_escapes_of_other_languages() {
+fn escapes_of_other_languages() {
     for letter in ["C", "Z", "G", "K", "R", "X", "N", "h", "e", "E", "c", "g", "k", "y", "é"] {
         let pattern = format!("a\\{letter}b");
         refuse("invalid escape sequence", &[(&pattern, &format!("\\{letter}"))]);
@@ -92,18 +92,18 @@ fn row_9_escapes_of_other_languages() {
 }
 
 #[test]
-fn row_10_angle_brackets_are_literal() {
+fn angle_brackets_are_literal() {
     check(r"^\<a\>$", &["<a>"], &["a"]);
 }
 
 #[test]
-fn row_12_any_other_ascii_can_be_escaped() {
+fn any_other_ascii_can_be_escaped() {
     check("^\\ \\\n\\\u{7f}\\_\\-\\/\\\"\\@\\~\\\u{1}$", &[" \n\u{7f}_-/\"@~\u{1}"], &[]);
     check(r"^[\]\[\^\-\\]+$", &["]^-\\["], &["a"]);
 }
 
 #[test]
-fn row_13_there_are_no_operators_in_classes() {
+fn there_are_no_operators_in_classes() {
     check("^[a&&b]$", &["a", "&", "b"], &["c"]);
     check("^[a~~b]$", &["a", "~", "b"], &[]);
     check("^[+--]$", &["+", ",", "-"], &["."]);
@@ -111,7 +111,7 @@ fn row_13_there_are_no_operators_in_classes() {
 }
 
 #[test]
-fn row_14_a_bracket_in_a_class_is_literal() {
+fn a_bracket_in_a_class_is_literal() {
     check("^[a[b]]$", &["a]", "[]", "b]"], &["a", "ab"]);
     check("^[[]$", &["["], &["a"]);
     check("^[[:]$", &["[", ":"], &["a"]);
@@ -119,7 +119,7 @@ fn row_14_a_bracket_in_a_class_is_literal() {
 }
 
 #[test]
-fn row_15_surrogates_are_accepted_and_match_nothing() {
+fn surrogates_are_accepted_and_match_nothing() {
     for pattern in
         [r"\x{D800}", r"[\x{D800}-\x{DFFF}]", r"\p{Cs}", r"^\x{D800}", r"(?i)\x{DFFF}", r"[\x{D800}]"]
     {
@@ -133,7 +133,7 @@ fn row_15_surrogates_are_accepted_and_match_nothing() {
 }
 
 #[test]
-fn row_16_class_names_are_exact_and_their_end_is_sought_everywhere() {
+fn class_names_are_exact_and_their_end_is_sought_everywhere() {
     refuse(
         "invalid character class range",
         &[
@@ -148,7 +148,7 @@ fn row_16_class_names_are_exact_and_their_end_is_sought_everywhere() {
 }
 
 #[test]
-fn row_17_classes_are_no_ends_of_a_range() {
+fn classes_cannot_be_range_endpoints() {
     refuse("invalid escape sequence", &[(r"[a-\d]", r"\d"), (r"[a-\pL]", r"\p")]);
     check(r"^[\d-z]$", &["5", "-", "z"], &["a"]);
     check(r"^[\w-\d]$", &["a", "-", "5"], &["."]);
@@ -156,7 +156,7 @@ fn row_17_classes_are_no_ends_of_a_range() {
 }
 
 #[test]
-fn row_18_brackets_and_hyphens_at_the_edges() {
+fn brackets_and_hyphens_at_the_edges() {
     check("^[]a]$", &["]", "a"], &["b"]);
     check("^[^]a]$", &["b"], &["]", "a"]);
     check("^[a-]$", &["a", "-"], &["b"]);
@@ -184,7 +184,7 @@ fn row_18_brackets_and_hyphens_at_the_edges() {
 }
 
 #[test]
-fn row_19_an_empty_class_matches_nothing() {
+fn an_empty_class_matches_nothing() {
     for pattern in [r"[^\x00-\x{10FFFF}]", r"[^\D\d]", r"\P{Any}", r"[^\p{^Any}\p{Any}]"] {
         check(pattern, &[], &["", "a", "\n", "\u{FFFD}"]);
     }
@@ -193,7 +193,7 @@ fn row_19_an_empty_class_matches_nothing() {
 }
 
 #[test]
-fn rows_32_and_33_property_names() {
+fn property_names() {
     check(r"^\pN$", &["5", "½"], &["a"]);
     check(r"^\p{Greek}$", &["α"], &["a"]);
     check(r"^\p{^Greek}$", &["a"], &["α"]);
@@ -231,13 +231,13 @@ fn rows_32_and_33_property_names() {
 }
 
 #[test]
-fn row_34_other_includes_the_unassigned() {
+fn other_includes_the_unassigned() {
     check(r"^\pC$", &["\u{378}", "\0", "\u{ad}", "\u{e000}"], &["a"]);
     check(r"^\PC$", &["a", " "], &["\u{378}"]);
 }
 
 #[test]
-fn row_36_folding_orbits() {
+fn folding_orbits() {
     check("(?i)^k$", &["k", "K", "\u{212A}"], &["q"]);
     check("(?i)^\u{212A}$", &["k", "K", "\u{212A}"], &[]);
     check("(?i)^S$", &["s", "S", "ſ"], &[]);
@@ -252,7 +252,7 @@ fn row_36_folding_orbits() {
 }
 
 #[test]
-fn row_37_negation_comes_after_folding() {
+fn negation_comes_after_folding() {
     check(r"(?i)^\P{Lu}$", &["1"], &["A", "a"]);
     check(r"(?i)^\p{Lu}$", &["A", "a"], &["1"]);
     check("(?i)^[^k]$", &["q"], &["k", "K", "\u{212A}"]);
@@ -262,7 +262,7 @@ fn row_37_negation_comes_after_folding() {
 }
 
 #[test]
-fn row_38_each_bad_byte_is_one_replacement_character() {
+fn each_bad_byte_is_one_replacement_character() {
     for pattern in ["^.$", "^[^a]$", r"^\W$", r"^\PL$", r"^\x{FFFD}$", r"^\p{So}$", "^\u{FFFD}$", r"^\D$"] {
         for value in [&b"\xff"[..], b"\x80", b"\xc2", "\u{FFFD}".as_bytes()] {
             assert!(matches(pattern, value), "{pattern} {value:x?}");
@@ -278,7 +278,7 @@ fn row_38_each_bad_byte_is_one_replacement_character() {
 }
 
 #[test]
-fn row_39_an_escape_is_never_a_byte() {
+fn an_escape_is_never_a_byte() {
     assert!(matches(r"^\xff$", b"\xC3\xBF"));
     assert!(!matches(r"\xff", b"\xff"));
 }

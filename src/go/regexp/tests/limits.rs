@@ -29,7 +29,7 @@ fn a_program_may_have_10000_instructions() {
         code(r"(?:\pL{1000}){0,1}\pN{1000}.{1000}a{1000}b{1000}c{1000}d{1000}e{1000}f{1000}g{1000}"),
         PatternCode::TooLarge
     );
-    // A fault of syntax comes first.
+    // A syntax error takes precedence.
     assert_eq!(code(&format!("{largest}a)")), PatternCode::UnexpectedParenthesis);
 }
 
@@ -51,12 +51,12 @@ fn size_is_small_where_classes_repeat() {
 fn nesting_is_bounded_and_costs_no_stack() {
     let nested = |depth: usize| format!("{}a{}", "(".repeat(depth), ")".repeat(depth));
     assert!(parse::parse(&nested(999)).is_ok());
-    let fault = parse::parse(&nested(1_000)).unwrap_err();
-    assert_eq!(fault.code(), PatternCode::NestsTooDeeply);
-    assert_eq!(fault.expression(), nested(1_000));
+    let error = parse::parse(&nested(1_000)).unwrap_err();
+    assert_eq!(error.code(), PatternCode::NestsTooDeeply);
+    assert_eq!(error.expression(), nested(1_000));
     assert_eq!(parse::parse(&"(".repeat(1_000_000)).unwrap_err().code(), PatternCode::MissingParenthesis);
     assert!(parse::parse(&"(?:|".repeat(100_000)).is_err());
-    // What fits into a pattern cannot reach the bound.
+    // A pattern within the length limit cannot reach the nesting limit.
     assert!(Program::compile(&nested(511)).is_ok());
     assert!(Program::compile(&format!("{}a{}", "(".repeat(341), ")*".repeat(341))).is_ok());
 }
@@ -105,13 +105,13 @@ fn an_exponential_pattern_is_harmless() {
 }
 
 #[test]
-fn nothing_of_a_value_shows() {
+fn errors_and_debug_reveal_no_value() {
     assert_eq!(StepsExceeded.to_string(), "the evaluation limit was exceeded");
     assert_eq!(format!("{StepsExceeded:?}"), "StepsExceeded");
     assert_eq!(format!("{:?}", Program::compile("abc").unwrap()), "Program { instructions: 4, .. }");
 }
 
-/// Text that is mostly made of what means something in a pattern.
+/// Random text made mostly of regex metacharacters.
 fn soup() -> impl Strategy<Value = String> {
     let token = prop_oneof![
         6 => prop::sample::select(vec![
@@ -128,12 +128,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn the_parser_has_an_answer_for_everything(pattern in soup()) {
+    fn parser_never_panics(pattern in soup()) {
         match Program::compile(&pattern) {
             Ok(program) => prop_assert!(program.instructions() <= MAX_INSTRUCTIONS),
-            Err(fault) => {
-                prop_assert!(pattern.contains(fault.expression()));
-                prop_assert!(!fault.to_string().is_empty());
+            Err(error) => {
+                prop_assert!(pattern.contains(error.expression()));
+                prop_assert!(!error.to_string().is_empty());
             }
         }
     }

@@ -1,5 +1,5 @@
-//! Tests of patterns as a whole: every construct where Go differs from other languages, the limits, and agreement with
-//! two independent judges. The comparison with a real Go is in `tests/go_oracle.rs`.
+//! Tests of whole patterns: every construct where Go differs from other dialects, the limits, and agreement
+//! with two independent oracles. The comparison with a real Go is in `tests/go_oracle.rs`.
 
 mod agreement;
 mod characters;
@@ -31,7 +31,7 @@ pub(super) fn check(pattern: &str, yes: &[&str], no: &[&str]) {
     }
 }
 
-/// Checks the code and the cut-out expression of faulty patterns.
+/// Checks the error code and the quoted expression of invalid patterns.
 pub(super) fn refuse(code: &str, rows: &[(&str, &str)]) {
     for (pattern, expression) in rows {
         assert_eq!(error(pattern), format!("error parsing regexp: {code}: `{expression}`"), "{pattern}");

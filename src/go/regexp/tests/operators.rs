@@ -1,23 +1,23 @@
-//! The table of differences, part two: groups, flags, repetition, positions. Row numbers are those of the table; all
-//! results were read off Go 1.27.
+//! Groups, flags, repetitions and assertions where Go differs from other regex dialects. The expected results
+//! come from Go 1.27.
 
 use super::{Program, check, refuse};
 
 #[test]
-fn row_4_word_boundaries_are_ascii_even_under_folding() {
+fn word_boundaries_are_ascii_even_under_folding() {
     check(r"\bx", &["x", "éx", "-x"], &["ax", "_x"]);
     check(r"(?i)\bx", &["\u{212A}x", "\u{17F}x"], &["kx"]);
     check(r"a\b", &["aé", "a"], &["ab"]);
 }
 
 #[test]
-fn row_5_no_position_lies_inside_a_code_point() {
+fn no_position_lies_inside_a_code_point() {
     check(r"\B", &["", "é", "éé", "ab"], &["a", "aéa"]);
     check(r"^\B", &["", "é"], &["a"]);
 }
 
 #[test]
-fn row_6_quoted_text() {
+fn quoted_text() {
     check(r"^\Qa.b\E$", &["a.b"], &["axb"]);
     check(r"^\Qa.(", &["a.("], &["ax("]);
     check(r"^\Qab\E*$", &["a", "ab", "abbb"], &["", "abab"]);
@@ -33,7 +33,7 @@ fn row_6_quoted_text() {
 }
 
 #[test]
-fn row_11_named_word_boundaries_are_no_syntax() {
+fn named_word_boundaries_are_unsupported() {
     check(r"^\b{start}", &[], &["start"]);
     check(r"a\b{start}", &["a{start}"], &["a"]);
     check(r"a\b{end}b", &["a{end}b"], &["a"]);
@@ -42,7 +42,7 @@ fn row_11_named_word_boundaries_are_no_syntax() {
 }
 
 #[test]
-fn row_20_unknown_flags() {
+fn unknown_flags() {
     refuse(
         "invalid or unsupported Perl syntax",
         &[
@@ -58,7 +58,7 @@ fn row_20_unknown_flags() {
 }
 
 #[test]
-fn row_21_odd_but_valid_flag_groups() {
+fn odd_but_valid_flag_groups() {
     for pattern in ["(?ii)^a$", "(?)^a$", "(?:^a$)", "(?i-s)^a$", "(?s-i)^a$"] {
         check(pattern, &["a"], &["b"]);
     }
@@ -76,7 +76,7 @@ fn row_21_odd_but_valid_flag_groups() {
 }
 
 #[test]
-fn row_22_flags_last_to_the_end_of_their_group() {
+fn flags_last_to_the_end_of_their_group() {
     check("^(?:(?i)a|b)c$", &["Ac", "Bc", "bc"], &["aC"]);
     check("^(?i:a)b$", &["Ab"], &["AB"]);
     check("^((?i)a)b$", &["Ab"], &["aB"]);
@@ -86,7 +86,7 @@ fn row_22_flags_last_to_the_end_of_their_group() {
 }
 
 #[test]
-fn row_23_a_repeat_behind_a_flag_group_takes_what_stands_before_it() {
+fn repeat_after_a_flag_group_applies_to_the_preceding_node() {
     check("^a(?i)*$", &["", "aaa"], &["A"]);
     check("^a*(?i)*$", &["", "aaa"], &["b"]);
     check("^ab(?s){2}$", &["abb"], &["abab"]);
@@ -97,7 +97,7 @@ fn row_23_a_repeat_behind_a_flag_group_takes_what_stands_before_it() {
 }
 
 #[test]
-fn row_24_repeats_do_not_stack() {
+fn repeats_do_not_stack() {
     refuse(
         "invalid nested repetition operator",
         &[
@@ -122,7 +122,7 @@ fn row_24_repeats_do_not_stack() {
 }
 
 #[test]
-fn row_25_braces_that_are_no_repeat_are_literal() {
+fn braces_that_are_no_repeat_are_literal() {
     for pattern in
         ["{", "a{", "a{1", "a{1,", "a{x}", "a{}", "a{,}", "a{,2}", "a{-1}", "}", "a{1,x}", "a{1,2", "a{1 }"]
     {
@@ -137,7 +137,7 @@ fn row_25_braces_that_are_no_repeat_are_literal() {
 }
 
 #[test]
-fn row_26_counts_have_no_leading_zeros_and_no_spaces() {
+fn counts_have_no_leading_zeros_and_no_spaces() {
     check("^a{01}$", &["a{01}"], &["a"]);
     check("^a{1,02}$", &["a{1,02}"], &["a"]);
     check("^a{ 1 }$", &["a{ 1 }"], &["a"]);
@@ -146,7 +146,7 @@ fn row_26_counts_have_no_leading_zeros_and_no_spaces() {
 }
 
 #[test]
-fn row_27_repeat_counts_are_bounded_alone_and_multiplied() {
+fn repeat_counts_are_bounded_alone_and_multiplied() {
     refuse(
         "invalid repeat count",
         &[
@@ -182,7 +182,7 @@ fn row_27_repeat_counts_are_bounded_alone_and_multiplied() {
 }
 
 #[test]
-fn row_30_named_groups() {
+fn named_groups() {
     for pattern in ["^(?P<n>a)$", "^(?<n>a)$", "^(?P<1n>a)$", "^(?<_>a)(?<_>)$", "^(?P<A_9>a)$"] {
         check(pattern, &["a"], &["b"]);
     }
@@ -213,7 +213,7 @@ fn row_30_named_groups() {
 }
 
 #[test]
-fn row_31_look_around_and_its_like() {
+fn look_around_and_other_perl_groups_are_rejected() {
     refuse(
         "invalid or unsupported Perl syntax",
         &[
@@ -230,7 +230,7 @@ fn row_31_look_around_and_its_like() {
 }
 
 #[test]
-fn row_40_ends_of_lines_and_text() {
+fn ends_of_lines_and_text() {
     check("a$", &["a"], &["a\n"]);
     check("(?m)a$", &["a", "a\n", "a\nb"], &["a\r\n"]);
     check("(?m)^b", &["a\nb", "b"], &["a\rb"]);
@@ -244,7 +244,7 @@ fn row_40_ends_of_lines_and_text() {
 }
 
 #[test]
-fn row_41_preference_does_not_change_the_answer() {
+fn preference_does_not_change_the_answer() {
     check("^(|a)*$", &["", "aaa"], &["b"]);
     check("^(a|)*b$", &["b", "aab"], &["c"]);
     check("(?U)^a+$", &["aa"], &["b"]);
