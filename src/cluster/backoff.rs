@@ -7,13 +7,13 @@ pub(crate) fn doubled(first: Duration, longest: Duration, failures: u32) -> Dura
     first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(longest)
 }
 
-/// A watch's pause after the first failure.
+/// A watch's delay after its first failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
-/// Its longest pause: a kind that is installed later is found within it.
+/// A watch's longest delay, which bounds how long it takes to notice a newly installed CRD.
 const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 
-/// The pauses of a watch. Only a time without any failure starts over: a list may
-/// succeed each time before its watch fails.
+/// The retry delays of a watch. They reset only after a period without failures, because the list
+/// may succeed every time while the watch keeps failing.
 pub(super) struct Backoff {
     pub(super) first: Duration,
     failures: u32,
@@ -26,8 +26,8 @@ impl Backoff {
     }
 
     pub(super) fn next(&mut self, now: Instant) -> Duration {
-        let is_in_a_row = now - self.last <= 2 * LONGEST_PAUSE;
-        self.failures = if is_in_a_row { self.failures.saturating_add(1) } else { 1 };
+        let is_consecutive = now - self.last <= 2 * LONGEST_PAUSE;
+        self.failures = if is_consecutive { self.failures.saturating_add(1) } else { 1 };
         self.last = now;
         doubled(self.first, LONGEST_PAUSE, self.failures)
     }
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_double_and_are_bounded() {
+    fn delays_double_up_to_the_limit() {
         let now = Instant::now();
         let mut backoff = Backoff { last: now, ..Backoff::new() };
         assert_eq!(

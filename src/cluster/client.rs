@@ -19,28 +19,28 @@ const CONNECT: Duration = Duration::from_secs(5);
 /// How long a request may take to be sent.
 const WRITE: Duration = Duration::from_secs(10);
 
-/// How long a connection may be silent. Longer than a watch, which the API server ends after 290 s; requests have a
-/// limit of their own.
-const SILENCE: Duration = Duration::from_secs(330);
+/// Read timeout. It outlasts a watch, which the API server ends after 290 s; other requests have their own
+/// timeout.
+const READ: Duration = Duration::from_secs(330);
 
-/// A client for the cluster that `kubeconfig` names; without one, the cluster that this pod runs in; outside a pod the
-/// usual files (`$KUBECONFIG`, `~/.kube/config`).
+/// Creates a client from `kubeconfig`. Without one it uses the in-cluster configuration or, outside a pod,
+/// `$KUBECONFIG` or `~/.kube/config`.
 ///
-/// Nothing is sent yet: an API server that does not answer is no error here. `process` is the name of the process in
-/// the API server's log. Requests are not repeated by the client, because each caller has its own way to try again.
+/// This sends no request, so it succeeds even if the API server is down. `process` goes into the user agent.
+/// The client does not retry, because each caller has its own retry policy.
 pub async fn connect(kubeconfig: Option<&Path>, process: &str) -> Result<Client, StartError> {
     fenced(kubeconfig, process, &Fence::open()).await
 }
 
-/// The same, of which nothing is written while the fence is closed.
+/// Like [`connect`], but the client rejects writes while `fence` is closed.
 pub async fn fenced(kubeconfig: Option<&Path>, process: &str, fence: &Fence) -> Result<Client, StartError> {
     let config =
         if kubeconfig.is_none() && is_in_pod() { of_pod() } else { of_kubeconfig(kubeconfig, None).await };
     client(config?, process, fence)
 }
 
-/// A client for the cluster that a person means, by which nothing is ever written. It is found as kubectl finds it: in the file
-/// and by the context that are given, else in the usual files, and in a pod that has none of them it is the pod's own.
+/// Creates a read-only client for the CLI. It finds the cluster as kubectl does: from the given file and
+/// context, then from the default kubeconfig, then from the in-cluster configuration.
 pub async fn of_person(
     kubeconfig: Option<&Path>,
     context: Option<&str>,
@@ -68,7 +68,7 @@ pub async fn warn_if_unreachable(client: Client) {
 fn client(mut config: Config, process: &str, fence: &Fence) -> Result<Client, StartError> {
     config.connect_timeout = Some(CONNECT);
     config.write_timeout = Some(WRITE);
-    config.read_timeout = Some(SILENCE);
+    config.read_timeout = Some(READ);
     config.reset_reader_on_write = true;
     config.default_retry = false;
     if let Ok(agent) = HeaderValue::from_str(&format!("{process}/{}", env!("CARGO_PKG_VERSION"))) {
@@ -98,7 +98,7 @@ fn has_usual_file() -> bool {
         || std::env::home_dir().is_some_and(|home| home.join(".kube/config").is_file())
 }
 
-/// From the file at `path`; without one from those of `$KUBECONFIG`, else `~/.kube/config`.
+/// Loads the kubeconfig at `path`, or else `$KUBECONFIG` or `~/.kube/config`.
 async fn of_kubeconfig(path: Option<&Path>, context: Option<&str>) -> Result<Config, StartError> {
     let broken = |error| unusable(path, error);
     let file = path.map_or_else(Kubeconfig::read, Kubeconfig::read_from).map_err(broken)?;
@@ -114,7 +114,7 @@ fn unusable(path: Option<&Path>, error: KubeconfigError) -> StartError {
     let why = match error {
         KubeconfigError::ReadConfig(cause, _) if path.is_some() => format!("cannot be read: {cause}"),
         KubeconfigError::ReadConfig(cause, file) => format!("{} cannot be read: {cause}", file.display()),
-        // The parser shows the lines around a fault, which may hold a token; its first line says what is wrong.
+        // Keep only the first line: the parser quotes the lines around an error, and they may hold a token.
         other => other.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned(),
     };
     match path {
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_person_names_a_context() {
+    async fn context_flag_selects_the_context() {
         let path = std::env::temp_dir().join(format!("covenant-context-{}", std::process::id()));
         let text = "apiVersion: v1\nkind: Config\ncurrent-context: one\nusers: [{name: u, user: {}}]\n\
                     clusters: [{name: c, cluster: {server: 'http://127.0.0.1:1'}}]\ncontexts:\n\
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_broken_kubeconfig_is_one_line() {
+    async fn invalid_kubeconfig_gives_a_one_line_error() {
         assert!(refused(None).await.contains("cannot be read: No such file"));
         let nonsense = refused(Some("clusters: [}\nusers: [{name: a, user: {token: canary}}]")).await;
         assert!(!nonsense.contains("canary"), "{nonsense}");

@@ -1,4 +1,5 @@
-//! The contracts that inject, in the webhook's memory. The API server selects them, so other contracts cost nothing.
+//! The webhook's cache of the contracts that inject. The API server filters them, so other contracts cost
+//! nothing.
 
 use std::collections::HashMap;
 use std::mem::take;
@@ -12,7 +13,7 @@ use crate::api::raw;
 use crate::rules::Installation;
 use crate::rules::injection::{Contract, Contracts};
 
-/// The field selector for them.
+/// The field selector for contracts that inject.
 pub(super) const SELECTOR: &str = "spec.injection.mode=EnvVars";
 
 /// The contracts by namespace; none until they have been listed.
@@ -22,7 +23,7 @@ pub struct ContractCache(RwLock<Option<Namespaces>>);
 type Namespaces = HashMap<String, Contracts>;
 
 impl ContractCache {
-    /// Follows the events of a watch. A list counts once it is complete.
+    /// Applies the events of a watch. A list replaces the cache only once it is complete.
     pub async fn follow(&self, events: impl Stream<Item = Event<Value>>, installation: &Installation) {
         let mut events = std::pin::pin!(events);
         let mut list = Namespaces::new();
@@ -71,7 +72,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_list_counts_once_it_is_complete_and_nothing_is_left_behind() {
+    async fn list_applies_when_complete_and_deletes_leave_no_entries() {
         let (cache, installation) = (ContractCache::default(), Installation::default());
         let follow = |events: Vec<_>| cache.follow(futures::stream::iter(events), &installation);
         let contract = |name| json!({"metadata": {"namespace": "shop", "name": name}, "spec": {"injection": {"mode": "EnvVars"}}});

@@ -1,4 +1,4 @@
-//! Reads everything that a contract refers to. What it means is the rules' to say.
+//! Reads everything that a contract refers to, for the rules to evaluate.
 
 use futures::future::join;
 use futures::stream::{self, StreamExt as _};
@@ -41,8 +41,8 @@ pub async fn read(
     ContractFacts { secret_written, external_secret, workloads, ..ContractFacts::of_secret(secret) }
 }
 
-/// The ExternalSecret, through the version that the contract names or, where the API server does not serve that one,
-/// through any other that the installation lists.
+/// Reads the ExternalSecret in the contract's API version. If that is not served, tries the other versions
+/// that the installation lists.
 async fn external_secret(
     client: &Client,
     namespace: &str,
@@ -66,7 +66,7 @@ async fn workload(
     namespace: &str,
     reference: &EffectiveWorkload<'_>,
 ) -> Lookup<WorkloadFacts> {
-    // Validation has refused every unknown kind.
+    // Validation has already rejected unknown kinds.
     let resource = reference.kind.and_then(|kind| Some((kind.api_version(), kind.plural()?)));
     let Some((api_version, plural)) = resource else { return Lookup::NotServed };
     let path = format!("/apis/{api_version}/namespaces/{namespace}/{plural}");
@@ -74,7 +74,7 @@ async fn workload(
     found.map(|object| WorkloadFacts::of_object(&object))
 }
 
-/// The first failure among the reads, and the object that it was about.
+/// The first failed read, with the kind and name of its object.
 pub fn failure(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<(String, ReadFailure)> {
     let named = |kind: &str, name: Option<&str>| format!("{kind} {:?}", name.unwrap_or_default());
     if let Lookup::Failed(failure) = &facts.secret {

@@ -1,5 +1,4 @@
-//! Records Events: what happened to an object, for `kubectl describe`. An Event that cannot be written is no failure of
-//! what it tells about.
+//! Records Kubernetes Events. This is best effort: a failed write does not fail the reported operation.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,23 +16,23 @@ use crate::process::clock;
 
 /// Longest note of an Event, in bytes: the API server refuses more.
 const NOTE_BYTES: usize = 1024;
-/// Longest name of an Event, in bytes: that of any object.
+/// Longest name of an Event, in bytes, as for any object.
 const NAME_BYTES: usize = 253;
-/// How long an Event is remembered. The same one again within this time only raises its count.
-const REMEMBERED: Duration = Duration::from_mins(6);
-/// The namespace of Events about objects without one.
+/// How long an Event is cached. A repeat within this time only increments its count.
+const CACHE_TTL: Duration = Duration::from_mins(6);
+/// The namespace of Events about cluster-scoped objects.
 const NAMESPACE: &str = "default";
 
-/// Whether a person should look.
+/// The `type` of an Event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Importance {
-    /// It went as it should.
+    /// Expected behaviour.
     Normal,
-    /// A person should look.
+    /// Something needs attention.
     Warning,
 }
 
-/// Writes Events in the name of one process.
+/// Records Events on behalf of one process.
 #[derive(Clone)]
 pub struct Events(Arc<Recorder>);
 
@@ -41,7 +40,7 @@ struct Recorder {
     client: Client,
     controller: String,
     instance: String,
-    /// The Events of late, by all that they say.
+    /// Recent Events, keyed by their serialized content.
     recorded: Mutex<HashMap<String, Recorded>>,
 }
 
@@ -61,8 +60,7 @@ impl Events {
         Self(Arc::new(Recorder { client, controller, instance, recorded: Mutex::default() }))
     }
 
-    /// Records that `action` was done with `object`, and that `reason` came of it, without waiting for it. `note` is for a
-    /// person and is cut to 1 KiB.
+    /// Records an Event about `object` in the background. `note` is truncated to 1 KiB.
     pub fn record(&self, object: &Value, importance: Importance, action: &str, reason: &str, note: &str) {
         let metadata = raw::object(Some(object), "metadata");
         let namespace = raw::text(metadata, "namespace");
@@ -76,7 +74,7 @@ impl Events {
             "reason": reason,
             "type": match importance { Importance::Normal => "Normal", Importance::Warning => "Warning" },
             "note": bounded(note, NOTE_BYTES),
-            // With a resourceVersion no two Events would be the same.
+            // Omit resourceVersion, or repeated Events would never be deduplicated.
             "regarding": {
                 "apiVersion": object.get("apiVersion"),
                 "kind": object.get("kind"),
@@ -88,7 +86,7 @@ impl Events {
         let recorder = self.0.clone();
         tokio::spawn(async move {
             if let Err(error) = recorder.write(&event).await {
-                // Expected in a namespace that is going away: nothing can be created there any more.
+                // Expected in a terminating namespace, where nothing can be created.
                 tracing::debug!(error = %error, event = %event, "event not recorded");
             }
         });
@@ -97,13 +95,13 @@ impl Events {
 
 impl Recorder {
     async fn write(&self, event: &Value) -> Result<(), RequestError> {
-        let (said, now) = (event.to_string(), clock::now());
+        let (key, now) = (event.to_string(), clock::now());
         let text = |pointer| event.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let path = format!("/apis/events.k8s.io/v1/namespaces/{}/events", text("/metadata/namespace"));
-        let recorded = if let Some(again) = self.again(&said) {
-            let series = json!({"count": again.count, "lastObservedTime": MicroTime(now)});
-            objects::merge(&self.client, &path, &again.name, &json!({"series": series})).await?;
-            again
+        let recorded = if let Some(repeated) = self.repeated(&key) {
+            let series = json!({"count": repeated.count, "lastObservedTime": MicroTime(now)});
+            objects::merge(&self.client, &path, &repeated.name, &json!({"series": series})).await?;
+            repeated
         } else {
             let name = event_name(text("/regarding/name"), text("/regarding/uid"), now.as_nanosecond());
             let mut first = event.clone();
@@ -117,25 +115,26 @@ impl Recorder {
             objects::create(&self.client, &path, &first, false).await?;
             Recorded { name, count: 1, last: Instant::now() }
         };
-        self.recorded.lock().insert(said, recorded);
+        self.recorded.lock().insert(key, recorded);
         Ok(())
     }
 
-    /// The same Event, if it was recorded of late, counted once more.
-    fn again(&self, said: &str) -> Option<Recorded> {
+    /// Returns the matching recent Event, if any, with its count incremented.
+    fn repeated(&self, key: &str) -> Option<Recorded> {
         let now = Instant::now();
         let mut recorded = self.recorded.lock();
-        let is_recent = |recorded: &Recorded| now.saturating_duration_since(recorded.last) < REMEMBERED;
-        // Old ones go when the map would otherwise grow. Doing it for every Event would make a burst quadratic.
+        let is_recent = |recorded: &Recorded| now.saturating_duration_since(recorded.last) < CACHE_TTL;
+        // Evict only when the map is full. Evicting on every Event would make a burst quadratic.
         if recorded.len() == recorded.capacity() {
             recorded.retain(|_, recorded| is_recent(recorded));
         }
-        let Recorded { name, count, .. } = recorded.get(said).filter(|recorded| is_recent(recorded))?.clone();
+        let Recorded { name, count, .. } = recorded.get(key).filter(|recorded| is_recent(recorded))?.clone();
         Some(Recorded { name, count: count.saturating_add(1), last: now })
     }
 }
 
-/// The name of an Event: the name of its object and the time, as client-go has it. The UID replaces a name that is too long.
+/// Names an Event after its object and the time, as client-go does. Uses the UID if the name would be too
+/// long.
 fn event_name(name: &str, uid: &str, nanoseconds: i128) -> String {
     let whole = format!("{name}.{nanoseconds:x}");
     if whole.len() <= NAME_BYTES { whole } else { format!("{uid}.{nanoseconds:x}") }
@@ -158,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_names_have_events_too() {
+    fn event_name_falls_back_to_uid_when_too_long() {
         let name = |object: &str| event_name(object, "u", 0x17c5_0000_0000_0000);
         assert_eq!(name("web"), "web.17c5000000000000");
         let fits = "a".repeat(236);
@@ -167,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_same_event_again_raises_its_count_and_another_note_is_another_event() {
+    async fn repeated_event_increments_its_count_unless_the_note_differs() {
         let (sender, mut requests) = mpsc::unbounded_channel();
         let service = tower::service_fn(move |request: http::Request<Body>| {
             let sender = sender.clone();
@@ -196,7 +195,7 @@ mod tests {
             let (method, name, counted) = requests.recv().await.unwrap();
             assert_eq!((method, counted), (expected, count), "{version}");
             assert_eq!(names.entry(note).or_insert(name.clone()), &name, "{version}");
-            // What was written is remembered only after the answer, by a task that runs while this one lets it.
+            // Yield, so that the spawned task can cache the Event after the response.
             for _ in 0..100 {
                 tokio::task::yield_now().await;
             }

@@ -1,9 +1,8 @@
-//! Keeps a leader that has lost its Lease, without having noticed, from writing: the last layer before the wire looks at the
-//! clock before each request that changes something.
+//! Stops a leader from writing after it has lost its Lease without noticing. The client's last layer checks
+//! the clock before each write.
 //!
-//! A process can be stopped for a minute between any two of its instructions and go on as if nothing had happened; only a
-//! look at the clock after that is worth anything. What is under way when the time runs out has a few seconds more to land
-//! and is then given up, before another leader can have begun.
+//! A process can be suspended for a minute at any point, so the check must come just before sending. Writes
+//! in flight at the deadline get a short grace period, and are cancelled before another leader can start.
 
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -14,11 +13,12 @@ use http::{Method, Request};
 use parking_lot::{Mutex, MutexGuard};
 use tower::{BoxError, Layer, Service};
 
-/// How long a write that has begun in time may go on after the time has run out. A leader's time runs out 5 s before another
-/// one may begin.
+/// How long a write in flight may continue past the deadline. The deadline is 5 s before another leader may
+/// start.
 const GRACE: Duration = Duration::from_secs(4);
 
-/// Until when this process may write; none for ever. The clock goes on while the process is stopped. Clones share it.
+/// The deadline for this process's writes, if any. Clones share it. The clock keeps running while the process
+/// is suspended.
 #[derive(Clone, Debug)]
 pub struct Fence(Arc<Mutex<Option<Instant>>>);
 
@@ -28,19 +28,19 @@ impl Fence {
         Self(Arc::default())
     }
 
-    /// A fence that nothing passes until it is opened for a time.
+    /// A fence that rejects all writes until [`Self::open_until`] is called.
     pub fn closed() -> Self {
         Self(Arc::new(Mutex::new(Some(Instant::now()))))
     }
 
-    /// From now on writes pass until `instant`.
+    /// Allows writes until `instant`.
     pub fn open_until(&self, instant: Instant) {
         *self.end() = Some(instant);
     }
 
-    /// Nothing passes any more.
+    /// Rejects all further writes.
     pub fn close(&self) {
-        // An end that has passed must not move: what is under way would get more time.
+        // Do not move a past deadline: that would extend the grace period of writes in flight.
         if self.is_open() {
             self.open_until(Instant::now());
         }
@@ -55,15 +55,15 @@ impl Fence {
         self.0.lock()
     }
 
-    /// Waits until whatever is under way has to be given up; the time may be lengthened meanwhile.
-    async fn over(self) {
+    /// Waits until the grace period has ended. The deadline may be extended meanwhile.
+    async fn grace_expired(self) {
         loop {
             let Some(end) = *self.end() else { return std::future::pending().await };
-            let given_up = end + GRACE;
-            if Instant::now() >= given_up {
+            let cancel_at = end + GRACE;
+            if Instant::now() >= cancel_at {
                 return;
             }
-            tokio::time::sleep_until(given_up.into()).await;
+            tokio::time::sleep_until(cancel_at.into()).await;
         }
     }
 }
@@ -108,7 +108,7 @@ where
         Box::pin(async move {
             tokio::select! {
                 answer = write => answer.map_err(Into::into),
-                () = fence.over() => Err("given up: this process may not lead any more".into()),
+                () = fence.grace_expired() => Err("given up: this process may not lead any more".into()),
             }
         })
     }
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_under_way_is_given_up_before_another_one_may_begin() {
+    async fn in_flight_write_is_cancelled_after_the_grace_period() {
         let service = || tower::service_fn(|_: Request<()>| std::future::pending::<Result<(), Infallible>>());
         let request = |method| Request::builder().method(method).body(()).unwrap();
         let fence = Fence::closed();

@@ -14,7 +14,7 @@ use crate::rules::Installation;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::injection::{Contract, Coverage};
 
-/// Reads a contract. One that does not inject is absent.
+/// Reads a contract. Returns `Absent` if it does not inject.
 pub async fn contract(
     client: &Client,
     namespace: &str,
@@ -54,7 +54,7 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
     Lookup::Found(if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
 }
 
-/// API servers fill in an empty selector where there is none.
+/// The API server defaults a missing selector to an empty one.
 fn namespace_selector(entry: Option<&Value>) -> Option<Selector> {
     Selector::try_from(LabelSelector::deserialize(raw::object(entry, "namespaceSelector")?).ok()?).ok()
 }

@@ -1,8 +1,7 @@
-//! Leader election on one Lease, after the manner of Kubernetes' own components.
+//! Leader election on a Lease, as in Kubernetes' own components.
 //!
-//! Whether another holder's Lease has expired is counted on this machine's monotonic clock, from the moment its record
-//! was last seen to change: no two wall clocks are compared. A leader that cannot renew gives up well before others may
-//! take over.
+//! Expiry is measured on the local monotonic clock from when the Lease was last seen to change, so clock skew
+//! does not matter. A leader that cannot renew steps down well before others may take over.
 
 use std::time::{Duration, Instant};
 
@@ -19,37 +18,37 @@ use crate::api::names;
 use crate::process::clock;
 use crate::process::health::Check;
 
-/// How long a record that does not change keeps others out.
+/// How long a Lease stays valid without renewal.
 pub const DURATION: Duration = Duration::from_secs(15);
-/// How long a leader goes on without having renewed.
+/// How long a leader keeps working without a successful renewal.
 pub const DEADLINE: Duration = Duration::from_secs(10);
-/// The pause between two tries.
+/// The delay between attempts.
 pub const RETRY: Duration = Duration::from_secs(2);
-/// The longest duration that is believed of somebody else's record.
+/// The cap on the lease duration that another holder declares.
 const LONGEST: Duration = Duration::from_mins(1);
 
 /// One candidate for one Lease.
 pub struct Election {
     client: Client,
-    /// Where the Lease is.
+    /// The API path of the namespace's Leases.
     path: String,
     identity: String,
     observed: Option<Observed>,
     fence: Fence,
 }
 
-/// The Lease as it was last seen, and since when its record has been like that.
+/// The Lease as last read, and when its spec was last seen to change.
 struct Observed {
     lease: Lease,
     since: Instant,
 }
 
-/// What one try to become leader came to.
+/// The result of one attempt to become leader.
 #[derive(Debug, PartialEq, Eq)]
 enum Attempt {
     /// The Lease is ours.
     Acquired,
-    /// Somebody else holds it.
+    /// Another candidate holds the Lease.
     HeldBy(String),
 }
 
@@ -61,7 +60,7 @@ impl Election {
         Self { client, path, identity: identity.to_owned(), observed: None, fence }
     }
 
-    /// Tries until the Lease is ours. Whoever waits is ready: there is nothing else for it to do.
+    /// Retries until the Lease is acquired. A standby replica passes the readiness check.
     pub async fn acquire(&mut self, check: &Check) {
         let mut last = None;
         loop {
@@ -83,7 +82,7 @@ impl Election {
         }
     }
 
-    /// Tries once. An error means that nothing is known.
+    /// Tries once to acquire the Lease. After an error the holder is unknown.
     async fn attempt(&mut self) -> Result<Attempt, RequestError> {
         self.read().await?;
         let now = Instant::now();
@@ -92,7 +91,7 @@ impl Election {
         if holder != self.identity && !holder.is_empty() {
             return Ok(Attempt::HeldBy(holder.to_owned()));
         }
-        match self.write(self.taken()).await {
+        match self.write(self.renewed_lease()).await {
             Ok(()) => {
                 self.fence.open_until(now + DEADLINE);
                 Ok(Attempt::Acquired)
@@ -129,21 +128,23 @@ impl Election {
         }
     }
 
-    /// One renewal: `Err(Some(holder))` when the Lease is somebody else's, `Err(None)` when it is not known.
+    /// Renews once. Returns `Err(Some(holder))` if the Lease is lost, and `Err(None)` if it is worth
+    /// retrying.
     async fn renew(&mut self) -> Result<(), Option<String>> {
-        let Err(error) = self.write(self.taken()).await else { return Ok(()) };
+        let Err(error) = self.write(self.renewed_lease()).await else { return Ok(()) };
         tracing::warn!(error = %error, "lease not renewed");
         if matches!(error.class(), FailureClass::Conflict | FailureClass::NotFound)
             && self.read().await.is_ok()
         {
-            // Somebody wrote it. If it was taken, we have lost; a foreign edit of a Lease that is still ours has not.
+            // Another client wrote the Lease. It is lost only if the holder changed.
             let holder = self.observed.as_ref().map_or("nobody: it was deleted", |seen| holder(&seen.lease));
             return Err((holder != self.identity).then(|| holder.to_owned()));
         }
         Err(None)
     }
 
-    /// Gives the Lease up, so that the next leader need not wait for it to expire. Only a leader may call this.
+    /// Releases the Lease, so that the next leader need not wait for it to expire. Only a leader may call
+    /// this.
     pub async fn release(&mut self) {
         self.fence.close();
         let Some(observed) = &self.observed else { return };
@@ -189,8 +190,8 @@ impl Election {
         Ok(())
     }
 
-    /// The Lease that was last seen, renewed, and taken over if it was somebody else's.
-    fn taken(&self) -> Lease {
+    /// The last observed Lease, renewed and with this candidate as its holder.
+    fn renewed_lease(&self) -> Lease {
         let metadata = ObjectMeta {
             name: Some(names::ELECTION_LEASE.to_owned()),
             labels: Some([(names::MANAGED_BY_LABEL.to_owned(), names::MANAGED_BY.to_owned())].into()),
@@ -233,7 +234,7 @@ mod tests {
 
     use super::*;
 
-    /// An API server with one Lease that counts versions and refuses old ones.
+    /// A fake API server that stores one Lease and rejects stale resourceVersions.
     #[derive(Clone, Default)]
     struct Server(Arc<Mutex<State>>);
     #[derive(Default)]
@@ -300,7 +301,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_leads_until_its_record_has_stood_still_long_enough() {
+    async fn lease_is_taken_over_only_after_it_expires() {
         let server = Server::default();
         let (mut first, mut second) = (server.candidate("first"), server.candidate("second"));
         assert_eq!(first.attempt().await.unwrap(), Attempt::Acquired);
@@ -308,7 +309,7 @@ mod tests {
         age(&mut second, 14);
         assert_eq!(second.attempt().await.unwrap(), Attempt::HeldBy("first".into()));
         age(&mut second, 14);
-        // A renewal starts the count again, whatever the two wall clocks say.
+        // A renewal resets the expiry timer, regardless of wall clocks.
         first.renew().await.unwrap();
         assert_eq!(second.attempt().await.unwrap(), Attempt::HeldBy("first".into()));
         age(&mut second, 16);
@@ -319,20 +320,20 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lease_that_was_given_up_is_free_at_once() {
+    async fn released_lease_can_be_acquired_immediately() {
         let server = Server::default();
         let (mut first, mut second) = (server.candidate("first"), server.candidate("second"));
         first.attempt().await.unwrap();
         second.attempt().await.unwrap();
         first.release().await;
         assert_eq!(second.attempt().await.unwrap(), Attempt::Acquired);
-        // Who has lost it leaves it alone.
+        // A former leader cannot release the new leader's Lease.
         first.release().await;
         assert_eq!(first.attempt().await.unwrap(), Attempt::HeldBy("second".into()));
     }
 
     #[tokio::test]
-    async fn a_failed_request_decides_nothing_and_a_foreign_edit_is_survived() {
+    async fn leader_survives_failed_requests_and_external_edits() {
         let server = Server::default();
         let mut first = server.candidate("first");
         first.attempt().await.unwrap();
@@ -340,7 +341,7 @@ mod tests {
         assert_eq!(first.renew().await, Err(None));
         assert!(first.attempt().await.is_err());
         server.0.lock().unwrap().broken = false;
-        // Somebody labels the Lease: one renewal meets a conflict, the next one passes.
+        // Another client edits the Lease: one renewal conflicts, and the next succeeds.
         server.0.lock().unwrap().lease.as_mut().unwrap()["metadata"]["resourceVersion"] = json!("99");
         assert_eq!(first.renew().await, Err(None));
         assert_eq!(first.renew().await, Ok(()));

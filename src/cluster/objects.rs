@@ -1,6 +1,5 @@
-//! Reads and changes objects as raw JSON: what is written is what was read, with nothing lost that this version does not
-//! know. Every change of something that exists carries the UID and resourceVersion that were judged; whoever was overtaken
-//! is refused and judges again.
+//! Reads and writes objects as raw JSON, which preserves fields that this version does not know. Updates and
+//! deletes carry the UID and resourceVersion that were read; on a conflict the caller reads again.
 
 use http::Method;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
@@ -14,16 +13,16 @@ use crate::api::{Kind, names, raw};
 use crate::format::uri::escape;
 use crate::rules::facts::{Lookup, ReadFailure};
 
-/// The address of all webhook configurations that validate.
+/// The API path of ValidatingWebhookConfigurations.
 pub const WEBHOOK_CONFIGURATIONS: &str =
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
-/// The address of all webhook configurations that mutate.
+/// The API path of MutatingWebhookConfigurations.
 pub const MUTATING_WEBHOOK_CONFIGURATIONS: &str =
     "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations";
 
-/// The address of a collection: `/apis/GROUP/VERSION/namespaces/NAMESPACE/PLURAL`, without the namespace for a kind that has
-/// none.
+/// The API path of a collection: `/apis/GROUP/VERSION/namespaces/NAMESPACE/PLURAL`, or the cluster-wide path
+/// without a namespace.
 pub fn collection(kind: Kind, namespace: Option<&str>) -> String {
     let (group, version, plural) = (kind.group(), kind.version(), kind.plural());
     match namespace {
@@ -32,22 +31,22 @@ pub fn collection(kind: Kind, namespace: Option<&str>) -> String {
     }
 }
 
-/// The address of a namespace's ExternalSecrets in one API version.
+/// The API path of a namespace's ExternalSecrets in one API version.
 pub fn external_secrets(api_version: &str, namespace: &str) -> String {
     format!("/apis/{api_version}/namespaces/{namespace}/externalsecrets")
 }
 
-/// The address of a namespace's Leases.
+/// The API path of a namespace's Leases.
 pub fn leases(namespace: &str) -> String {
     format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases")
 }
 
-/// Reads the object `name` below `path`, the address of its collection (`/apis/apps/v1/namespaces/a/deployments`).
+/// Reads the object `name` from the collection at `path` (`/apis/apps/v1/namespaces/a/deployments`).
 pub async fn get(client: &Client, path: &str, name: &str) -> Result<Value, RequestError> {
-    request::get(client, &below(path, name)?).await
+    request::get(client, &object_path(path, name)?).await
 }
 
-/// The same, for rules.
+/// Like [`get`], but returns a [`Lookup`] for the rules.
 pub async fn read(client: &Client, path: &str, name: &str) -> Lookup<Value> {
     match get(client, path, name).await {
         Ok(object) if raw::object(Some(&object), "metadata").is_some() => Lookup::Found(object),
@@ -56,16 +55,16 @@ pub async fn read(client: &Client, path: &str, name: &str) -> Lookup<Value> {
     }
 }
 
-/// Lists the objects below `path` with these fields, which must be ones that can be selected by, as they are now.
+/// Lists the objects at `path` by field selector. The fields must be selectable.
 pub async fn list(client: &Client, path: &str, fields: &[(&str, &str)]) -> Result<Vec<Value>, ReadFailure> {
-    // A value may be whatever somebody has written into an object, and these letters would end it.
+    // Values come from users' objects, so escape the selector's separators.
     let escaped = |value: &str| value.replace('\\', r"\\").replace(',', r"\,").replace('=', r"\=");
     let selector: Vec<String> =
         fields.iter().map(|(field, value)| format!("{field}={}", escaped(value))).collect();
     Ok(page(client, path, &[("fieldSelector", &selector.join(","))]).await?.items)
 }
 
-/// Lists the objects below `path` with these labels, as they are now.
+/// Lists the objects at `path` by label selector.
 pub async fn list_labelled(
     client: &Client,
     path: &str,
@@ -95,7 +94,7 @@ pub(super) async fn page<T: DeserializeOwned>(
     request(client, Method::GET, &target, OBJECT, None).await.map_err(|error| error.failure)
 }
 
-/// Creates `object` below `path`; gives what was stored.
+/// Creates `object` in the collection at `path`, and returns the stored object.
 pub async fn create(
     client: &Client,
     path: &str,
@@ -105,8 +104,8 @@ pub async fn create(
     request(client, Method::POST, &with_query(path, dry_run), OBJECT, Some(object)).await
 }
 
-/// Replaces the object `name` below `path`, or its `subresource`, by `object`, which carries UID and resourceVersion; gives
-/// what was stored.
+/// Replaces the object `name`, or its `subresource`, and returns the stored object. `object` must carry the
+/// UID and resourceVersion.
 pub async fn replace(
     client: &Client,
     path: &str,
@@ -116,16 +115,16 @@ pub async fn replace(
     dry_run: bool,
 ) -> Result<Value, RequestError> {
     let target = match subresource {
-        Some(subresource) => format!("{}/{subresource}", below(path, name)?),
-        None => below(path, name)?,
+        Some(subresource) => format!("{}/{subresource}", object_path(path, name)?),
+        None => object_path(path, name)?,
     };
     request(client, Method::PUT, &with_query(&target, dry_run), OBJECT, Some(object)).await
 }
 
 /// Replaces the status of exactly the version that was `read`, and returns what was stored.
 ///
-/// The whole object is sent. The API server stores only the status, but it would take any label, annotation or finalizer that
-/// the body lacks away from its field manager, and server-side apply could never remove it again.
+/// Sends the whole object. The API server stores only the status, but labels, annotations and finalizers
+/// missing from the body would lose their field manager, and server-side apply could never remove them.
 pub async fn replace_status(
     client: &Client,
     path: &str,
@@ -143,10 +142,10 @@ pub async fn replace_status(
     replace(client, path, name, Some("status"), &body.into(), dry_run).await
 }
 
-/// Puts the fields in `fields` in place of those of the object `name` below `path`: lists whole, a null takes a field out.
-/// UID and resourceVersion in `fields` are preconditions.
+/// Applies `fields` to the object `name` as a JSON merge patch. A UID and resourceVersion in `fields` are
+/// preconditions.
 pub async fn merge(client: &Client, path: &str, name: &str, fields: &Value) -> Result<Value, RequestError> {
-    request(client, Method::PATCH, &with_query(&below(path, name)?, false), MERGE, Some(fields)).await
+    request(client, Method::PATCH, &with_query(&object_path(path, name)?, false), MERGE, Some(fields)).await
 }
 
 /// Deletes exactly this version of the object `name` below `path`.
@@ -162,26 +161,28 @@ pub async fn delete(
         "kind": "DeleteOptions",
         "preconditions": {"uid": uid, "resourceVersion": resource_version},
     });
-    // The answer may be a Secret, which must not be copied.
-    request::<IgnoredAny>(client, Method::DELETE, &below(path, name)?, OBJECT, Some(&options)).await.map(drop)
+    // The response may be a Secret, so do not deserialize it.
+    request::<IgnoredAny>(client, Method::DELETE, &object_path(path, name)?, OBJECT, Some(&options))
+        .await
+        .map(drop)
 }
 
-/// Whether a name can stand between two slashes as it is.
+/// Whether `name` is safe to use as a URL path segment without escaping.
 pub fn is_segment(name: &str) -> bool {
-    let letters = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
-    letters && !name.is_empty() && name != "." && name != ".."
+    let is_safe = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
+    is_safe && !name.is_empty() && name != "." && name != ".."
 }
 
-fn below(path: &str, name: &str) -> Result<String, RequestError> {
+fn object_path(path: &str, name: &str) -> Result<String, RequestError> {
     if is_segment(name) {
         return Ok(format!("{path}/{name}"));
     }
-    // It was stored past all validation.
+    // Such a name can only come from an object that bypassed validation.
     let error = RequestError::new(ReadFailure::Status(404), "there can be no object of that name");
     Err(RequestError { object: Some(name.to_owned()), ..error })
 }
 
-/// The address of a write.
+/// Appends the query parameters of a write.
 pub(super) fn with_query(target: &str, dry_run: bool) -> String {
     let dry_run = if dry_run { "&dryRun=All" } else { "" };
     format!("{target}?fieldManager={}{dry_run}", names::CONTROLLER)
@@ -206,7 +207,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn every_answer_says_only_what_it_means() {
+    async fn responses_map_to_lookups() {
         let of = async |code, body| {
             read(&client(code, body), "/apis/apps/v1/namespaces/n/deployments", "web").await
         };
@@ -219,9 +220,9 @@ mod tests {
     }
 
     #[test]
-    fn no_name_leaves_its_folder() {
+    fn names_cannot_traverse_paths() {
         assert!(is_segment("tenant-1.a_b") && !is_segment("a/b") && !is_segment("..") && !is_segment(""));
-        assert_eq!(below("/api/v1/x", "../y").unwrap_err().code(), Some(404));
+        assert_eq!(object_path("/api/v1/x", "../y").unwrap_err().code(), Some(404));
         assert_eq!(with_query("/a/b", true), "/a/b?fieldManager=covenant-controller&dryRun=All");
     }
 }

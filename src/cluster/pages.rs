@@ -16,7 +16,8 @@ use crate::rules::facts::ReadFailure;
 pub enum Items {
     /// The whole objects.
     Whole,
-    /// The whole objects, in pages that stay below the limit of an answer even if each is as large as etcd allows.
+    /// The whole objects, in pages that fit the response limit even if each object is as large as etcd
+    /// allows.
     Large,
     /// Only their `metadata`.
     Metadata,
@@ -30,7 +31,7 @@ const fn is_transient(failure: ReadFailure) -> bool {
     matches!(failure, ReadFailure::Status(429) | ReadFailure::Timeout)
 }
 
-/// Repeats `request` a few times as long as `failure` finds a transient one in its answer.
+/// Retries `request` a few times while `failure` finds a transient error in its result.
 pub async fn retrying<T>(request: impl AsyncFn() -> T, failure: impl Fn(&T) -> Option<ReadFailure>) -> T {
     for _ in 0..RETRIES {
         let answer = request().await;

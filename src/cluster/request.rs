@@ -1,4 +1,4 @@
-//! The one way to ask the API server for something other than a watch, with one time limit and one error.
+//! Sends all API requests other than watches, with one timeout and one error type.
 
 use std::fmt;
 use std::time::Duration;
@@ -16,25 +16,25 @@ use zeroize::{Zeroize as _, Zeroizing};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
-/// How long one request may take. A leader that loses its Lease must be done with it before another one may begin: the Lease
-/// lasts 15 s, and a leader gives up after 10 s without renewal.
+/// The timeout of a request. It must end before another leader can start: the Lease lasts 15 s, and a leader
+/// steps down after 10 s without renewal.
 pub const TIME_LIMIT: Duration = Duration::from_secs(4);
-/// More than the API server ever stores for one object, and enough for the lists that are asked for.
-const ANSWER_BYTES: usize = 64 << 20;
-/// Longest message of an answer that is kept, in bytes.
+/// The response size limit: more than any one object, and enough for the lists that are requested.
+const RESPONSE_BYTES: usize = 64 << 20;
+/// Error messages from the API server are truncated to this many bytes.
 const MESSAGE_BYTES: usize = 1024;
 
-/// What a body is, by its media type.
+/// The media type of a plain JSON body.
 pub(super) const OBJECT: &str = "application/json";
-/// Fields to be put in place of those that are there (RFC 7396).
+/// The media type of a JSON merge patch (RFC 7396).
 pub(super) const MERGE: &str = "application/merge-patch+json";
 
-/// A request that was not done, or of which nobody said so.
+/// A request that failed, or whose outcome is unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestError {
-    /// Why, in short.
+    /// The short cause.
     pub failure: ReadFailure,
-    /// What the API server or the connection said, on one line and bounded.
+    /// The error text of the API server or the connection, on one line and truncated.
     pub message: String,
     /// `details.causes`: each with its reason and its field.
     pub causes: Vec<(String, String)>,
@@ -43,18 +43,18 @@ pub struct RequestError {
 }
 
 impl RequestError {
-    /// An error without an answer of the API server.
+    /// An error that did not come from the API server.
     pub fn new(failure: ReadFailure, message: impl Into<String>) -> Self {
         Self { failure, message: message.into(), causes: Vec::new(), object: None }
     }
 
-    /// An answer that cannot be understood.
+    /// The error for a response that cannot be parsed.
     pub(super) fn malformed() -> Self {
         Self::new(ReadFailure::Malformed, ReadFailure::Malformed.to_string())
     }
 
-    /// The error in an answer: its HTTP status, and the Status object in it.
-    pub(super) fn of_answer(code: u16, status: &Status) -> Self {
+    /// Builds the error from a response's HTTP status and Status object.
+    pub(super) fn of_response(code: u16, status: &Status) -> Self {
         let details = status.details.as_ref();
         let causes = details.iter().flat_map(|details| &details.causes);
         Self {
@@ -65,7 +65,7 @@ impl RequestError {
         }
     }
 
-    /// The HTTP status; none where no answer came, so that a change may have been done after all.
+    /// The HTTP status. `None` if there was no response, in which case a write may still have been applied.
     pub const fn code(&self) -> Option<u16> {
         match self.failure {
             ReadFailure::Status(code) => Some(code),
@@ -88,7 +88,7 @@ impl RequestError {
         }
     }
 
-    /// What a failed read of an object says of it.
+    /// Converts a failed read to a [`Lookup`].
     pub(super) fn lookup<T>(&self) -> Lookup<T> {
         match self.failure {
             ReadFailure::Status(403) => Lookup::Forbidden,
@@ -108,22 +108,22 @@ impl fmt::Display for RequestError {
     }
 }
 
-/// What kind of failure it was: what to do next depends on it alone.
+/// The class of a failure, which alone decides how it is retried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum FailureClass {
-    /// The API server refuses us the right (401, 403). A person has to bind a role; minutes pass.
+    /// Permission denied (401, 403). An administrator has to bind a role, which takes minutes.
     AccessDenied,
-    /// Somebody else wrote in between (409). Read again.
+    /// Another client wrote first (409). Read again.
     Conflict,
-    /// The object, or its whole kind, is not there (404).
+    /// The object or its kind does not exist (404).
     NotFound,
-    /// The API server does not accept what we wrote (400, 422). It will not accept it a second later either.
+    /// The API server rejected the request (400, 422). An immediate retry will not help.
     Refused,
-    /// The API server asks for patience (429) or has a fault of its own (5xx).
+    /// The API server is throttling (429) or failing (5xx).
     Server,
     /// No connection, no answer in time, or an answer that cannot be read.
     Transport,
-    /// Our own fault: a pass panicked.
+    /// A bug in Covenant, such as a panic in a reconcile.
     Internal,
 }
 
@@ -142,12 +142,12 @@ impl FailureClass {
     }
 }
 
-/// The JSON at this address.
+/// Reads the JSON at `target`.
 pub async fn get(client: &Client, target: &str) -> Result<Value, RequestError> {
     request(client, Method::GET, target, OBJECT, None).await
 }
 
-/// Sends a request with a JSON body, if any, and gives the JSON of the answer.
+/// Sends a request with an optional JSON body, and parses the JSON response.
 pub(super) async fn request<T: DeserializeOwned>(
     client: &Client,
     method: Method,
@@ -158,13 +158,13 @@ pub(super) async fn request<T: DeserializeOwned>(
     let body = body.map(|body| Zeroizing::new(body.to_string().into_bytes()));
     let (code, answer) = send(client, method, target, media_type, body).await?;
     if !(200..300).contains(&code) {
-        return Err(RequestError::of_answer(code, &serde_json::from_slice(&answer).unwrap_or_default()));
+        return Err(RequestError::of_response(code, &serde_json::from_slice(&answer).unwrap_or_default()));
     }
     serde_json::from_slice(&answer).map_err(|_| RequestError::malformed())
 }
 
-/// Sends a request whose body and answer may hold a Secret: both buffers are overwritten when dropped. Gives the HTTP status
-/// and the body of the answer.
+/// Sends a request, and returns the HTTP status and the response body. Either body may hold a Secret, so both
+/// are zeroized on drop.
 pub(super) async fn send(
     client: &Client,
     method: Method,
@@ -175,7 +175,7 @@ pub(super) async fn send(
     exchange(client, method, target, [media_type, OBJECT], body).await
 }
 
-/// The same, with the media types of the body and of the wanted answer.
+/// Like [`send`], with explicit `Content-Type` and `Accept` headers.
 pub(super) async fn exchange(
     client: &Client,
     method: Method,
@@ -184,7 +184,7 @@ pub(super) async fn exchange(
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
     let exchange = async {
-        // The connection gives the buffer back when it is sent, and only then is it overwritten.
+        // The connection drops the buffer after sending it, which zeroizes it.
         let body = body.map_or_else(Body::empty, |body| Body::from(Bytes::from_owner(body)));
         let request = Request::builder()
             .method(method)
@@ -203,7 +203,7 @@ pub(super) async fn exchange(
     })
 }
 
-/// The whole body in one buffer of exactly its size: a buffer that grows leaves copies behind.
+/// Collects the body into a buffer of the exact size, because reallocation would leave copies in memory.
 async fn gather(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
     let mut parts: Vec<Zeroizing<Vec<u8>>> = Vec::new();
     let mut total = 0;
@@ -211,7 +211,7 @@ async fn gather(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
         let frame = frame.map_err(|error| RequestError::new(ReadFailure::Connection, describe(&error)))?;
         let Ok(data) = frame.into_data() else { continue };
         total += data.len();
-        if total > ANSWER_BYTES {
+        if total > RESPONSE_BYTES {
             return Err(RequestError::malformed());
         }
         parts.push(Zeroizing::new(data.to_vec()));
@@ -226,7 +226,7 @@ async fn gather(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
     Ok(whole)
 }
 
-/// A client's error on one line of at most 512 bytes. An answer that could not be read is not repeated.
+/// Formats a client error as one line of at most 512 bytes. Never quotes a response that failed to parse.
 pub(super) fn describe(error: &kube::Error) -> String {
     let text = match error {
         kube::Error::Api(status) => format!("{} ({})", status.message, status.code),
@@ -239,7 +239,7 @@ pub(super) fn describe(error: &kube::Error) -> String {
     bounded(&text, 512)
 }
 
-/// The error with its causes: the outermost words alone ("client error (Connect)") help nobody.
+/// Formats an error with its causes. The outermost text alone ("client error (Connect)") is useless.
 fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
@@ -253,7 +253,7 @@ fn chain(error: &dyn std::error::Error) -> String {
     text
 }
 
-/// `text` on one line, cut to at most `limit` bytes at a character.
+/// Puts `text` on one line, and truncates it to `limit` bytes at a character boundary.
 pub(super) fn bounded(text: &str, limit: usize) -> String {
     let clean: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
     text::cut(clean, limit)
@@ -266,13 +266,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_says_what_the_api_server_said() {
+    fn error_keeps_the_status_message_and_causes() {
         let status = json!({"kind": "Status", "code": 422, "message": "no\nnew finalizers", "details": {"causes": [
             {"reason": "FieldValueForbidden", "field": "metadata.finalizers", "message": "no"}, {"message": "x"}]}});
-        let error = RequestError::of_answer(422, &serde_json::from_value(status).unwrap());
+        let error = RequestError::of_response(422, &serde_json::from_value(status).unwrap());
         assert_eq!((error.code(), error.to_string().as_str()), (Some(422), "no new finalizers (422)"));
         assert_eq!(error.causes[0], ("FieldValueForbidden".to_owned(), "metadata.finalizers".to_owned()));
         assert_eq!(error.causes[1], (String::new(), String::new()));
-        assert_eq!(RequestError::of_answer(500, &Status::default()).message, "");
+        assert_eq!(RequestError::of_response(500, &Status::default()).message, "");
     }
 }

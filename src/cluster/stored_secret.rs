@@ -1,8 +1,8 @@
 //! One Secret, read and written whole. One GET gives its bytes, its UID and its resourceVersion.
 //!
-//! The content never becomes a `k8s_openapi` Secret, which could be printed and is not overwritten when dropped. It is held in
-//! buffers that are, both ways, and no text of a server or a parser about it leaves this module. What the TLS and HTTP layers
-//! below hold for a moment is out of reach.
+//! The content never becomes a `k8s_openapi` Secret, which can be printed and is not zeroized. It stays in
+//! buffers that are zeroized on drop, and no server or parser message that quotes it leaves this module.
+//! Short-lived copies in the TLS and HTTP layers are beyond our control.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -23,7 +23,7 @@ use super::objects::{is_segment, with_query};
 use super::request::{MERGE, OBJECT, RequestError, send};
 use crate::rules::facts::{Lookup, OwnerReference, ReadFailure, SecretBytes, SecretFacts};
 
-/// A Secret as one read gave it, with all that a replacement must keep.
+/// A Secret as it was read, with everything that an update must preserve.
 pub struct StoredSecret {
     namespace: String,
     name: String,
@@ -31,12 +31,12 @@ pub struct StoredSecret {
     pub uid: String,
     /// `metadata.resourceVersion` of this read.
     pub resource_version: String,
-    /// `metadata` as it was read: labels and annotations of others go back as they are.
+    /// The raw `metadata`, so that an update preserves other clients' labels and annotations.
     metadata: Zeroizing<String>,
     last_write: Option<Timestamp>,
     /// `type`.
     pub type_: String,
-    /// Whether nobody can change its content any more.
+    /// `immutable`.
     pub immutable: bool,
     data: BTreeMap<String, SecretBytes>,
 }
@@ -90,7 +90,7 @@ impl StoredSecret {
         self.data.keys().map(String::as_str)
     }
 
-    /// Those fields of `metadata` that `T` has.
+    /// Deserializes `metadata` as `T`.
     pub fn metadata<'a, T: Deserialize<'a>>(&'a self) -> Option<T> {
         serde_json::from_str(&self.metadata).ok()
     }
@@ -100,7 +100,7 @@ impl StoredSecret {
         self.last_write
     }
 
-    /// What rules look at.
+    /// Converts the Secret to the facts that rules evaluate.
     pub fn into_facts(self) -> SecretFacts {
         let metadata: Metadata<'_> = self.metadata().unwrap_or_default();
         let owners = metadata.owner_references.into_iter().map(|owner| OwnerReference {
@@ -110,8 +110,8 @@ impl StoredSecret {
             uid: owner.uid,
             controller: owner.controller.unwrap_or(false),
         });
-        // The annotation of `kubectl apply` is a copy of the whole Secret. Others may hold content too, so they are
-        // overwritten when dropped.
+        // Drop the annotation of `kubectl apply`, which is a copy of the whole Secret. Other annotations may
+        // hold content too, so they are zeroized on drop.
         let annotations =
             metadata.annotations.into_iter().filter(|(key, _)| key != SecretFacts::LAST_APPLIED_ANNOTATION);
         let annotations = annotations.filter_map(|(key, text)| {
@@ -131,7 +131,7 @@ impl StoredSecret {
     }
 }
 
-/// A Secret on the wire. All that may hold content is borrowed from a buffer that is overwritten.
+/// A Secret on the wire. Fields that may hold content borrow from a zeroizing buffer.
 #[derive(Deserialize, Serialize)]
 #[serde(tag = "kind", rename = "Secret", rename_all = "camelCase")]
 struct Raw<'a> {
@@ -142,7 +142,8 @@ struct Raw<'a> {
     type_: String,
     #[serde(default, skip_serializing)]
     immutable: bool,
-    /// In Base64, of which the API server never escapes a letter. In a merge patch, null takes a key out.
+    /// Base64, which the API server never escapes, so it can be borrowed. In a merge patch, null removes
+    /// a key.
     #[serde(default)]
     data: BTreeMap<&'a str, Option<&'a str>>,
 }
@@ -174,7 +175,7 @@ struct Metadata<'a> {
 
 /// Reads the Secret `namespace/name`.
 pub async fn read(client: &Client, namespace: &str, name: &str) -> Lookup<StoredSecret> {
-    // A name that makes no path was stored past all validation; there is no such Secret.
+    // No Secret can have such a name; it comes from an object that bypassed validation.
     if !is_segment(name) {
         return Lookup::Absent;
     }
@@ -188,10 +189,10 @@ pub async fn read(client: &Client, namespace: &str, name: &str) -> Lookup<Stored
     }
 }
 
-/// Keys with their values. A key without a value is to be taken out.
+/// Keys with their values. `None` removes the key.
 type Data<'a> = [(&'a str, Option<&'a [u8]>)];
 
-/// Replaces `secret`, exactly the version that was read, by one in which `changes` are made. Every other key stays.
+/// Applies `changes` to the keys of `secret` with a PUT. Fails if the Secret has changed since it was read.
 pub async fn replace(client: &Client, secret: &StoredSecret, changes: &Data<'_>) -> Result<(), RequestError> {
     let data = replaced(secret, changes);
     let place = (secret.namespace.as_str(), secret.name.as_str());
@@ -205,8 +206,8 @@ fn replaced<'a>(secret: &'a StoredSecret, changes: &Data<'a>) -> Vec<(&'a str, O
     data.into_iter().filter(|(_, value)| value.is_some()).collect()
 }
 
-/// Changes exactly the version that was read: `metadata` is merged into its metadata, and `changes` are made to its keys.
-/// Whatever is not named stays. Gives what was stored.
+/// Merge-patches the metadata and keys of `secret`, and returns the stored Secret. Fails if the Secret has
+/// changed since it was read.
 pub async fn merge(
     client: &Client,
     secret: &StoredSecret,
@@ -218,7 +219,7 @@ pub async fn merge(
     write(client, Method::PATCH, place, &metadata, &secret.type_, changes).await
 }
 
-/// Creates the Secret `namespace/name`. Gives what was stored.
+/// Creates the Secret `namespace/name`, and returns the stored Secret.
 pub async fn create(
     client: &Client,
     (namespace, name): (&str, &str),
@@ -255,15 +256,16 @@ async fn write(
     StoredSecret::of_json(&answer, namespace, name).ok_or_else(RequestError::malformed)
 }
 
-/// The keys whose values nobody else may see.
+/// The keys whose values must never appear in an error.
 const CONFIDENTIAL: [&str; 3] = ["password", "next-password", "tls.key"];
 
-/// What the API server said. An admission webhook or policy may quote what it refuses; such an answer is not passed on.
+/// The error for a rejected write. Hides the message if an admission webhook or policy quoted a confidential
+/// value in it.
 fn refused(code: u16, body: &[u8], data: &Data<'_>) -> RequestError {
     let status: Status = serde_json::from_slice(body).unwrap_or_default();
     let mut confidential = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key));
-    let error = RequestError::of_answer(code, &status);
-    if confidential.any(|(_, value)| value.is_some_and(|value| repeats(&status.message, value))) {
+    let error = RequestError::of_response(code, &status);
+    if confidential.any(|(_, value)| value.is_some_and(|value| quotes(&status.message, value))) {
         let message =
             format!("refused with HTTP status {code}; the reason is not shown, for it quotes the Secret");
         return RequestError { message, ..error };
@@ -271,14 +273,14 @@ fn refused(code: u16, body: &[u8], data: &Data<'_>) -> RequestError {
     error
 }
 
-/// Whether `text` holds `value` as it is or in Base64, in which it looks different at each of three places.
-fn repeats(text: &str, value: &[u8]) -> bool {
+/// Whether `text` contains `value`, as plain text or in Base64 at any of the three alignments.
+fn quotes(text: &str, value: &[u8]) -> bool {
     let is_plain = std::str::from_utf8(value).is_ok_and(|value| text.contains(value));
     is_plain
         || [&[][..], &[0], &[0, 0]].into_iter().any(|before| {
             let shifted = Zeroizing::new([before, value].concat());
             let encoded = Zeroizing::new(STANDARD.encode(&shifted));
-            // The letters at both ends depend on what stands beside the value.
+            // The first and last characters also depend on the neighbouring bytes.
             let own = (before.len() * 8).div_ceil(6)..shifted.len() * 8 / 6;
             encoded.get(own).is_some_and(|own| text.contains(own))
         })
@@ -292,7 +294,7 @@ fn path(namespace: &str, name: &str) -> String {
     format!("{}/{name}", collection(namespace))
 }
 
-/// Decodes into a buffer made large enough beforehand, so that nothing is copied while it grows.
+/// Decodes into a preallocated buffer, because reallocation would leave copies in memory.
 fn decode_value(text: &str) -> Option<SecretBytes> {
     let mut bytes = Zeroizing::new(vec![0; base64::decoded_len_estimate(text.len())]);
     let length = STANDARD.decode_slice(text, &mut bytes).ok()?;
@@ -300,7 +302,7 @@ fn decode_value(text: &str) -> Option<SecretBytes> {
     Some(SecretBytes::from(bytes))
 }
 
-/// The whole body, in one buffer that is large enough from the start: a buffer that grows leaves copies behind.
+/// Encodes the body into a preallocated buffer, because reallocation would leave copies in memory.
 fn encode(metadata: &str, type_: &str, data: &Data<'_>) -> serde_json::Result<Zeroizing<Vec<u8>>> {
     let size: usize = data.iter().map(|(key, value)| key.len() + value.map_or(0, <[u8]>::len) * 2 + 16).sum();
     let mut body = Zeroizing::new(Vec::with_capacity(size + metadata.len() + type_.len() + 256));

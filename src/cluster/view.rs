@@ -1,5 +1,5 @@
-//! What the webhook keeps in memory, so that a review never waits for the API server: the PostgreSQL kinds, for the rules that
-//! compare an object with others, and the contracts that inject.
+//! The webhook's cache, so that a review never waits for the API server. It holds the PostgreSQL kinds, for
+//! cross-object rules, and the contracts that inject.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -18,24 +18,24 @@ use crate::process::health::Checks;
 use crate::rules::Installation;
 use crate::rules::world::Objects;
 
-/// What is known of all Instances, Databases and Tenants, and of the contracts that inject.
+/// A cache of all Instances, Databases and Tenants, and of the contracts that inject.
 #[derive(Debug, Default)]
 pub struct View {
-    held: RwLock<Held>,
+    cache: RwLock<Cache>,
     contracts: ContractCache,
 }
 
 #[derive(Debug, Default)]
-struct Held {
+struct Cache {
     objects: Objects,
     listed: HashSet<Kind>,
 }
 
 impl View {
-    /// A view of `objects` that nobody keeps up to date.
+    /// A fixed view of `objects`, without watches.
     pub fn holding(mut objects: Objects) -> Arc<Self> {
         objects.set_complete(true);
-        Arc::new(Self { held: RwLock::new(Held { objects, ..Held::default() }), ..Self::default() })
+        Arc::new(Self { cache: RwLock::new(Cache { objects, ..Cache::default() }), ..Self::default() })
     }
 
     /// Watches the three kinds until the tasks are dropped. Each list gets a check in `readiness`.
@@ -43,13 +43,13 @@ impl View {
         let mut tasks = JoinSet::new();
         for kind in Kind::POSTGRESQL {
             let check = readiness.register(kind.plural(), "not listed yet");
-            tasks.spawn(self.clone().keep(kind, watch::all(client, kind, check)));
+            tasks.spawn(self.clone().follow(kind, watch::all(client, kind, check)));
         }
         tasks
     }
 
-    /// Watches the contracts that inject, for ever. Their list gets a check in `readiness`, which also passes in a cluster
-    /// without the kind: that one may still use the PostgreSQL kinds.
+    /// Watches the contracts that inject; never completes. The check in `readiness` also passes without the
+    /// SecretContract CRD, because such a cluster may still use the PostgreSQL kinds.
     pub fn watch_contracts(
         self: Arc<Self>,
         client: &Client,
@@ -67,11 +67,11 @@ impl View {
         &self.contracts
     }
 
-    async fn keep(self: Arc<Self>, kind: Kind, events: impl Stream<Item = Event<Value>>) {
+    async fn follow(self: Arc<Self>, kind: Kind, events: impl Stream<Item = Event<Value>>) {
         let mut events = std::pin::pin!(events);
         let mut list = Vec::new();
         while let Some(event) = events.next().await {
-            let Held { objects, listed } = &mut *self.held.write();
+            let Cache { objects, listed } = &mut *self.cache.write();
             match event {
                 Event::Init => list.clear(),
                 Event::InitApply(object) => list.push(object),
@@ -86,9 +86,10 @@ impl View {
         }
     }
 
-    /// Looks at the objects. Nothing changes meanwhile. While not all are listed, the view does not know what is absent.
+    /// Calls `look` with the objects under a read lock. Until all kinds are listed, the view cannot tell that
+    /// an object is absent.
     pub fn look<T>(&self, look: impl FnOnce(&Objects) -> T) -> T {
-        look(&self.held.read().objects)
+        look(&self.cache.read().objects)
     }
 }
 
@@ -100,10 +101,10 @@ mod tests {
     use crate::rules::world::World;
 
     #[tokio::test]
-    async fn a_list_counts_once_it_is_whole_and_absence_once_all_kinds_are_listed() {
+    async fn absence_is_known_only_after_all_kinds_are_listed() {
         let view = Arc::new(View::default());
         let [first, second, third] = Kind::POSTGRESQL;
-        let show = |kind, events: Vec<_>| view.clone().keep(kind, futures::stream::iter(events));
+        let show = |kind, events: Vec<_>| view.clone().follow(kind, futures::stream::iter(events));
         let listed = |name| Event::InitApply(json!({"metadata": {"name": name}}));
         let has = |name| view.look(|objects| objects.find(first, "", name).is_some());
 

@@ -1,4 +1,4 @@
-//! Watches that go on whatever happens, and say in readiness and log what holds them up.
+//! Watches that retry forever, and report failures in the readiness check and the log.
 
 use std::fmt::Debug;
 use std::mem::take;
@@ -21,16 +21,17 @@ use super::request::describe;
 use crate::api::Kind;
 use crate::process::health::{Check, Checks};
 
-/// From how many failures in a row one that usually passes by itself is reported.
-const LASTING: u32 = 5;
-/// How long one request watches an optional kind, in seconds. A version that is no longer served lets its watches live on
-/// without events, so it can take this long to notice.
+/// A transient error is reported after this many consecutive failures.
+const MAX_TRANSIENT_FAILURES: u32 = 5;
+/// The watch timeout for an optional kind, in seconds. Watches of a version that is no longer served stay
+/// open without events, so it can take this long to notice.
 const OPTIONAL_TIMEOUT: u32 = 60;
 
-/// The events of every object behind `api`, for ever. `what` names them in log and readiness (`secretcontracts`).
+/// An endless stream of events for the objects of `api`. `what` names them in the log and the readiness check
+/// (`secretcontracts`).
 ///
-/// `check` fails, with the reason, until the first complete list and again whenever a list fails. A broken watch
-/// is resumed where it broke and does not touch the check. A failure is logged when its text is new.
+/// `check` fails until the first complete list, and whenever a later list fails. A broken watch resumes
+/// without affecting the check. Consecutive identical errors are logged once.
 pub fn events<K>(
     api: Api<K>,
     config: watcher::Config,
@@ -43,11 +44,12 @@ where
     Watch::new(vec![(what.to_owned(), api)], config, check).into_stream()
 }
 
-/// The same for a kind that the API server need not serve. Each version has a name for log and readiness.
+/// Like [`events`], for a kind that may not be installed. Each version has a name for the log and the
+/// readiness check.
 ///
-/// The first version that is served is followed until it is no longer; then all are tried again. A kind that goes away
-/// looks like an empty list. `check` also passes on "not served" and "not permitted": whoever needs an object of the kind
-/// learns that when it reads it.
+/// Watches the first served version; if that goes away, tries all versions again. A removed kind looks like
+/// an empty list. `check` also passes if the kind is not served or not permitted: callers find that out when
+/// they read an object.
 pub fn optional<K>(versions: Vec<(String, Api<K>)>, check: Check) -> impl Stream<Item = Event<K>> + Send
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
@@ -56,7 +58,8 @@ where
     Watch { is_optional: true, ..Watch::new(versions, config, check) }.into_stream()
 }
 
-/// The same with the objects as JSON, without `managedFields`, which no rule reads and which is often larger than the rest.
+/// Like [`events`], with the objects as JSON. Drops `managedFields`, which no rule reads and which is often
+/// larger than the rest.
 pub fn values(
     api: Api<DynamicObject>,
     config: watcher::Config,
@@ -66,12 +69,12 @@ pub fn values(
     events(api, config, what, check).map(as_json)
 }
 
-/// The same for one of our kinds, in all namespaces.
+/// Like [`values`], for one of Covenant's kinds in all namespaces.
 pub fn all(client: &Client, kind: Kind, check: Check) -> impl Stream<Item = Event<Value>> + Send + use<> {
     values(api_of(client, kind), watcher::Config::default(), kind.plural(), check)
 }
 
-/// The same for the objects that a field selector selects, of a kind that is [`optional`].
+/// Like [`all`], with a field selector and for an [`optional`] kind.
 pub fn selected(
     client: &Client,
     kind: Kind,
@@ -102,9 +105,9 @@ fn as_json(event: Event<DynamicObject>) -> Event<Value> {
     }
 }
 
-/// Something each time that the one object `name` behind `api` may have changed, for ever: one list and one watch of the
-/// metadata of this name alone, which is all that RBAC need allow. Whoever reads the object goes on without the watch, so it
-/// holds up nobody. `what` names the object in the log.
+/// Yields whenever the object `name` may have changed. It lists and watches only that name's metadata, so
+/// RBAC can be limited to the name. It does not affect readiness, because callers work without it. `what`
+/// names the object in the log.
 pub fn changes_of(
     api: Api<PartialObjectMeta<DynamicObject>>,
     name: &str,
@@ -125,12 +128,12 @@ struct Watch<K> {
     /// The version that is watched, or is tried next.
     version: usize,
     stream: Option<BoxStream<'static, watcher::Result<Event<K>>>>,
-    /// Whether that stream has brought a complete list.
+    /// Whether the current stream has delivered a complete list.
     is_listed: bool,
-    /// Whether any stream has, and the kind is not known to be gone since.
+    /// Whether any stream has delivered a list since the kind was last found missing.
     is_served: bool,
     backoff: Backoff,
-    /// Failures in a row that usually pass by themselves.
+    /// Consecutive transient failures.
     transient: u32,
     /// The state that was logged last.
     logged: Option<String>,
@@ -169,7 +172,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             };
             let start = || watcher::watcher(api.clone(), self.config.clone()).boxed();
             match self.stream.get_or_insert_with(start).next().await {
-                // This only says that a list is about to be tried.
+                // `Init` only announces a list, so it is no sign of success.
                 Some(Ok(Event::Init)) => return Event::Init,
                 Some(Ok(event)) => {
                     self.transient = 0;
@@ -190,7 +193,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                         self.version += 1;
                         continue;
                     }
-                    // It was served until now; one that comes before it may be served instead.
+                    // This version was just removed; a preferred version may be served instead.
                     self.version = 0;
                 }
                 Some(Err(error)) => self.failed(&error),
@@ -221,14 +224,14 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             WatchError(status) => (Some(status.code), status.message.clone()),
             NoResourceVersion => (None, error.to_string()),
         };
-        // After a change of the definition the server first wants time (429), or has forgotten where the watch was (410).
+        // After a CRD changes, the server briefly throttles (429) or expires the watch (410).
         if self.is_optional && matches!(code, Some(410 | 429)) {
             self.transient = self.transient.saturating_add(1);
-            if self.transient < LASTING {
+            if self.transient < MAX_TRANSIENT_FAILURES {
                 return;
             }
         }
-        // 400: the CRD is of an earlier release, and lacks the field that is selected by.
+        // 400: the CRD is from an earlier release, and lacks the selectable field.
         if self.is_optional && matches!(code, Some(400 | 403)) {
             self.check.pass();
         } else if matches!(error, InitialListFailed(_)) {
@@ -266,16 +269,16 @@ mod tests {
         r#"{"apiVersion":"g/v1","kind":"ThingList","metadata":{"resourceVersion":"1"},"items":[]}"#;
     const NOT_FOUND: (u16, &str) = (404, "404 page not found\n");
 
-    /// What the server answers to which request.
+    /// An expected request and its response.
     type Step = (&'static str, (u16, &'static str));
 
-    /// The answers in their order. The request after the last gets none, and is told.
+    /// The responses in order. A request after the last one hangs, and notifies `over`.
     struct Script {
         steps: Mutex<VecDeque<Step>>,
         over: Notify,
     }
 
-    /// The kind in two versions, on a server that follows a script and takes no other request.
+    /// Watches two versions of a kind on a fake server that accepts only the scripted requests.
     fn watched(script: &Arc<Script>, check: Check) -> BoxStream<'static, Event<DynamicObject>> {
         let script = script.clone();
         let service = tower::service_fn(move |request: http::Request<Body>| {
@@ -304,13 +307,13 @@ mod tests {
         watch.into_stream().boxed()
     }
 
-    /// Runs a script to its end: what was told (`init` left out), and the check after it.
-    async fn told(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
+    /// Runs a script, and returns the events (without `Init`) and the final state of the check.
+    async fn observed(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
         let script =
             Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
         let readiness = Checks::new();
         let mut events = watched(&script, readiness.register("things", "not listed yet"));
-        let mut told = Vec::new();
+        let mut observed = Vec::new();
         loop {
             let event = tokio::select! {
                 event = events.next() => event.unwrap(),
@@ -319,67 +322,70 @@ mod tests {
             let next = steps.len() - script.steps.lock().unwrap().len();
             match event {
                 Event::Init => {}
-                Event::InitDone if steps[next - 1].1 == NOT_FOUND => told.push("gone"),
-                Event::InitDone => told.push("listed"),
-                _ => told.push("event"),
+                Event::InitDone if steps[next - 1].1 == NOT_FOUND => observed.push("gone"),
+                Event::InitDone => observed.push("listed"),
+                _ => observed.push("event"),
             }
         }
-        (told, readiness.state("things").unwrap())
+        (observed, readiness.state("things").unwrap())
     }
 
     #[tokio::test]
     async fn the_first_version_that_is_served_is_followed() {
         let rest = [("watch v1", (500, "")), ("watch v1", (500, ""))];
         let first = [("list v1", (200, LIST))];
-        assert_eq!(told(&[&first[..], &rest].concat()).await, (vec!["listed"], Ok(())));
+        assert_eq!(observed(&[&first[..], &rest].concat()).await, (vec!["listed"], Ok(())));
         let second = [("list v1", NOT_FOUND), ("list v1beta1", (200, LIST)), ("watch v1beta1", (500, ""))];
-        assert_eq!(told(&second).await, (vec!["listed"], Ok(())));
+        assert_eq!(observed(&second).await, (vec!["listed"], Ok(())));
     }
 
     #[tokio::test]
-    async fn a_kind_that_is_not_served_is_no_fault_and_is_found_later() {
+    async fn unserved_kind_is_ready_and_is_found_later() {
         let absent = [("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)];
         let all = absent.repeat(5);
-        assert_eq!(told(&all).await, (vec![], Ok(())));
+        assert_eq!(observed(&all).await, (vec![], Ok(())));
         let later = [all.as_slice(), &[("list v1", (200, LIST))]].concat();
-        assert_eq!(told(&later).await, (vec!["listed"], Ok(())));
+        assert_eq!(observed(&later).await, (vec!["listed"], Ok(())));
     }
 
     #[tokio::test]
-    async fn a_version_or_the_whole_kind_that_goes_is_noticed() {
+    async fn removed_version_or_kind_is_detected() {
         let served = [("list v1", NOT_FOUND), ("list v1beta1", (200, LIST)), ("watch v1beta1", NOT_FOUND)];
         let other = [&served[..], &[("list v1", (200, LIST))]].concat();
         assert_eq!(
-            told(&other).await,
+            observed(&other).await,
             (vec!["listed", "listed"], Ok(())),
             "the one before it is tried again"
         );
         let absent = [("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)];
         let gone = [&served[..], &absent, &absent, &[("list v1", (200, LIST))]].concat();
-        assert_eq!(told(&gone).await, (vec!["listed", "gone", "listed"], Ok(())));
+        assert_eq!(observed(&gone).await, (vec!["listed", "gone", "listed"], Ok(())));
     }
 
     #[tokio::test]
-    async fn a_right_that_is_missing_holds_up_nobody_and_other_failures_do() {
+    async fn forbidden_passes_readiness_but_other_errors_fail_it() {
         let denied = ("list v1", (403, ""));
-        assert_eq!(told(&[denied, denied]).await, (vec![], Ok(())));
-        assert_eq!(told(&[denied, denied, ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
-        let (said, check) = told(&[("list v1", (500, ""))]).await;
-        assert!(said.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
-        assert_eq!(told(&[("list v1", (500, "")), ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
-        assert_eq!(told(&[]).await, (vec![], Err("not listed yet".to_owned())));
+        assert_eq!(observed(&[denied, denied]).await, (vec![], Ok(())));
+        assert_eq!(observed(&[denied, denied, ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
+        let (seen, check) = observed(&[("list v1", (500, ""))]).await;
+        assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+        assert_eq!(
+            observed(&[("list v1", (500, "")), ("list v1", (200, LIST))]).await,
+            (vec!["listed"], Ok(()))
+        );
+        assert_eq!(observed(&[]).await, (vec![], Err("not listed yet".to_owned())));
         let busy = [("list v1", (429, ""))];
-        assert_eq!(told(&busy.repeat(4)).await, (vec![], Err("not listed yet".to_owned())));
-        let (said, check) = told(&busy.repeat(5)).await;
-        assert!(said.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+        assert_eq!(observed(&busy.repeat(4)).await, (vec![], Err("not listed yet".to_owned())));
+        let (seen, check) = observed(&busy.repeat(5)).await;
+        assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
     }
 
     #[tokio::test]
-    async fn of_secrets_the_metadata_alone_is_asked_for() {
-        let (told, mut asked) = tokio::sync::mpsc::unbounded_channel();
+    async fn secret_watch_requests_only_metadata() {
+        let (observed, mut asked) = tokio::sync::mpsc::unbounded_channel();
         let service = tower::service_fn(move |request: http::Request<Body>| {
             let accept = request.headers().get(http::header::ACCEPT).cloned();
-            let _ = told.send((request.uri().to_string(), accept));
+            let _ = observed.send((request.uri().to_string(), accept));
             async { Ok::<_, Infallible>(http::Response::builder().status(500).body(Body::empty()).unwrap()) }
         });
         let secrets: Api<PartialObjectMeta<Secret>> = Api::namespaced(Client::new(service, "n"), "n");

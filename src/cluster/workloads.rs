@@ -83,7 +83,7 @@ impl RestartPatch {
         }
     }
 
-    /// Sends it.
+    /// Sends the patch.
     pub async fn send(&self, client: &Client, dry_run: bool) -> Result<(), RequestError> {
         let target = with_query(&self.target, dry_run);
         request::<IgnoredAny>(client, Method::PATCH, &target, MERGE, Some(&self.body)).await.map(drop)

@@ -8,7 +8,7 @@ const BODY: &str = r#"{"kind":"Secret","apiVersion":"v1","metadata":{"name":"s",
     "resourceVersion":"7","annotations":{"a":"b \" c"}},"data":{"kept":"aGVsbG8=","old":"","gone":null},"type":"x/y"}"#;
 
 #[test]
-fn rules_see_content_and_identity_and_no_copy_of_the_secret() {
+fn facts_omit_the_last_applied_annotation() {
     let body = r#"{"kind":"Secret","apiVersion":"v1","metadata":{"name":"s","namespace":"n","uid":"u",
         "resourceVersion":"7","annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\"x\":\"canary\"}",
         "secrets.codepop.tech/rotated-at":"2026-01-01T00:00:00Z"},
@@ -27,7 +27,7 @@ fn rules_see_content_and_identity_and_no_copy_of_the_secret() {
 }
 
 #[tokio::test]
-async fn every_other_answer_says_only_what_it_means() {
+async fn error_responses_map_to_lookups() {
     let of = async |code: u16, body: &'static str| {
         let service = tower::service_fn(move |request: http::Request<kube::client::Body>| async move {
             assert_eq!(request.uri().path(), "/api/v1/namespaces/n/secrets/s");
@@ -45,7 +45,7 @@ async fn every_other_answer_says_only_what_it_means() {
 }
 
 #[test]
-fn a_replacement_keeps_what_it_does_not_name() {
+fn replace_preserves_other_keys_and_metadata() {
     let secret = StoredSecret::of_json(BODY.as_bytes(), "n", "s").unwrap();
     assert_eq!((secret.uid.as_str(), secret.resource_version.as_str()), ("u", "7"));
     assert_eq!(secret.value("kept"), Some(&b"hello"[..]));
@@ -59,7 +59,7 @@ fn a_replacement_keeps_what_it_does_not_name() {
 }
 
 #[test]
-fn an_answer_that_quotes_the_secret_is_not_passed_on() {
+fn error_that_quotes_the_secret_is_redacted() {
     let data: &Data<'_> = &[("username", Some(b"shop")), ("password", Some(b"canary-bird"))];
     let message = |message: &str| {
         let error = refused(403, json!({"message": message}).to_string().as_bytes(), data);
@@ -75,7 +75,7 @@ fn an_answer_that_quotes_the_secret_is_not_passed_on() {
 }
 
 #[test]
-fn a_secret_without_data_is_a_secret_and_debug_shows_nothing_of_it() {
+fn empty_secret_parses_and_debug_hides_metadata() {
     let empty = r#"{"metadata":{"uid":"u","resourceVersion":"1","labels":{"a":"canary"}},"type":"Opaque"}"#;
     let secret = StoredSecret::of_json(empty.as_bytes(), "n", "s").unwrap();
     assert_eq!(secret.value("tls.key"), None);
