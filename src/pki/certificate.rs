@@ -1,4 +1,4 @@
-//! One certificate as it stands in a bundle: what it may do, and what it signed.
+//! Parses the certificates of a bundle, and verifies chains against them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-/// A certificate that could be read. Two are equal when they are the same, byte by byte.
+/// A parsed certificate. Two are equal if their DER bytes are equal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
     pub(super) der: CertificateDer<'static>,
@@ -20,16 +20,16 @@ pub struct Certificate {
     pub not_before: Timestamp,
     /// The last instant at which it is valid.
     pub not_after: Timestamp,
-    /// Whether it says that it may sign other certificates.
+    /// Whether it is a CA that may sign certificates.
     pub may_sign: bool,
-    /// Whether it may stand for a server: its extended key usage, where it has one, says so (RFC 5280, 4.2.1.12).
+    /// Whether its extended key usage, if present, allows server authentication (RFC 5280, 4.2.1.12).
     pub(super) may_serve: bool,
     /// `SubjectPublicKeyInfo` in DER.
     pub(super) public_key: Vec<u8>,
 }
 
 impl Certificate {
-    /// Every certificate of a PEM text that can be read, in its order. Anything else in the text is passed over.
+    /// The valid certificates of a PEM text, in order. Anything else in the text is skipped.
     pub fn all_in(pem: &[u8]) -> Vec<Self> {
         CertificateDer::pem_slice_iter(pem).filter_map(|der| Self::of(&der.ok()?)).collect()
     }
@@ -49,14 +49,14 @@ impl Certificate {
         })
     }
 
-    /// The one PEM text for it: 64 letters a line, line feeds, one at the end.
+    /// The certificate in normalized PEM: 64 characters per line, LF line endings, and a final newline.
     pub fn pem(&self) -> String {
         let block = Pem::new("CERTIFICATE", self.der.to_vec());
         pem::encode_config(&block, EncodeConfig::new().set_line_ending(LineEnding::LF))
     }
 
-    /// Whether a client that trusts this certificate and no other accepts `chain`, leaf first, from a server that it
-    /// calls `name`, at the instant `at`.
+    /// Whether `chain` (leaf first) is valid for the server `name` at the time `at`, with this certificate as
+    /// the only root.
     pub fn vouches_for(&self, chain: &[CertificateDer<'_>], name: &str, at: Timestamp) -> bool {
         let Some((leaf, between)) = chain.split_first() else { return false };
         let mut roots = RootCertStore::empty();

@@ -1,5 +1,5 @@
-//! Makes certificate authorities and the leaves they sign, and looks at those that others made ([`Certificate`],
-//! [`ServingPair`]). No file, no network and no clock here: bounds of validity are arguments, results are PEM texts.
+//! Creates CAs and leaf certificates, and validates existing ones ([`Certificate`], [`ServingPair`]). It uses
+//! no file, network or clock: validity periods are arguments, and results are PEM texts.
 //!
 //! Every key is ECDSA on P-256: small, quick to make, and accepted by every client of Kubernetes.
 //!
@@ -36,14 +36,14 @@ use zeroize::Zeroizing;
 pub use certificate::Certificate;
 pub use serving::{Places, ServingPair};
 
-/// Why a certificate cannot be made or used, for a person. The text never quotes key material.
+/// Why a certificate cannot be created or used. The text never quotes key material.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Error(String);
 
 impl Error {
-    fn of(common_name: &str, fault: impl fmt::Display) -> Self {
-        Self(format!("certificate {common_name:?}: {fault}"))
+    fn of(common_name: &str, problem: impl fmt::Display) -> Self {
+        Self(format!("certificate {common_name:?}: {problem}"))
     }
 }
 
@@ -69,7 +69,7 @@ pub struct Pair {
     pub key_pem: PrivateKey,
 }
 
-/// What a leaf certificate shall say.
+/// The contents of a leaf certificate to issue.
 #[derive(Clone, Debug)]
 pub struct LeafRequest {
     common_name: String,
@@ -82,8 +82,8 @@ pub struct LeafRequest {
 }
 
 impl LeafRequest {
-    /// A certificate that a server shows. Clients look at the names and addresses added with
-    /// [`Self::dns_name`] and [`Self::ip_address`], never at the common name.
+    /// A server certificate. Clients verify the names and addresses added with [`Self::dns_name`]
+    /// and [`Self::ip_address`], never the common name.
     pub fn serving(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Self {
         Self {
             common_name: common_name.to_owned(),
@@ -96,8 +96,8 @@ impl LeafRequest {
         }
     }
 
-    /// A certificate that a client shows. To Kubernetes the common name is the user, each
-    /// [`Self::organization`] a group.
+    /// A client certificate. Kubernetes takes the common name as the user, and each
+    /// [`Self::organization`] as a group.
     pub fn client(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Self {
         Self {
             usage: ExtendedKeyUsagePurpose::ClientAuth,
@@ -112,14 +112,14 @@ impl LeafRequest {
         self
     }
 
-    /// Adds a DNS name, of a server that clients reach by that name.
+    /// Adds a DNS name as a subject alternative name.
     #[must_use]
     pub fn dns_name(mut self, name: &str) -> Self {
         self.dns_names.push(name.to_owned());
         self
     }
 
-    /// Adds an address, of a server that clients reach by that address.
+    /// Adds an IP address as a subject alternative name.
     #[must_use]
     pub fn ip_address(mut self, address: impl Into<IpAddr>) -> Self {
         self.ip_addresses.push(address.into());
@@ -134,7 +134,7 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Makes a self-signed authority with a new key. It signs leaves only, no further authorities.
+    /// Creates a self-signed CA with a new key. It can sign leaves, but no intermediate CAs.
     pub fn new(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Result<Self, Error> {
         let mut params = parameters(common_name, &[], not_before, not_after)?;
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -144,8 +144,8 @@ impl Authority {
         Ok(Self { cert_pem: certificate.pem(), issuer: Issuer::new(params, key) })
     }
 
-    /// The authority that is kept as two PEM texts: its certificate, which must allow signing certificates, and the
-    /// private key that belongs to it (PKCS #8, SEC 1 or PKCS #1). Its validity is not looked at.
+    /// Loads a CA from PEM. The certificate must allow signing certificates, and the private key (PKCS #8,
+    /// SEC 1 or PKCS #1) must match it. Expiry is not checked.
     pub fn from_pem(cert_pem: &[u8], key_pem: &[u8]) -> Result<Self, Error> {
         let refused = |reason| Error(format!("no authority: {reason}"));
         let certificate = Certificate::all_in(cert_pem).into_iter().next();
@@ -163,12 +163,12 @@ impl Authority {
         Ok(Self { cert_pem: certificate.pem(), issuer })
     }
 
-    /// The authority's own certificate in PEM: what clients put into their bundle of trusted authorities.
+    /// The CA certificate in PEM, for clients' trust bundles.
     pub fn cert_pem(&self) -> String {
         self.cert_pem.clone()
     }
 
-    /// The authority's private key, for whoever keeps the authority beyond this process.
+    /// The CA's private key, for storing the CA.
     pub fn key_pem(&self) -> PrivateKey {
         PrivateKey::of(self.issuer.key())
     }
@@ -196,7 +196,7 @@ impl Authority {
     }
 }
 
-/// The parts that authorities and leaves have in common.
+/// The parameters that CAs and leaves have in common.
 fn parameters(
     common_name: &str,
     organizations: &[String],
@@ -204,8 +204,8 @@ fn parameters(
     not_after: Timestamp,
 ) -> Result<CertificateParams, Error> {
     if not_after <= not_before {
-        let fault = format!("not_after {not_after} is not later than not_before {not_before}");
-        return Err(Error::of(common_name, fault));
+        let problem = format!("not_after {not_after} is not later than not_before {not_before}");
+        return Err(Error::of(common_name, problem));
     }
     let mut subject = DistinguishedName::new();
     subject.push(DnType::CommonName, common_name);

@@ -1,5 +1,4 @@
-//! A pair that a server shows: certificate with its chain, and private key. It is looked at before it is used, in the same
-//! way wherever it comes from.
+//! A serving certificate with its chain and private key. It is validated the same way whatever its source.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,9 +14,9 @@ use super::{Certificate, Error};
 /// What the two halves of a pair are called in messages, such as two file names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Places {
-    /// Where the certificate stands.
+    /// The source of the certificate.
     pub certificate: String,
-    /// Where the private key stands.
+    /// The source of the private key.
     pub key: String,
 }
 
@@ -80,10 +79,10 @@ impl ServingPair {
         Ok(Self { key: Arc::new(certified), place: certificate.clone(), not_before, not_after, may_serve })
     }
 
-    /// Sees that a client which asks for `name` accepts the pair at the instant `now`, as far as the pair itself says.
+    /// Checks the certificate's name, key usage and validity at `now`. Does not verify the chain.
     pub fn check(&self, name: &str, now: Timestamp) -> Result<(), Error> {
         let Self { place, not_before, not_after, .. } = self;
-        let refused = |fault: &str| Error(format!("the certificate in {place} {fault}"));
+        let refused = |problem: &str| Error(format!("the certificate in {place} {problem}"));
         let wrong_name = || refused(&format!("does not name {name} (subjectAltName)"));
         let leaf = self.key.end_entity_cert().map_err(|_| Error::malformed(place))?;
         let parsed = ParsedCertificate::try_from(leaf).map_err(|_| Error::malformed(place))?;

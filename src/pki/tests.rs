@@ -1,4 +1,4 @@
-//! What the certificates say, read back by a parser that did not make them.
+//! Checks the generated certificates with an independent parser.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ fn der(pem: &str) -> rustls::pki_types::CertificateDer<'static> {
     parse_x509_pem(pem.as_bytes()).unwrap().1.contents.into()
 }
 
-/// What a TLS client that trusts the authority says of a server's certificate.
+/// Verifies a server certificate as a TLS client that trusts the CA would.
 fn verify(authority: &Authority, pair: &Pair, name: &str, at: Timestamp) -> Result<(), rustls::Error> {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(der(&authority.cert_pem())).unwrap();
@@ -40,7 +40,7 @@ fn with_certificate(pem: &str, look: impl FnOnce(&X509Certificate<'_>)) {
 }
 
 #[test]
-fn a_serving_leaf_names_its_addresses_and_is_signed_by_its_authority() {
+fn serving_leaf_has_the_requested_names_usage_and_validity() {
     let authority = Authority::new("test-authority", noon(), later()).unwrap();
     let pair = authority
         .issue(
@@ -119,7 +119,7 @@ fn two_keys_and_serials_are_never_the_same() {
 }
 
 #[test]
-fn bounds_that_hold_no_instant_and_names_that_are_not_ascii_are_refused() {
+fn empty_validity_and_non_ascii_names_are_rejected() {
     let never = Authority::new("a", noon(), noon()).err().unwrap();
     assert!(never.to_string().contains("is not later than not_before"), "{never}");
     let authority = Authority::new("test-authority", noon(), later()).unwrap();
@@ -129,7 +129,7 @@ fn bounds_that_hold_no_instant_and_names_that_are_not_ascii_are_refused() {
 }
 
 #[test]
-fn an_authority_that_was_kept_goes_on_signing() {
+fn ca_loaded_from_pem_can_sign() {
     let made = Authority::new("test-authority", noon(), later()).unwrap();
     let kept = Authority::from_pem(made.cert_pem().as_bytes(), made.key_pem().pem().as_bytes()).unwrap();
     assert_eq!(kept.cert_pem(), made.cert_pem());
@@ -138,7 +138,7 @@ fn an_authority_that_was_kept_goes_on_signing() {
 }
 
 #[test]
-fn what_is_no_authority_is_told() {
+fn invalid_ca_is_rejected_with_the_reason() {
     let authority = Authority::new("test-authority", noon(), later()).unwrap();
     let other = Authority::new("test-authority", noon(), later()).unwrap();
     let leaf =
@@ -156,7 +156,7 @@ fn what_is_no_authority_is_told() {
 }
 
 #[test]
-fn a_bundle_is_read_and_each_certificate_of_it_vouches_for_its_own() {
+fn each_ca_in_a_bundle_verifies_only_its_own_leaves() {
     let (one, two) =
         (Authority::new("same", noon(), later()).unwrap(), Authority::new("same", noon(), later()).unwrap());
     let text = format!("notes\n{}garbage\n{}", one.cert_pem(), two.cert_pem().replace('\n', "\r\n"));
@@ -184,7 +184,7 @@ fn a_bundle_is_read_and_each_certificate_of_it_vouches_for_its_own() {
 }
 
 #[test]
-fn a_pair_serves_where_clients_accept_it_and_one_of_a_client_does_not() {
+fn client_certificate_is_rejected_for_serving() {
     let authority = Authority::new("test-authority", noon(), later()).unwrap();
     let places = Places { certificate: "tls.crt".into(), key: "tls.key".into() };
     let check = |request: LeafRequest| {

@@ -1,13 +1,12 @@
-//! The canary: an Instance that the CRD accepts and the webhook refuses, created as a dry run. Whether it comes
-//! back refused by the webhook tells whether API servers get an answer from there. It is cluster-scoped, so that no
-//! namespace can hide it.
+//! The canary: a dry-run create of an Instance that the CRD accepts and the webhook denies. A denial proves
+//! that API servers reach the webhook. Instances are cluster-scoped, so no namespace selector can exclude it.
 
 use serde_json::{Value, json};
 
 use crate::api::{Kind, names};
 use crate::cluster::request::RequestError;
 
-/// What is asked for. Its address has the form of a mapped one, which is all that the CRD checks.
+/// The canary Instance. Its address is invalid but looks IPv4-mapped, which is all that the CRD checks.
 pub(super) fn object() -> Value {
     json!({
         "apiVersion": Kind::PostgreSQLInstance.api_version(),
@@ -20,8 +19,8 @@ pub(super) fn object() -> Value {
     })
 }
 
-/// Whether it was the webhook that answered, and it refused.
-pub(super) fn came_back(answer: &Result<Value, RequestError>) -> bool {
+/// Whether the webhook itself denied the request.
+pub(super) fn succeeded(answer: &Result<Value, RequestError>) -> bool {
     let denied = format!("admission webhook \"{}\" denied the request", names::CLAIM_ENTRY);
     answer.as_ref().is_err_and(|refusal| refusal.code() == Some(422) && refusal.message.contains(&denied))
 }
@@ -33,19 +32,19 @@ mod tests {
     use crate::rules::{self, Installation};
 
     #[test]
-    fn the_rules_refuse_it() {
+    fn canary_fails_validation() {
         let findings = rules::shape(Kind::PostgreSQLInstance, &object(), &Installation::default());
         let fields: Vec<String> = findings.errors().map(|finding| finding.field.to_string()).collect();
         assert_eq!(fields, ["spec.endpoint.hostaddr"]);
     }
 
     #[test]
-    fn only_a_refusal_of_the_webhook_itself_counts() {
+    fn only_a_denial_by_the_webhook_counts() {
         let refusal = |code: Option<u16>, message: &str| {
             RequestError::new(code.map_or(ReadFailure::Timeout, ReadFailure::Status), message)
         };
         let denied = "admission webhook \"claim.database.ayatori.ddupan.top\" denied the request: no";
-        assert!(came_back(&Err(refusal(Some(422), denied))));
+        assert!(succeeded(&Err(refusal(Some(422), denied))));
         let failed = "Internal error occurred: failed calling webhook \"claim.database.ayatori.ddupan.top\"";
         for refusal in [
             refusal(Some(500), failed),
@@ -53,8 +52,8 @@ mod tests {
             refusal(Some(403), denied),
             refusal(None, "no answer"),
         ] {
-            assert!(!came_back(&Err(refusal)));
+            assert!(!succeeded(&Err(refusal)));
         }
-        assert!(!came_back(&Ok(object())), "no webhook validated it");
+        assert!(!succeeded(&Ok(object())), "no webhook validated it");
     }
 }

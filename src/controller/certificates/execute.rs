@@ -1,4 +1,4 @@
-//! Carries out one step: makes keys, signs, and sends one request. It decides nothing.
+//! Executes one step: generates keys, signs, and sends one request. It makes no decisions.
 
 use serde_json::json;
 
@@ -12,16 +12,15 @@ use crate::controller::certificates::plan::{Former, Step, Validity};
 use crate::pki::{self, Authority, LeafRequest};
 use crate::rules::facts::ReadFailure;
 
-/// What became of a step.
+/// The result of a step.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// It was done.
     Done,
     /// Another write came first: the object must be read again.
     Conflict,
-    /// The canary did not come back; why.
-    NotBack(String),
-    /// It failed, or was not confirmed; the reason.
+    /// The webhook did not deny the canary, with the cause.
+    CanaryFailed(String),
+    /// The step failed or was not confirmed, with the cause.
     Failed(String),
 }
 
@@ -31,33 +30,33 @@ impl Outcome {
         match self {
             Self::Done => "done",
             Self::Conflict => "overtaken",
-            Self::NotBack(_) => "not-back",
+            Self::CanaryFailed(_) => "not-back",
             Self::Failed(_) => "failed",
         }
     }
 }
 
 impl Process {
-    /// Carries out a step. `stored` is what the reconcile has read: a write replaces exactly these versions.
+    /// Executes a step. Writes are conditional on the versions in `stored`, which this reconcile read.
     pub(super) async fn execute(&self, step: &Step, stored: Option<&Stored>) -> Result<Outcome, pki::Error> {
         Ok(match (step, stored) {
             (Step::Idle, _) => Outcome::Done,
             (Step::SendCanary, _) => self.send_canary().await,
             (Step::ApplyConfiguration(wanted, _), _) => {
                 let (name, patch) = (names::WEBHOOK_CONFIGURATION, json!(wanted));
-                // Server-side apply could not take out what another client has added.
+                // A merge patch, because server-side apply cannot remove what another client added.
                 written(objects::merge(&self.client, WEBHOOK_CONFIGURATIONS, name, &patch).await.map(drop))
             }
             (Step::ApplyInjectionBundle(wanted), _) => {
                 let (path, name) = (MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION);
                 written(objects::merge(&self.client, path, name, &json!(wanted)).await.map(drop))
             }
-            // The other steps are planned only where both Secrets were read.
+            // The remaining steps are planned only if both Secrets were read.
             (_, None) => Outcome::Conflict,
             (Step::MakeAuthority(validity, former), Some(stored)) => {
                 let ca = make_ca(*validity)?;
                 let (pem, key) = (ca.cert_pem(), ca.key_pem());
-                self.keep(&stored.ca, pem.as_bytes(), key.pem().as_bytes(), former).await
+                self.store_ca(&stored.ca, pem.as_bytes(), key.pem().as_bytes(), former).await
             }
             (Step::AnnounceAuthority(validity), Some(stored)) => {
                 let ca = make_ca(*validity)?;
@@ -67,10 +66,10 @@ impl Process {
                 written(stored_secret::replace(&self.client, &stored.ca, &changes).await)
             }
             (Step::PromoteAuthority(former), Some(stored)) => {
-                self.keep_from(&stored.ca, NEXT_CERTIFICATE, NEXT_KEY, former).await
+                self.store_ca_from(&stored.ca, NEXT_CERTIFICATE, NEXT_KEY, former).await
             }
             (Step::RecordAuthorities(former), Some(stored)) => {
-                self.keep_from(&stored.ca, CERTIFICATE, KEY, former).await
+                self.store_ca_from(&stored.ca, CERTIFICATE, KEY, former).await
             }
             (Step::IssueLeaf(validity), Some(stored)) => self.issue(stored, *validity).await?,
         })
@@ -79,26 +78,32 @@ impl Process {
     async fn send_canary(&self) -> Outcome {
         let path = objects::collection(Kind::PostgreSQLInstance, None);
         let answer = objects::create(&self.client, &path, &canary::object(), true).await;
-        if canary::came_back(&answer) {
+        if canary::succeeded(&answer) {
             return Outcome::Done;
         }
-        Outcome::NotBack(match answer {
+        Outcome::CanaryFailed(match answer {
             Ok(_) => "the webhook did not answer".to_owned(),
             Err(refusal) => refusal.to_string(),
         })
     }
 
-    /// The CA that stands under these keys signs from now on.
-    async fn keep_from(&self, stored: &StoredSecret, cert: &str, key: &str, former: &Former) -> Outcome {
+    /// Makes the CA stored under these keys the signing CA.
+    async fn store_ca_from(&self, stored: &StoredSecret, cert: &str, key: &str, former: &Former) -> Outcome {
         let value = |key| stored.value(key).unwrap_or_default();
-        // One text for one certificate, however it was formatted.
+        // Normalize the PEM, so that equal certificates have equal text.
         let pem = pki::Certificate::all_in(value(cert)).first().map(pki::Certificate::pem);
-        self.keep(stored, pem.unwrap_or_default().as_bytes(), value(key), former).await
+        self.store_ca(stored, pem.unwrap_or_default().as_bytes(), value(key), former).await
     }
 
-    /// Writes the CA that signs, with those that stay trusted beside it and the time until when. What was announced
-    /// goes, but where only the others are recorded.
-    async fn keep(&self, stored: &StoredSecret, cert_pem: &[u8], key_pem: &[u8], former: &Former) -> Outcome {
+    /// Stores the signing CA, and the former CAs with their expiry. Clears the next CA if the signing key
+    /// changes.
+    async fn store_ca(
+        &self,
+        stored: &StoredSecret,
+        cert_pem: &[u8],
+        key_pem: &[u8],
+        former: &Former,
+    ) -> Outcome {
         let mut trusted: Vec<u8> = former.authorities.iter().flat_map(|one| one.pem.bytes()).collect();
         trusted.extend_from_slice(cert_pem);
         let until = former.until.map(|until| until.to_string());
@@ -148,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_was_overtaken_judges_again() {
+    fn write_errors_map_to_outcomes() {
         let refused = |failure| Err(RequestError::new(failure, "no"));
         assert_eq!(written(Ok(())), Outcome::Done);
         assert_eq!(written(refused(ReadFailure::Status(409))), Outcome::Conflict);

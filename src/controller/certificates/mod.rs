@@ -1,7 +1,8 @@
 //! The controller of the webhook's certificates and its configurations: [`plan`] decides, the other modules read and write.
 //!
-//! A reconcile reads the configurations and, where the controller is the CA, the two Secrets, and takes one step. It runs when
-//! one of them changes, when the plan asks for it, and every 45 s, because what is due depends on the wall clock.
+//! A reconcile reads the configurations and, if the controller is the CA, the two Secrets, and takes one
+//! step. It runs when one of them changes, when the plan requests it, and every 45 s, because renewal depends
+//! on the wall clock.
 
 #[cfg(feature = "controller")]
 mod canary;

@@ -1,4 +1,4 @@
-//! Reads what a reconcile needs. What is read of a key is inspected here and given only to the executor.
+//! Reads what a reconcile needs. Private keys are validated here and passed only to the executor.
 
 use jiff::Timestamp;
 use kube::Client;
@@ -13,7 +13,7 @@ use crate::controller::certificates::plan::{
 use crate::pki::{self, Authority, Places, ServingPair};
 use crate::rules::facts::Lookup;
 
-/// The CA's certificate; of the other Secret the leaf with its chain.
+/// The CA certificate, or in the webhook's Secret the leaf with its chain.
 pub(super) const CERTIFICATE: &str = "tls.crt";
 /// Its private key.
 pub(super) const KEY: &str = "tls.key";
@@ -23,7 +23,7 @@ pub(super) const TRUSTED: &str = "ca.crt";
 pub(super) const NEXT_CERTIFICATE: &str = "ca-next.crt";
 /// Its private key.
 pub(super) const NEXT_KEY: &str = "ca-next.key";
-/// Until when CAs that do not sign any more are trusted, RFC 3339.
+/// Until when former CAs stay trusted, in RFC 3339.
 pub(super) const FORMER_UNTIL: &str = "ca-former-until";
 
 /// What was read of the two Secrets, for the executor.
@@ -39,12 +39,12 @@ pub(super) fn shipped(namespace: &str) -> Vec<Entry> {
         webhooks: Vec<Entry>,
     }
     let text = include_str!("../../../manifests/webhook/validating-webhook-configuration.yaml");
-    // A test shows that it parses.
+    // A test checks that the manifest parses.
     let manifest: Manifest = serde_saphyr::from_str(text).unwrap_or_default();
     manifest.webhooks.into_iter().map(|entry| entry.in_namespace(namespace)).collect()
 }
 
-/// The configuration as it is now. One that is gone is forgotten; one that cannot be read is not.
+/// Reads the validating configuration. Resets `memory` if it was deleted, but not if the read fails.
 pub(super) async fn configuration(
     client: &Client,
     memory: &mut Memory,
@@ -60,12 +60,12 @@ pub(super) async fn configuration(
     configuration.inspect_err(|error| problems.push(format!("{what} cannot be read: {error}"))).ok()
 }
 
-/// The configuration for injection as it is now.
+/// Reads the mutating configuration for injection.
 pub(super) async fn injection(client: &Client, problems: &mut Vec<String>) -> Injection {
     let read = objects::read(client, MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
     let otherwise = match read {
         Lookup::Absent => return Injection::Absent,
-        // A role from before injection must not hold up the rotation of the CA.
+        // A role that predates injection must not block CA rotation.
         Lookup::Forbidden => Injection::Absent,
         _ => Injection::Unread,
     };
@@ -76,14 +76,15 @@ pub(super) async fn injection(client: &Client, problems: &mut Vec<String>) -> In
 }
 
 impl Stored {
-    /// The two Secrets in `namespace` as they are now.
+    /// Reads the two Secrets in `namespace`.
     pub(super) async fn read(client: &Client, namespace: &str, problems: &mut Vec<String>) -> Option<Self> {
         let ca = secret(client, namespace, names::AUTHORITY_SECRET, problems).await;
         let leaf = secret(client, namespace, names::WEBHOOK_SECRET, problems).await;
         Some(Self { ca: ca?, leaf: leaf? })
     }
 
-    /// What the plan needs of them. The leaf must be for `name`; `configuration` says whom API servers trust.
+    /// Parses the Secrets for the planner. The leaf must be valid for `name`; `configuration` has the CAs
+    /// that API servers trust.
     pub(super) fn parse(&self, name: &str, configuration: Option<&Configuration>, now: Timestamp) -> Secrets {
         let stored =
             [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE].map(|key| self.ca.value(key).unwrap_or_default());
@@ -103,7 +104,7 @@ async fn secret(
     found(stored_secret::read(client, namespace, name).await, &format!("Secret {name:?}"), absent, problems)
 }
 
-/// The object; or else a problem that names it and the remedy.
+/// Returns the object, or adds a problem that names it and the remedy.
 fn found<T>(lookup: Lookup<T>, what: &str, absent: &str, problems: &mut Vec<String>) -> Option<T> {
     let unread = |reason: &str| format!("{what} cannot be read: {reason}");
     problems.push(match lookup {
@@ -128,15 +129,15 @@ fn ca_of(secret: &StoredSecret) -> CaSecret {
     let value = |key| secret.value(key).unwrap_or_default();
     let until = std::str::from_utf8(value(FORMER_UNTIL)).ok().and_then(|text| text.parse().ok());
     CaSecret {
-        signing: whole(value(CERTIFICATE), value(KEY)),
-        announced: whole(value(NEXT_CERTIFICATE), value(NEXT_KEY)),
+        signing: parse_ca(value(CERTIFICATE), value(KEY)),
+        announced: parse_ca(value(NEXT_CERTIFICATE), value(NEXT_KEY)),
         trusted: pki::Certificate::all_in(value(TRUSTED)).iter().map(certificate).collect(),
         former_until: until,
     }
 }
 
-/// The CA in two PEM texts, if it is one.
-fn whole(cert_pem: &[u8], key_pem: &[u8]) -> Option<Certificate> {
+/// The CA certificate, if the certificate and key form a valid CA.
+fn parse_ca(cert_pem: &[u8], key_pem: &[u8]) -> Option<Certificate> {
     let ca = Authority::from_pem(cert_pem, key_pem).ok()?;
     pki::Certificate::all_in(ca.cert_pem().as_bytes()).first().map(certificate)
 }
@@ -145,7 +146,7 @@ fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: T
     let places = Places { certificate: CERTIFICATE.to_owned(), key: KEY.to_owned() };
     let value = |key| secret.value(key).unwrap_or_default();
     let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places).ok()?;
-    // Only the name is asked about: it is for the plan to say what time means.
+    // Check only the name; the planner checks expiry.
     pair.check(name, pair.not_after).ok()?;
     let issuer = known.iter().find(|one| one.may_sign && one.vouches_for(pair.chain(), name, now));
     Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })
@@ -158,7 +159,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_cannot_be_read_is_named_and_what_is_absent_is_also_forgotten() {
+    async fn read_errors_are_reported_and_only_not_found_resets_memory() {
         for (code, error) in [(404, "does not exist, "), (500, "cannot be read: ")] {
             let service = tower::service_fn(move |_| async move {
                 let status = br#"{"details":{"name":"x"}}"#.to_vec();
@@ -185,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shipped_entries_lead_to_the_namespace_of_the_installation() {
+    fn shipped_entries_use_the_installation_namespace() {
         let entries = json!(shipped("elsewhere"));
         for (at, name) in names::WEBHOOK_ENTRIES.into_iter().enumerate() {
             assert_eq!(entries[at]["name"], name);

@@ -20,7 +20,7 @@ use crate::controller::certificates::plan::Lifetimes;
 use crate::controller::flags::Certificates;
 use crate::controller::metrics::Metrics;
 
-/// Everything that keeping the certificates stands on.
+/// The certificates controller and its dependencies.
 pub struct Process {
     pub(crate) client: Client,
     /// The controller's own namespace.
@@ -32,19 +32,19 @@ pub struct Process {
 }
 
 impl Process {
-    /// One whose metrics are not served.
+    /// Creates a controller whose metrics are not exported.
     pub fn new(client: Client, namespace: &str, certificates: Certificates, lifetimes: Lifetimes) -> Self {
         let metrics = Metrics::register(&mut Registry::default());
         let events = Events::new(client.clone(), names::CONTROLLER, names::CONTROLLER);
         Self { client, namespace: namespace.to_owned(), certificates, lifetimes, metrics, events }
     }
 
-    /// Starts it; it works until `ending`.
+    /// Runs the controller until `ending` is cancelled.
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
         tasks.spawn(ending.clone().run_until_cancelled_owned(Reconciler::default().run(self)));
     }
 
-    /// Something each time that one of the objects may have changed.
+    /// Yields whenever one of the managed objects may have changed.
     pub(super) fn changes(&self) -> BoxStream<'static, ()> {
         let configuration = |resource: ApiResource, what| {
             watch::changes_of(

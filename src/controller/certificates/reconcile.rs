@@ -21,7 +21,7 @@ const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// The longest pause after something failed.
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 
-/// What goes from one reconcile to the next. Nothing of it is needed to go on after a restart.
+/// State kept between reconciles. It is safe to lose on restart.
 #[derive(Default)]
 pub(super) struct Reconciler {
     memory: Memory,
@@ -30,12 +30,12 @@ pub(super) struct Reconciler {
     /// Failures in a row.
     failures: u32,
     repairs: Repairs,
-    /// The last failure that was logged, so that one that lasts is one line.
+    /// The last logged failure, so that repeats are logged once.
     failure: Option<String>,
 }
 
 impl Reconciler {
-    /// Goes on for ever.
+    /// Never returns.
     pub(super) async fn run(mut self, process: Process) {
         let (mut changes, started) = (process.changes(), Instant::now());
         let shipped = observe::shipped(&process.namespace);
@@ -51,7 +51,7 @@ impl Reconciler {
         }
     }
 
-    /// One reconcile; how long to wait until the next.
+    /// Reconciles once, and returns the delay until the next reconcile.
     async fn reconcile(&mut self, process: &Process, shipped: &[Entry], started: Instant) -> Duration {
         let Process { client, namespace, .. } = process;
         let mut problems = Vec::new();
@@ -83,7 +83,7 @@ impl Reconciler {
             self.memory.found_right();
         }
         process.metrics.bundle_in_sync(decision.is_in_sync);
-        // What could not be read may be readable in a moment.
+        // Retry sooner after a failed read.
         let longest = if problems.is_empty() { POLL } else { LONGEST_PAUSE };
         problems.extend(decision.problem.map(|problem| problem.to_string()));
         self.log_problems(problems);
@@ -107,7 +107,7 @@ impl Reconciler {
         self.after(process, &decision.step, &outcome)
     }
 
-    /// Logs the outcome of a step; how long to wait until the next reconcile.
+    /// Logs the outcome of a step, and returns the delay until the next reconcile.
     fn after(&mut self, process: &Process, step: &Step, outcome: &Outcome) -> Duration {
         let name = step.name().unwrap_or_default();
         match outcome {
@@ -130,8 +130,8 @@ impl Reconciler {
                 tracing::debug!("certificates: {name} met a conflict");
                 self.pause()
             }
-            Outcome::NotBack(reason) => {
-                // A webhook that has just begun is on its way, and nothing has failed.
+            Outcome::CanaryFailed(reason) => {
+                // This is normal while the webhook is starting.
                 tracing::debug!(error = reason, "certificates: the canary did not come back");
                 if self.failures == 3 {
                     tracing::warn!(

@@ -1,4 +1,4 @@
-//! When another client writes the same objects: how often the controller answers, and how it reports a repair.
+//! Rate-limits and reports repairs, for when another client writes the same objects.
 
 use std::time::{Duration, Instant};
 
@@ -9,25 +9,25 @@ use crate::api::names;
 use crate::cluster::events::Importance;
 use crate::controller::certificates::plan::{Change, Configuration, describe};
 
-/// How many writes may follow each other without a pause: another controller may undo each of them.
+/// The burst limit for writes. Another controller may be undoing each of them.
 const REPAIRS: u32 = 100;
-/// How long it takes until one more write is allowed.
+/// The refill interval of the token bucket.
 const REPAIR_EVERY: Duration = Duration::from_secs(3);
 
 /// The reason of the Event, as other controllers name it.
 const REASON: &str = "DriftCorrected";
-/// What was done to the configuration.
+/// The action of the Event.
 const ACTION: &str = "Restore";
 
 /// A token bucket for the writes to the configuration and the Secrets.
 #[derive(Default)]
 pub(super) struct Repairs {
-    /// When all repairs will be available again.
+    /// When the bucket will be full again.
     full_at: Option<Instant>,
 }
 
 impl Repairs {
-    /// Takes one; where there is none, how long to wait for it.
+    /// Takes a token, or returns how long to wait for one.
     pub(super) fn take(&mut self, now: Instant) -> Result<(), Duration> {
         let full_at = self.full_at.unwrap_or(now).max(now) + REPAIR_EVERY;
         let wait = full_at.saturating_duration_since(now + REPAIRS * REPAIR_EVERY);

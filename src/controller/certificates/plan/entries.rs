@@ -1,7 +1,8 @@
-//! What the entries of the configuration should say: all that `manifests/webhook` ships, the bundle, and `failurePolicy`.
+//! The desired state of the webhook entries: the fields in `manifests/webhook`, `caBundle` and
+//! `failurePolicy`.
 //!
-//! An installation may differ in what is not listed in [`FIELDS`]: in entries beside ours, in labels and annotations, in the
-//! Service's port, and in a `clientConfig.url` instead of a Service.
+//! An installation may customize anything outside [`FIELDS`]: extra entries, labels and annotations, the
+//! Service's port, or a `clientConfig.url` instead of a Service.
 
 use k8s_openapi::ByteString;
 use serde::{Deserialize, Serialize};
@@ -15,8 +16,8 @@ const FAIL: &str = "Fail";
 /// Admits a request that the webhook does not answer.
 const IGNORE: &str = "Ignore";
 
-/// What of an entry is the controller's to keep: `entry` is all of it, `service` and `caBundle` stand in `clientConfig`. They
-/// are the label values of a metric.
+/// The fields that the controller manages, also used as metric label values. `entry` means the whole entry;
+/// `service` and `caBundle` are in `clientConfig`.
 pub const FIELDS: [&str; 12] = [
     "entry",
     "admissionReviewVersions",
@@ -43,7 +44,7 @@ pub struct Configuration {
     pub entries: Vec<Entry>,
 }
 
-/// Exactly this version of exactly this object.
+/// Identifies one version of one object.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Version {
@@ -74,7 +75,7 @@ pub(super) struct ClientConfig {
     other: Map<String, Value>,
 }
 
-/// What was changed in an entry, and what is put back.
+/// The drift that is corrected in one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     /// The entry's name.
@@ -98,13 +99,13 @@ impl Entry {
         &self.client_config.bundle.0
     }
 
-    /// Whether it validates creation and change, so that it may come to Fail.
+    /// Whether this entry validates creates and updates. Only such entries are switched to Fail.
     fn is_validating(&self) -> bool {
         self.name == names::CONTRACT_ENTRY || self.name == names::CLAIM_ENTRY
     }
 
-    /// Whether it is one of ours that leads to a Service.
-    fn is_led_to_service(&self) -> bool {
+    /// Whether this is one of our entries and points to a Service.
+    fn points_to_service(&self) -> bool {
         names::WEBHOOK_ENTRIES.contains(&self.name.as_str()) && self.client_config.service.is_some()
     }
 
@@ -114,7 +115,7 @@ impl Entry {
             if let Some(value) = shipped.other.get(field) {
                 self.other.insert(field.to_owned(), value.clone());
             } else if self.other.get(field) != Some(&json!({})) {
-                // An empty selector stays: API servers fill it in where there is none.
+                // Keep an empty selector: it is the API server's default.
                 self.other.remove(field);
             }
         }
@@ -126,7 +127,6 @@ impl Entry {
 }
 
 impl Configuration {
-    /// The entry of this name.
     fn entry(&self, name: &str) -> Option<&Entry> {
         self.entries.iter().find(|entry| entry.name == name)
     }
@@ -160,28 +160,29 @@ impl Configuration {
         (wanted != *self).then_some(wanted)
     }
 
-    /// Whether the canary can meet an entry that has a bundle.
-    pub(super) fn can_be_tried(&self) -> bool {
+    /// Whether the entry that handles the canary exists and has a bundle.
+    pub(super) fn can_send_canary(&self) -> bool {
         self.entry(names::CLAIM_ENTRY).is_some_and(|entry| !entry.bundle().is_empty())
     }
 
-    /// Whether entries are missing that cannot be made again: none is left that says how the webhook is reached.
+    /// Whether entries are missing and cannot be recreated, because no remaining entry points to the
+    /// webhook's Service.
     pub(super) fn lacks_entries(&self) -> bool {
         names::WEBHOOK_ENTRIES.into_iter().any(|name| self.entry(name).is_none())
-            && !self.entries.iter().any(Entry::is_led_to_service)
+            && !self.entries.iter().any(Entry::points_to_service)
     }
 
-    /// The configuration as it should be. Where no `bundle` is given, each entry keeps its own.
+    /// The desired configuration. Without a `bundle`, each entry keeps its own.
     ///
-    /// An entry that was taken out comes back as long as another of ours is left. Where none is, the whole configuration was
-    /// taken out of the way, and that is a person's to do.
+    /// A removed entry is recreated as long as another of ours remains. If none does, an administrator
+    /// disabled the webhook on purpose.
     pub(super) fn wanted(&self, shipped: &[Entry], bundle: Option<&str>, memory: &Memory) -> Self {
         let mut entries = self.entries.clone();
         for (at, shipped) in shipped.iter().enumerate() {
             if let Some(entry) = entries.iter_mut().find(|entry| entry.name == shipped.name) {
                 entry.restore(shipped);
-            } else if let Some(sibling) = self.entries.iter().find(|entry| entry.is_led_to_service()) {
-                // It is reached as its sibling is, and lets requests pass until it is known to be answered.
+            } else if let Some(sibling) = self.entries.iter().find(|entry| entry.points_to_service()) {
+                // Copy the sibling's client config, and fail open until the webhook is known to answer.
                 let mut entry = Entry {
                     name: shipped.name.clone(),
                     failure_policy: IGNORE.to_owned(),
@@ -191,7 +192,7 @@ impl Configuration {
                 entries.insert(at.min(entries.len()), entry);
             }
         }
-        let goes_to_fail = memory.is_proven || memory.canary_after.is_some();
+        let goes_to_fail = memory.is_verified || memory.canary_after.is_some();
         for entry in &mut entries {
             if let Some(bundle) = bundle {
                 entry.client_config.bundle = ByteString(bundle.into());
@@ -205,19 +206,19 @@ impl Configuration {
         Self { version: self.version.clone(), entries }
     }
 
-    /// What of `wanted` puts back what was right before; the rest is news.
-    pub(super) fn changes(&self, last_right: Option<&Self>, wanted: &Self) -> Vec<Change> {
+    /// The changes in `wanted` that correct drift, as opposed to new settings such as a rotated bundle.
+    pub(super) fn changes(&self, last_correct: Option<&Self>, wanted: &Self) -> Vec<Change> {
         let change = |wanted: &Entry| {
             let Some(found) = self.entry(&wanted.name) else {
                 return Change { entry: wanted.name.clone(), fields: vec!["entry"] };
             };
-            let right = last_right.and_then(|right| right.entry(&wanted.name));
+            let right = last_correct.and_then(|right| right.entry(&wanted.name));
             let is_changed = |field: &&str| match *field {
                 "caBundle" => {
                     found.bundle() != wanted.bundle()
                         && right.is_some_and(|right| right.bundle() == wanted.bundle())
                 }
-                // That of the third entry is shipped as it should be.
+                // The protect entry always has its shipped policy, so any difference is drift.
                 "failurePolicy" => {
                     found.failure_policy != wanted.failure_policy
                         && (wanted.name == names::PROTECT_ENTRY
@@ -232,7 +233,7 @@ impl Configuration {
     }
 }
 
-/// What was put back, for a person: each entry with its fields.
+/// Lists the restored fields of each entry, for the log and the Event.
 pub fn describe(changes: &[Change]) -> String {
     let one = |change: &Change| match change.fields.as_slice() {
         ["entry"] => format!("{:?} itself", change.entry),

@@ -1,24 +1,24 @@
-//! What a process remembers of the configuration between two reconciles. A restart forgets all of it.
+//! In-memory state about the configuration that is kept between reconciles and lost on restart.
 
 use jiff::SignedDuration;
 
 use super::entries::Configuration;
 
-/// What the process has seen of the configuration with one UID. One that is deleted and created again has another.
+/// What this process has observed of the configuration. It resets when the UID changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Memory {
     /// The configuration as it was last read.
     pub(super) seen: Option<Configuration>,
     /// The uptime at which its `caBundle`s were first seen.
     pub(super) since: SignedDuration,
-    /// For how long they have been as they are.
+    /// How long the bundles have been unchanged.
     pub(super) held_for: SignedDuration,
-    /// For how long they had been so when the last canary that came back was planned.
+    /// The value of `held_for` at the last successful canary.
     pub(super) canary_after: Option<SignedDuration>,
-    /// It has had `failurePolicy` Fail, or a canary has come back through it, whatever was edited since.
-    pub(super) is_proven: bool,
+    /// Whether it ever had `failurePolicy` Fail or passed a canary. Later edits do not reset this.
+    pub(super) is_verified: bool,
     /// The configuration when it last needed no repair.
-    pub(super) last_right: Option<Configuration>,
+    pub(super) last_correct: Option<Configuration>,
 }
 
 impl Memory {
@@ -31,22 +31,22 @@ impl Memory {
         }
         self.seen = Some(found.clone());
         self.held_for = uptime - self.since;
-        self.is_proven |= found.is_strict();
+        self.is_verified |= found.is_strict();
     }
 
-    /// The configuration for injection is about to get the bundle, so the wait until API servers know it begins again.
+    /// Restarts the propagation wait, because the configuration for injection is about to get the bundle.
     pub fn restart_wait(&mut self, uptime: SignedDuration) {
         (self.since, self.held_for) = (uptime, SignedDuration::ZERO);
     }
 
-    /// A canary has come back through the configuration that was observed last.
+    /// Records a successful canary for the last observed configuration.
     pub fn canary_came_back(&mut self) {
         self.canary_after = Some(self.held_for);
-        self.is_proven = true;
+        self.is_verified = true;
     }
 
-    /// The configuration that was observed last needs no repair.
+    /// Records that the last observed configuration needs no repair.
     pub fn found_right(&mut self) {
-        self.last_right.clone_from(&self.seen);
+        self.last_correct.clone_from(&self.seen);
     }
 }

@@ -1,32 +1,31 @@
-//! The controller as the webhook's certificate authority (CA): what a reconcile has read goes in, exactly one step comes out. No I/O,
-//! no clock, no log, no memory but what is handed in.
+//! Plans the controller's work as the webhook's certificate authority (CA). A pure function maps the observed
+//! state to exactly one step.
 //!
-//! Two Secrets and one ValidatingWebhookConfiguration are managed. `covenant-webhook-ca` holds the CA that signs
-//! (`tls.crt`, `tls.key`), every CA that API servers must trust (`ca.crt`), in a rotation also the next one
-//! (`ca-next.crt`, `ca-next.key`), and until when former ones are needed (`ca-former-until`). `covenant-webhook-tls` holds
-//! the webhook's pair. `caBundle` of every entry is what `ca.crt` and `ca-next.crt` say together.
+//! It manages two Secrets and one ValidatingWebhookConfiguration. `covenant-webhook-ca` holds the signing CA
+//! (`tls.crt`, `tls.key`), all trusted CAs (`ca.crt`), the next CA during a rotation (`ca-next.crt`,
+//! `ca-next.key`), and the expiry of former CAs (`ca-former-until`). `covenant-webhook-tls` holds the
+//! webhook's key pair. Each entry's `caBundle` is `ca.crt` plus `ca-next.crt`.
 //!
-//! Whatever happened before is in these objects, so that a crash, a lost answer, a second controller or a foreign edit
-//! between two steps is just another state of them. Every step replaces one object, in the version that was read. These rules
-//! stand above all others:
+//! All durable state is in these objects, so a crash, a lost response, a second controller or a manual edit
+//! needs no special handling. Each step updates one object, conditional on the version that was read. The
+//! invariants:
 //!
-//! - A leaf that API servers accept is never replaced by one of another CA before that CA has stood in
-//!   every entry's `caBundle` for a minute and a canary has come back with it ([`Memory`]).
-//! - A CA is trusted until the longest leaf that it signed has expired, since a webhook that is cut off goes on
-//!   showing that leaf.
-//! - Where no leaf is in service nothing can be lost, and everything is fixed at once.
-//! - No trust comes from the leaf's Secret: who signed a leaf is looked for among the CAs that are stored and those
-//!   that API servers trust already.
+//! - A working leaf is replaced by a leaf from another CA only after that CA has been in every
+//!   `caBundle` for a minute and a canary has succeeded with it ([`Memory`]).
+//! - A CA stays trusted until its last leaf has expired, because a webhook replica that is cut off keeps
+//!   serving that leaf.
+//! - Without a working leaf there is nothing to break, so everything is fixed immediately.
+//! - The leaf's Secret is never a source of trust. Its issuer must be a stored CA, or already be in a
+//!   `caBundle`.
 //!
-//! What the entries ask about is put back as shipped after a change ([`FIELDS`] lists what that is), all in one
-//! write. A configuration that was deleted is not made again: that is how a person takes the webhook out of the way.
+//! Drift in the entries' [`FIELDS`] is corrected in one write. A deleted configuration is not recreated:
+//! deleting it is how an administrator disables the webhook.
 //!
 //! The MutatingWebhookConfiguration for injection is optional. It gets the same `caBundle`, also from an external issuer, and a
 //! new CA waits for it too. Nothing else of it is managed.
 //!
-//! `failurePolicy` of the two validating entries goes to Fail once a canary came back refused by the webhook, and never back;
-//! that of the third is Ignore, always. What the memory does not know after a restart is found out again: the wait begins
-//! again, a canary is sent again.
+//! The two validating entries switch to `failurePolicy` Fail after the first successful canary, and never
+//! switch back. The third entry is always Ignore. After a restart, the wait and the canary are repeated.
 
 mod decide;
 mod entries;

@@ -8,7 +8,7 @@ use super::memory::Memory;
 /// A certificate of a CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
-    /// The one PEM text for it.
+    /// The certificate in normalized PEM.
     pub pem: String,
     /// The first instant at which it is valid.
     pub not_before: Timestamp,
@@ -26,24 +26,24 @@ impl Certificate {
 /// The Secret `covenant-webhook-ca`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CaSecret {
-    /// The CA that signs; none where certificate or key is missing, or they do not make a CA.
+    /// The signing CA; `None` if the certificate or key is missing or invalid.
     pub signing: Option<Certificate>,
-    /// The CA that will sign next; none where no rotation is under way, or what is stored is no CA.
+    /// The next signing CA; `None` outside a rotation, or if it is invalid.
     pub announced: Option<Certificate>,
     /// Every certificate of `ca.crt`.
     pub trusted: Vec<Certificate>,
-    /// Until when those of `trusted` that do not sign are needed.
+    /// Until when the former CAs in `trusted` are needed.
     pub former_until: Option<Timestamp>,
 }
 
-/// A pair that the webhook can show.
+/// The webhook's serving certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leaf {
     /// The first instant at which it is valid.
     pub not_before: Timestamp,
     /// The last instant at which it is valid.
     pub not_after: Timestamp,
-    /// Who signed it, among the CAs that are stored and those that API servers trust.
+    /// Its issuer, if that is a stored CA or is in a `caBundle`.
     pub issuer: Option<Certificate>,
 }
 
@@ -52,11 +52,11 @@ pub struct Leaf {
 pub struct Secrets {
     /// The CA.
     pub authority: CaSecret,
-    /// The pair in `covenant-webhook-tls`; none where it is missing, does not belong together or names another host.
+    /// The key pair in `covenant-webhook-tls`; `None` if it is missing, mismatched or for another host.
     pub leaf: Option<Leaf>,
 }
 
-/// Who makes the certificates.
+/// Who issues the certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mode {
     /// The controller, with its Secrets if both could be read.
@@ -76,14 +76,14 @@ pub enum Injection {
     Found(Configuration),
 }
 
-/// How long things live.
+/// Certificate lifetimes, and the propagation delay of a bundle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifetimes {
     /// A CA. It is replaced when a third of this is left.
     pub authority: SignedDuration,
     /// The webhook's certificate. It is replaced when a third of this is left.
     pub leaf: SignedDuration,
-    /// How long a bundle must have stood before every API server counts as knowing it.
+    /// How long a bundle must be unchanged before all API servers are assumed to have it.
     pub seen_after: SignedDuration,
 }
 
@@ -98,20 +98,20 @@ impl Default for Lifetimes {
     }
 }
 
-/// Everything that a reconcile knows.
+/// The input of the planner.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observed {
-    /// The time.
+    /// The current time.
     pub now: Timestamp,
-    /// How long things live.
+    /// The configured lifetimes.
     pub lifetimes: Lifetimes,
-    /// Who makes the certificates.
+    /// Who issues the certificates.
     pub mode: Mode,
     /// The entries as `manifests/webhook` ships them, with the Service in this installation's namespace.
     pub shipped: Vec<Entry>,
     /// The configuration, if it could be read.
     pub configuration: Option<Configuration>,
-    /// What the process has seen of it.
+    /// What earlier reconciles observed of the configuration.
     pub memory: Memory,
     /// The configuration for injection.
     pub injection: Injection,

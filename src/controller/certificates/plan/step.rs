@@ -1,5 +1,4 @@
-//! What a reconcile is to do: one step, with everything that its executor needs. The executor decides nothing; it makes keys and
-//! signs.
+//! The planner's output: one step, with everything that the executor needs.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -11,20 +10,20 @@ use super::observed::Certificate;
 pub struct Decision {
     /// What to do now.
     pub step: Step,
-    /// What a person has to fix.
+    /// A problem that an administrator has to fix.
     pub problem: Option<Problem>,
     /// Every entry's `caBundle` is as it should be: the metric `covenant_ca_bundle_in_sync`.
     pub is_in_sync: bool,
-    /// Every entry is as it should be in all that is the controller's.
+    /// Whether all managed fields of all entries are correct.
     pub is_right: bool,
-    /// Where nothing is to be done now: when something will be, as far as it is a matter of time.
+    /// For an idle step, the time until the next step becomes due.
     pub due_in: Option<SignedDuration>,
 }
 
-/// Something that a person has to fix. The text names the object and the remedy.
+/// A problem that an administrator has to fix. The text names the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// Entries are missing, and nothing is left that says how the webhook is reached.
+    /// Entries are missing, and no remaining entry points to the webhook's Service.
     #[error(
         "ValidatingWebhookConfiguration \"covenant\" lacks entries that cannot be made again, so that the webhook is not \
          asked about all; apply the manifests of this installation again"
@@ -41,19 +40,20 @@ pub enum Problem {
 /// The one step of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Everything is as it should be, or only time is to pass.
+    /// Nothing to do now.
     Idle,
-    /// Make a new CA and keep it as the one that signs. What was announced is dropped.
+    /// Create a new signing CA, and drop any announced CA.
     MakeAuthority(Validity, Former),
-    /// Make the next CA and keep it beside the one that signs.
+    /// Create the next CA, and store it beside the signing CA.
     AnnounceAuthority(Validity),
-    /// Let the announced CA sign from now on.
+    /// Make the announced CA the signing CA.
     PromoteAuthority(Former),
-    /// Write down which CAs are trusted beside the one that signs: one that is met in service, or none any more.
+    /// Update the stored list of former CAs: add the current leaf's issuer, or drop CAs that are no longer
+    /// needed.
     RecordAuthorities(Former),
-    /// Make a pair for the webhook, signed by the CA that signs.
+    /// Issue the webhook a key pair from the signing CA.
     IssueLeaf(Validity),
-    /// Replace the entries of the configuration. The changes say which of that undoes somebody's edit.
+    /// Replace the entries of the configuration. The changes list the drift that this corrects.
     ApplyConfiguration(Configuration, Vec<Change>),
     /// Replace the entries of the configuration for injection by these, which have the right `caBundle`.
     ApplyInjectionBundle(Configuration),
@@ -61,16 +61,16 @@ pub enum Step {
     SendCanary,
 }
 
-/// The CAs that stay trusted beside the one that signs.
+/// The former CAs that stay trusted beside the signing CA.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Former {
-    /// Those whose leaves may still be shown.
+    /// The CAs whose leaves may still be served.
     pub authorities: Vec<Certificate>,
-    /// When the longest leaf that any of them signed expires.
+    /// When the last of their leaves expires.
     pub until: Option<Timestamp>,
 }
 
-/// From when to when something is valid.
+/// A validity period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Validity {
     /// The first instant: an hour ago, for clients whose clocks are behind.
@@ -80,7 +80,7 @@ pub struct Validity {
 }
 
 impl Step {
-    /// Its name in metrics and logs; none where nothing is done.
+    /// The step's name in metrics and logs; `None` for `Idle`.
     pub const fn name(&self) -> Option<&'static str> {
         Some(match self {
             Self::Idle => return None,

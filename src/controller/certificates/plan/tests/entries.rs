@@ -1,4 +1,4 @@
-//! Bundle and failurePolicy of the entries, and what a person has to fix.
+//! The entries' bundle and failurePolicy, and the problems that need an administrator.
 
 use super::*;
 
@@ -14,7 +14,7 @@ fn all(bundle: &str, validating: &str) -> Vec<(String, String)> {
 }
 
 #[test]
-fn a_settled_world_needs_nothing() {
+fn converged_state_is_idle() {
     let decision = plan(&settled());
     let due_in = Some(days(59) + SignedDuration::from_millis(1));
     assert_eq!(
@@ -25,7 +25,7 @@ fn a_settled_world_needs_nothing() {
 }
 
 #[test]
-fn a_bundle_that_was_changed_is_put_right_with_all_else_in_one_write() {
+fn bundle_and_policy_are_restored_in_one_write() {
     for bundle in ["", "garbage", "b;", "a;b;"] {
         let observed = settled().with(|observed| observed.entries()[1].set_bundle(bundle));
         assert_eq!(applied(&observed), all("a;", "Fail"), "{bundle:?}");
@@ -33,13 +33,13 @@ fn a_bundle_that_was_changed_is_put_right_with_all_else_in_one_write() {
     }
     let observed = settled().with(|observed| {
         observed.configuration = Some(configuration("", "Ignore"));
-        observed.memory = Memory { is_proven: true, ..Memory::default() };
+        observed.memory = Memory { is_verified: true, ..Memory::default() };
     });
     assert_eq!(applied(&observed), all("a;", "Fail"), "an apply of the shipped file takes both away");
 }
 
 #[test]
-fn fail_comes_with_the_canary_and_is_never_taken_back() {
+fn policy_becomes_fail_after_the_canary_and_stays() {
     let shipped = |memory| {
         settled().with(|observed| {
             observed.configuration = Some(configuration("a;", "Ignore"));
@@ -59,7 +59,7 @@ fn fail_comes_with_the_canary_and_is_never_taken_back() {
 }
 
 #[test]
-fn deletion_is_never_refused_for_want_of_an_answer() {
+fn protect_entry_always_fails_open() {
     let observed = settled().with(|observed| observed.entries()[2].failure_policy = "Fail".to_owned());
     assert_eq!(applied(&observed), all("a;", "Fail"));
     let observed = settled().with(|observed| observed.entries()[0].failure_policy = "Ignore".to_owned());
@@ -80,7 +80,7 @@ fn a_foreign_entry_keeps_its_policy() {
 }
 
 #[test]
-fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
+fn external_mode_manages_the_policy_but_not_the_bundle() {
     let external = |bundle, validating, memory| {
         settled().with(|observed| {
             observed.mode = Mode::External;
@@ -102,7 +102,7 @@ fn an_external_bundle_is_left_alone_and_the_policy_is_ours_all_the_same() {
 }
 
 #[test]
-fn without_a_configuration_nothing_fails_and_the_secrets_are_kept_all_the_same() {
+fn secrets_are_maintained_without_a_configuration() {
     let observed = settled().with(|observed| observed.configuration = None);
     let decision = plan(&observed);
     assert_eq!((decision.step, decision.problem, decision.is_in_sync), (Step::Idle, None, false));
@@ -111,7 +111,7 @@ fn without_a_configuration_nothing_fails_and_the_secrets_are_kept_all_the_same()
 }
 
 #[test]
-fn a_secret_that_is_not_there_or_not_known_changes_no_bundle() {
+fn unreadable_secret_leaves_the_bundle_unchanged() {
     let observed = settled().with(|observed| observed.mode = Mode::SelfManaged(None));
     assert_eq!(observed.step(), Step::Idle);
     let observed = observed.with(|observed| observed.entries()[0].failure_policy = "Ignore".to_owned());

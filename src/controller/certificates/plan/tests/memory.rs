@@ -3,13 +3,13 @@
 use super::*;
 
 #[test]
-fn a_bundle_counts_from_when_it_was_first_seen_and_a_canary_counts_for_it_alone() {
+fn bundle_change_resets_the_wait_and_the_canary() {
     let seconds = SignedDuration::from_secs;
     let observe = |memory: &mut Memory, uid: &str, bundle, policy, uptime| {
         let mut found = configuration(bundle, policy);
         uid.clone_into(&mut found.version.uid);
         memory.observe(&found, seconds(uptime));
-        (memory.held_for.as_secs(), memory.canary_after, memory.is_proven)
+        (memory.held_for.as_secs(), memory.canary_after, memory.is_verified)
     };
     let memory = &mut Memory::default();
     assert_eq!(observe(memory, "u", "a", "Ignore", 100), (0, None, false));
@@ -22,7 +22,7 @@ fn a_bundle_counts_from_when_it_was_first_seen_and_a_canary_counts_for_it_alone(
     assert_eq!(observe(memory, "v", "a", "Fail", 112), (1, None, true));
     memory.found_right();
     observe(memory, "v", "", "Ignore", 113);
-    assert_eq!(memory.last_right.as_ref().unwrap().entries, configuration("a", "Fail").entries);
+    assert_eq!(memory.last_correct.as_ref().unwrap().entries, configuration("a", "Fail").entries);
     assert_eq!(observe(memory, "w", "a", "Ignore", 115), (0, None, false));
-    assert_eq!(memory.last_right, None, "reinstalled");
+    assert_eq!(memory.last_correct, None, "reinstalled");
 }

@@ -1,4 +1,4 @@
-//! The plan against worlds that are built by hand, and against one that lives.
+//! Tests the planner on hand-built states and in a simulation.
 
 mod entries;
 mod injection;
@@ -29,7 +29,7 @@ fn version(number: u64) -> Version {
     Version { uid: "uid".to_owned(), resource_version: number.to_string() }
 }
 
-/// A CA that was made at an instant for a year.
+/// A CA that is valid for a year from `made`.
 fn ca(name: &str, made: Timestamp) -> Certificate {
     Certificate {
         pem: format!("{name};"),
@@ -75,7 +75,7 @@ impl Entry {
     }
 }
 
-/// Everything is as it should be: `a` was made at noon, and so was its leaf.
+/// A converged state: the CA `a` and its leaf were both issued at noon.
 fn settled() -> Observed {
     let a = ca("a", noon());
     Observed {
@@ -96,8 +96,8 @@ fn settled() -> Observed {
         memory: Memory {
             held_for: days(1),
             canary_after: Some(days(1)),
-            is_proven: true,
-            last_right: Some(configuration("a;", "Fail")),
+            is_verified: true,
+            last_correct: Some(configuration("a;", "Fail")),
             ..Memory::default()
         },
     }
@@ -122,7 +122,7 @@ impl Observed {
         plan(self).step
     }
 
-    /// The step, which must be a write of the configuration: its entries, and what it puts back.
+    /// The entries and corrected drift of the planned step, which must be `ApplyConfiguration`.
     fn applied(&self) -> (Vec<Entry>, Vec<Change>) {
         let Step::ApplyConfiguration(wanted, changes) = self.step() else { panic!("{:?}", self.step()) };
         assert_eq!(wanted.version, version(3));

@@ -1,11 +1,11 @@
-//! Objects that live: two controllers, API servers that learn late, webhooks that go on showing what they have.
+//! A model of two controllers, API servers that see bundles late, and webhooks that keep serving old leaves.
 
 use super::*;
 
 /// How late an API server may learn of a bundle.
 const LAG: SignedDuration = SignedDuration::from_secs(50);
 
-/// A step that was decided and is not yet carried out.
+/// A step that is planned but not yet executed.
 struct Pending {
     read: Timestamp,
     step: Step,
@@ -15,7 +15,7 @@ struct Pending {
     bundles: Vec<String>,
 }
 
-/// Everything that there is.
+/// The state of the simulated cluster.
 pub(super) struct Model {
     pub now: Timestamp,
     pub ca: CaSecret,
@@ -28,11 +28,11 @@ pub(super) struct Model {
     leaf_version: u64,
     versions: u64,
     made: u32,
-    /// Every bundle with the time from which it stood.
+    /// Every bundle with the time at which it was written.
     bundles: Vec<(Timestamp, String)>,
     /// Every leaf that was stored.
     leaves: Vec<Leaf>,
-    /// A leaf that API servers accepted has expired before there was another: nothing can be demanded any more.
+    /// A leaf expired before it was replaced, so the invariant no longer applies.
     pub is_lost: bool,
 }
 
@@ -67,14 +67,14 @@ impl Model {
         self.is_lost |= shown.is_some_and(|leaf| leaf.not_after < self.now);
     }
 
-    /// A process ends and another takes its place.
+    /// Restarts a process, which loses its memory.
     pub fn crash(&mut self, process: usize) {
         self.processes[process] = Default::default();
     }
 
-    /// A user deletes the CA, and with it what is known of former ones: no webhook may show a leaf of those.
-    /// Nor may a leaf be on its way that was signed before: it would take the place of the only word of the CA that
-    /// webhooks still show, and no write guards two Secrets at once.
+    /// A user wipes the CA's Secret, including the record of former CAs. The model assumes that no webhook
+    /// still serves a leaf of a former CA, and that no leaf write is in flight. Such a write would overwrite
+    /// the last evidence of the CA in use, and no precondition can span two Secrets.
     pub fn wipe_ca(&mut self) {
         for (_, pending) in &mut self.processes {
             if pending.as_ref().is_some_and(|pending| matches!(pending.step, Step::IssueLeaf(_))) {
@@ -130,13 +130,13 @@ impl Model {
         step
     }
 
-    /// A process carries out what it has decided, unless another write came first.
+    /// A process executes its planned step, unless another write came first.
     pub fn execute(&mut self, process: usize) {
         let Some(Pending { read, versions, step, signing, bundles }) = self.processes[process].1.take()
         else {
             return;
         };
-        // Later than this the fence lets no write pass.
+        // After this long, the fence rejects the write.
         if self.now.duration_since(read) > SignedDuration::from_secs(15) {
             return;
         }
@@ -204,7 +204,7 @@ impl Model {
         self.ca_version += 1;
     }
 
-    /// Reads and carries out until nothing is to be done now.
+    /// Reconciles until there is nothing to do.
     pub fn settle(&mut self, process: usize) {
         for _ in 0..20 {
             let step = self.read(process);
@@ -217,7 +217,7 @@ impl Model {
         panic!("it never comes to rest: {:?}", self.read(process));
     }
 
-    /// Whatever any webhook may still show is accepted by every API server, whatever bundle that one knows.
+    /// Asserts that every leaf that may still be served is trusted by every bundle that may still be in use.
     pub fn check(&self) {
         let Some(first) = self.bundles.first() else { return };
         if self.is_lost || self.now <= first.0 + LAG {

@@ -1,9 +1,9 @@
-//! What was changed in the entries is put back, all in one write, and reported by name; what is the
-//! installation's own is left alone.
+//! Drift in the entries is corrected in one write and reported by field. Customizations are
+//! preserved.
 
 use super::*;
 
-/// The entries that are written and what is put back, once `edit` has changed the settled configuration.
+/// Applies `edit` to the converged configuration, and returns the written entries and the reported drift.
 fn restored(edit: impl FnOnce(&mut Vec<Entry>)) -> (Vec<Entry>, String) {
     let (entries, changes) = settled().with(|observed| edit(observed.entries())).applied();
     (entries, describe(&changes))
@@ -21,7 +21,7 @@ fn set_port(entry: &mut Entry) {
 }
 
 #[test]
-fn what_is_written_is_what_was_read() {
+fn configuration_round_trips_unknown_fields() {
     let webhooks = json!([
         {"name": "one", "failurePolicy": "Ignore", "new": [1],
             "clientConfig": {"caBundle": "aGVsbG8=", "new": 2, "service": {"port": 8443, "new": 3}}},
@@ -35,7 +35,7 @@ fn what_is_written_is_what_was_read() {
 }
 
 #[test]
-fn the_selectors_that_api_servers_fill_in_are_no_change() {
+fn defaulted_selectors_are_not_drift() {
     let observed = settled().with(|observed| {
         changed(observed.entries(), 0, "namespaceSelector", json!({}));
         changed(observed.entries(), 0, "objectSelector", json!({}));
@@ -44,7 +44,7 @@ fn the_selectors_that_api_servers_fill_in_are_no_change() {
 }
 
 #[test]
-fn every_field_that_was_changed_is_put_back_as_shipped_and_named() {
+fn each_drifted_field_is_restored_and_reported() {
     let cases = [
         (0, "rules", json!([])),
         (
@@ -62,8 +62,8 @@ fn every_field_that_was_changed_is_put_back_as_shipped_and_named() {
         (2, "admissionReviewVersions", json!(["v1beta1"])),
     ];
     for (at, field, value) in cases {
-        let (entries, told) = restored(|entries| changed(entries, at, field, value.clone()));
-        assert_eq!(told, format!("{field} of {:?}", names::WEBHOOK_ENTRIES[at]));
+        let (entries, reported) = restored(|entries| changed(entries, at, field, value.clone()));
+        assert_eq!(reported, format!("{field} of {:?}", names::WEBHOOK_ENTRIES[at]));
         assert_eq!(entries, configuration("a;", "Fail").entries, "{value}");
     }
 }
@@ -89,18 +89,18 @@ fn many_changes_are_one_write_with_bundle_and_policy() {
 }
 
 #[test]
-fn the_service_is_put_back_but_for_its_port() {
-    let (entries, told) = restored(|entries| {
+fn service_is_restored_except_for_its_port() {
+    let (entries, reported) = restored(|entries| {
         let service = json!({"name": "other", "namespace": "n", "path": "/", "port": 8443});
         changed(entries, 1, "clientConfig", json!({"caBundle": "YTs=", "service": service}));
     });
     let service = json!({"name": "covenant-webhook", "namespace": "covenant-system", "path": "/validate", "port": 8443});
     assert_eq!(json!(entries[1].client_config), json!({"caBundle": "YTs=", "service": service}));
-    assert_eq!(told, "service of \"claim.database.ayatori.ddupan.top\"");
+    assert_eq!(reported, "service of \"claim.database.ayatori.ddupan.top\"");
 }
 
 #[test]
-fn what_is_the_installations_own_is_left_alone() {
+fn customizations_are_preserved() {
     let observed = settled().with(|observed| {
         for (at, path) in [(0, "validate"), (1, "validate"), (2, "protect")] {
             let url = format!("https://covenant.example.com/{path}");
@@ -113,7 +113,7 @@ fn what_is_the_installations_own_is_left_alone() {
         observed.entries().push(foreign);
     });
     assert_eq!(observed.step(), Step::Idle);
-    // Where something else is put back they are kept too.
+    // Customizations also survive the repair of another field.
     let observed = observed.with(|observed| changed(observed.entries(), 0, "timeoutSeconds", json!(1)));
     let (entries, _) = observed.applied();
     assert_eq!(json!(entries[0].client_config)["url"], "https://covenant.example.com/validate");
@@ -122,7 +122,7 @@ fn what_is_the_installations_own_is_left_alone() {
 }
 
 #[test]
-fn a_port_of_the_installation_is_no_change() {
+fn custom_port_is_not_drift() {
     let observed = settled().with(|observed| {
         observed.entries().iter_mut().for_each(set_port);
     });
@@ -130,7 +130,7 @@ fn a_port_of_the_installation_is_no_change() {
 }
 
 #[test]
-fn an_entry_that_was_taken_out_comes_back_as_its_sibling_is_reached() {
+fn removed_entry_is_recreated_from_a_sibling() {
     let observed = settled().with(|observed| {
         observed.entries().iter_mut().for_each(set_port);
         observed.entries().remove(1);
@@ -148,7 +148,7 @@ fn an_entry_that_was_taken_out_comes_back_as_its_sibling_is_reached() {
 }
 
 #[test]
-fn a_configuration_without_entries_was_taken_out_of_the_way() {
+fn configuration_without_entries_is_reported_not_repaired() {
     let observed = settled().with(|observed| observed.entries().clear());
     let decision = plan(&observed);
     assert_eq!((decision.step.name(), decision.problem), (None, Some(Problem::NoEntries)));
@@ -158,11 +158,11 @@ fn a_configuration_without_entries_was_taken_out_of_the_way() {
 fn a_new_bundle_and_the_first_fail_are_no_repairs() {
     let observed = settled().with(|observed| {
         observed.configuration = Some(configuration("", "Ignore"));
-        observed.memory.last_right = None;
+        observed.memory.last_correct = None;
     });
     let (_, changes) = observed.applied();
     assert_eq!(changes, []);
-    let edited = observed.with(|observed| observed.memory.last_right = Some(configuration("a;", "Fail")));
+    let edited = observed.with(|observed| observed.memory.last_correct = Some(configuration("a;", "Fail")));
     assert_eq!(
         describe(&edited.applied().1),
         "caBundle, failurePolicy of \"contract.secrets.codepop.tech\"; caBundle, failurePolicy of \

@@ -1,4 +1,4 @@
-//! From nothing to a certificate, renewal, damage, and the change of the CA in two phases.
+//! Bootstrap, renewal, damaged Secrets, and the two-phase CA rotation.
 
 use super::*;
 
@@ -12,7 +12,7 @@ fn empty() -> Observed {
 }
 
 #[test]
-fn from_nothing_it_goes_ca_leaf_bundle_canary_fail() {
+fn bootstrap_order_is_ca_leaf_bundle_canary_fail() {
     let observed = empty();
     let now = observed.now;
     let validity = Validity { not_before: now - SignedDuration::from_hours(1), not_after: now + days(365) };
@@ -20,8 +20,8 @@ fn from_nothing_it_goes_ca_leaf_bundle_canary_fail() {
     assert_eq!(observed.step(), expected);
     let a = ca("a", now);
     let observed = observed.with(|observed| {
-        let (kept, _) = observed.secrets();
-        (kept.signing, kept.trusted) = (Some(a.clone()), vec![a.clone()]);
+        let (stored_ca, _) = observed.secrets();
+        (stored_ca.signing, stored_ca.trusted) = (Some(a.clone()), vec![a.clone()]);
     });
     let validity = Validity { not_before: now - SignedDuration::from_hours(1), not_after: now + days(90) };
     assert_eq!(observed.step(), Step::IssueLeaf(validity));
@@ -36,7 +36,7 @@ fn from_nothing_it_goes_ca_leaf_bundle_canary_fail() {
 }
 
 #[test]
-fn a_leaf_is_renewed_when_a_third_of_its_life_is_left_without_waiting_for_anybody() {
+fn leaf_is_renewed_with_a_third_of_its_lifetime_left() {
     let at = |after| {
         settled().with(|observed| {
             observed.now = noon() + after;
@@ -49,7 +49,7 @@ fn a_leaf_is_renewed_when_a_third_of_its_life_is_left_without_waiting_for_anybod
 }
 
 #[test]
-fn a_ca_that_ends_with_its_leaf_does_not_sign_the_same_again_and_again() {
+fn leaf_that_expires_with_its_ca_is_not_reissued() {
     let observed = settled().with(|observed| {
         let (ca, leaf) = observed.secrets();
         let end = noon() + days(20);
@@ -99,7 +99,7 @@ fn the_ca_is_changed_in_two_phases() {
     assert_eq!(observed.name(), Some("ApplyConfiguration"));
     let observed = observed.with(|observed| {
         observed.configuration = Some(configuration("a;b;", "Fail"));
-        observed.memory = Memory { is_proven: true, ..Memory::default() };
+        observed.memory = Memory { is_verified: true, ..Memory::default() };
     });
     assert_eq!(observed.step(), Step::SendCanary);
     let mut observed = observed.with(|observed| observed.memory.canary_after = Some(SignedDuration::ZERO));
@@ -119,10 +119,10 @@ fn the_ca_is_changed_in_two_phases() {
     assert_eq!(observed.step(), promoted);
 
     let observed = observed.with(|observed| {
-        let (kept, _) = observed.secrets();
-        kept.signing = Some(b.clone());
-        (kept.trusted, kept.announced) = (vec![a.clone(), b.clone()], None);
-        kept.former_until = Some(until);
+        let (stored_ca, _) = observed.secrets();
+        stored_ca.signing = Some(b.clone());
+        (stored_ca.trusted, stored_ca.announced) = (vec![a.clone(), b.clone()], None);
+        stored_ca.former_until = Some(until);
     });
     assert_eq!(observed.name(), Some("IssueLeaf"), "the bundle has not changed by that, so it is still seen");
     let restarted = observed.clone().with(|observed| observed.memory = Memory::default());
@@ -142,8 +142,8 @@ fn the_ca_is_changed_in_two_phases() {
     let recorded = Step::RecordAuthorities(Former { authorities: Vec::new(), until: None });
     assert_eq!(observed.step(), recorded);
     let observed = observed.with(|observed| {
-        let (kept, _) = observed.secrets();
-        (kept.trusted, kept.former_until) = (vec![b.clone()], None);
+        let (stored_ca, _) = observed.secrets();
+        (stored_ca.trusted, stored_ca.former_until) = (vec![b.clone()], None);
     });
     assert_eq!(observed.step(), Step::Idle);
 }
@@ -154,11 +154,11 @@ fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
     let observed = settled().with(|observed| observed.secrets().0.signing = None);
     let Step::MakeAuthority(_, former) = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!((former.authorities, former.until), (vec![a.clone()], Some(noon() + days(90))));
-    // Nothing of it is left but the leaf in service and what API servers trust.
+    // The old CA now exists only as the current leaf's issuer in the bundle.
     let b = ca("b", noon() + days(1));
     let observed = observed.with(|observed| {
-        let (kept, _) = observed.secrets();
-        (kept.signing, kept.trusted) = (Some(b.clone()), vec![b.clone()]);
+        let (stored_ca, _) = observed.secrets();
+        (stored_ca.signing, stored_ca.trusted) = (Some(b.clone()), vec![b.clone()]);
         observed.memory = Memory::default();
     });
     let (entries, _) = observed.applied();
@@ -169,7 +169,7 @@ fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
 }
 
 #[test]
-fn a_ca_that_has_expired_gives_way_to_the_announced_one() {
+fn next_ca_is_promoted_when_the_signing_ca_expires() {
     let (a, b) = (ca("a", noon()), ca("b", noon() + days(300)));
     let observed = settled().with(|observed| {
         observed.now = a.not_after + days(1);

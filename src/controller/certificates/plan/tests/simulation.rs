@@ -1,4 +1,4 @@
-//! Whatever happens between two steps, no connection fails for the certificate, and the state converges in the end.
+//! For any interleaving of events, TLS verification never fails and the state converges.
 
 use proptest::prelude::*;
 
@@ -28,8 +28,8 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-/// Days go by, with a reconcile every half minute of the first ten minutes and then every six hours.
-fn live(model: &mut Model, reconciles: u32) {
+/// Advances time. Each round has five reconciles 30 s apart, and another after six hours.
+fn advance(model: &mut Model, reconciles: u32) {
     for _ in 0..reconciles {
         for _ in 0..5 {
             model.tick(SignedDuration::from_secs(30));
@@ -46,9 +46,9 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
 
     #[test]
-    fn whatever_happens_every_leaf_is_trusted(events in prop::collection::vec(event(), 1..150)) {
+    fn every_served_leaf_is_always_trusted(events in prop::collection::vec(event(), 1..150)) {
         let mut model = Model::new();
-        live(&mut model, 1);
+        advance(&mut model, 1);
         for event in events {
             match event {
                 Event::Tick(seconds) => model.tick(SignedDuration::from_secs(seconds)),
@@ -62,8 +62,8 @@ proptest! {
             model.check();
         }
         model.webhook_is_up = true;
-        // Longer than any leaf: whatever was former is forgotten.
-        live(&mut model, 20);
+        // Outlast every leaf, so that former CAs are dropped.
+        advance(&mut model, 20);
         let signing = model.ca.signing.clone().unwrap();
         prop_assert!(model.configuration.entries[0].pem().contains(&signing.pem));
         prop_assert!(model.configuration.is_strict());
@@ -80,13 +80,13 @@ fn over_a_year_cas_and_leaves_are_replaced_and_forgotten() {
     let mut authorities = std::collections::BTreeSet::new();
     let mut leaves = std::collections::BTreeSet::new();
     for _ in 0..4 * 365 {
-        live(&mut model, 1);
+        advance(&mut model, 1);
         assert!(!model.is_lost);
         authorities.insert(model.ca.signing.clone().unwrap().pem);
         leaves.insert(model.leaf.clone().unwrap().not_after);
         assert!(model.ca.trusted.len() <= 2);
     }
-    // 20 of 30 days each, two of three days each.
+    // A CA is replaced after 20 of its 30 days, and a leaf after two of its three.
     assert!((17..=20).contains(&authorities.len()), "{}", authorities.len());
     assert!(leaves.len() > 150, "{}", leaves.len());
 }
