@@ -17,7 +17,7 @@ use crate::rules::secret_contract::state::Settings;
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "covenant-controller", version)]
 pub struct Flags {
-    /// What both processes take.
+    /// The flags shared with the webhook.
     #[command(flatten)]
     pub shared: SharedFlags,
 
@@ -142,7 +142,7 @@ impl Flags {
         OpenBao::new(&self.openbao)
     }
 
-    /// What the installation decides for restarts.
+    /// The restart settings.
     pub(super) fn restarts(&self) -> plan::Settings {
         plan::Settings {
             at_once: self.restarts_at_once.into(),
@@ -151,7 +151,7 @@ impl Flags {
         }
     }
 
-    /// What the installation decides for STATE.
+    /// The settings for evaluating contracts against Secrets.
     pub fn settings(&self) -> Settings {
         Settings {
             clock_skew: signed(self.clock_skew),
@@ -161,7 +161,7 @@ impl Flags {
     }
 }
 
-/// A duration of a flag, which is far below the limits of either type.
+/// Converts a duration. The values used here are far below the limits of either type.
 pub(super) fn signed(duration: Duration) -> SignedDuration {
     SignedDuration::try_from(duration).unwrap_or(SignedDuration::MAX)
 }
@@ -200,10 +200,10 @@ mod tests {
     }
 
     #[test]
-    fn openbao_needs_an_address_and_a_readable_authority() {
-        let fault = |arguments: &[&str]| read(arguments).unwrap().openbao().err().unwrap().to_string();
-        assert!(fault(&["--credential-store=openbao"]).contains("set --openbao-address"));
-        let empty = fault(&["--openbao-address=https://localhost", "--openbao-ca-file=/dev/null"]);
+    fn openbao_needs_an_address_and_a_readable_ca() {
+        let error = |arguments: &[&str]| read(arguments).unwrap().openbao().err().unwrap().to_string();
+        assert!(error(&["--credential-store=openbao"]).contains("set --openbao-address"));
+        let empty = error(&["--openbao-address=https://localhost", "--openbao-ca-file=/dev/null"]);
         assert!(empty.starts_with("--openbao-ca-file: /dev/null holds no certificate"), "{empty}");
     }
 

@@ -1,4 +1,4 @@
-//! The whole process: start, election, the controllers, and the end.
+//! The controller process: startup, leader election, the controllers, and shutdown.
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher as _, RandomState};
@@ -35,10 +35,10 @@ use crate::process::{listener, signals, telemetry};
 use crate::rules::Installation;
 use crate::rules::secret_contract::state::Evaluator;
 
-/// How long the reconciles under way may take to end after the signal to stop.
+/// How long running reconciles may take to finish during shutdown.
 const DRAIN: Duration = Duration::from_secs(20);
 
-/// Runs the controller until it is told to stop. An error with exit code 2 means that nothing was begun.
+/// Runs the controller until it receives a termination signal. Exit code 2 means that it never started.
 pub async fn run(flags: Flags) -> Result<(), StartError> {
     let openbao = flags.openbao()?;
     let kubeconfig = flags.shared.kubeconfig.as_deref();
@@ -61,7 +61,7 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
 
     let identity = identity();
     tracing::info!("covenant-controller {} starts as {identity}", env!("CARGO_PKG_VERSION"));
-    // The election has its own client: nothing else may be written by a process that does not lead.
+    // The election has its own unfenced client: the Lease is all that a non-leader may write.
     let election =
         flags.leader_elect.then(|| Election::new(elector, &flags.shared.namespace, &identity, fence.clone()));
     let process = Controller { flags, fence, client, store, metrics, readiness, identity };
@@ -71,7 +71,7 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
     }
 }
 
-/// A name that no other process has: the host's, which is the pod's, and a random part.
+/// A unique identity: the hostname, which is the pod's name, and a random suffix.
 fn identity() -> String {
     let host = std::env::var("HOSTNAME").unwrap_or_else(|_| names::CONTROLLER.to_owned());
     format!("{host}_{:016x}", RandomState::new().hash_one(std::process::id()))
@@ -88,7 +88,7 @@ struct Controller {
 }
 
 impl Controller {
-    /// Waits to be the leader, then works until told to stop or until the Lease is lost.
+    /// Acquires leadership, then works until `stop` or until the Lease is lost.
     async fn lead(&self, election: Option<Election>, stop: &CancellationToken) -> Result<(), StartError> {
         let Some(mut election) = election else {
             self.work(stop).await;
@@ -105,13 +105,13 @@ impl Controller {
         Ok(())
     }
 
-    /// Runs the controllers until `stop`, and lets the reconciles under way end.
+    /// Runs the controllers until `stop`, then waits for running reconciles.
     async fn work(&self, stop: &CancellationToken) {
         self.metrics.leads(true);
         tracing::info!("this process leads");
         let tasks = self.start(stop);
         stop.cancelled().await;
-        // A watch that never came up does not notice the end by itself.
+        // Limit the wait: a watch that never started does not notice the shutdown.
         if tokio::time::timeout(DRAIN, tasks.wait()).await.is_err() {
             tracing::warn!("some reconciles did not end within {} s", DRAIN.as_secs());
         }
@@ -124,7 +124,7 @@ impl Controller {
         let installation = Arc::new(self.flags.shared.rules.installation());
         let evaluator = Arc::new(Evaluator::new(self.flags.settings()));
         let events = Events::new(self.client.clone(), names::CONTROLLER, &self.identity);
-        // A namespace that is given twice is still one.
+        // Deduplicate the namespaces.
         let namespaces: BTreeSet<&String> = self.flags.watch_namespaces.iter().collect();
         let scopes: Vec<Option<String>> = match namespaces.len() {
             0 => vec![None],

@@ -7,8 +7,8 @@ use crate::api::secret_contract::{SecretContractStatus, Violation, WorkloadFindi
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time, time};
 use crate::rules::secret_contract::state::{self, Report};
 
-/// The status that says what `report` found for this generation. `stored` is the status that the object has: it gives
-/// the times of conditions that did not change, and conditions that are not ours.
+/// Builds the status for this generation from `report`. The `stored` status supplies the transition times of
+/// unchanged conditions, and other controllers' conditions.
 pub fn of_report(
     report: &Report,
     stored: &SecretContractStatus,
@@ -39,7 +39,7 @@ pub fn of_report(
     }
 }
 
-/// Sets the condition `PodsCurrent`, behind Ready, or removes it.
+/// Sets the `PodsCurrent` condition, placed after Ready, or removes it.
 pub fn set_pods_current(status: &mut SecretContractStatus, wanted: Option<Wanted<'_>>, now: Timestamp) {
     let conditions = &mut status.conditions;
     let stored: Vec<_> =
@@ -85,7 +85,7 @@ fn workload_finding(finding: &state::WorkloadFinding) -> WorkloadFinding {
     }
 }
 
-/// Whether two statuses say the same, whatever their times and the order of their conditions.
+/// Whether two statuses are equal, ignoring check and transition times and the order of conditions.
 pub fn same(left: &SecretContractStatus, right: &SecretContractStatus) -> bool {
     let timeless = |status: &SecretContractStatus| SecretContractStatus {
         last_checked_time: None,
@@ -95,8 +95,8 @@ pub fn same(left: &SecretContractStatus, right: &SecretContractStatus) -> bool {
     same_ignoring_time(&left.conditions, &right.conditions) && timeless(left) == timeless(right)
 }
 
-/// When the next scheduled check is due: one interval after the last. A status without a readable time, or with one that
-/// lies in the future, was never checked.
+/// When the next scheduled check is due: one interval after the last, or now if `lastCheckedTime` is missing,
+/// invalid or in the future.
 pub fn next_check(stored: &SecretContractStatus, interval: SignedDuration, now: Timestamp) -> Timestamp {
     let last = stored.last_checked_time.as_ref().and_then(|last| last.parse::<Timestamp>().ok());
     match last {
@@ -147,7 +147,7 @@ mod tests {
     const LATER: &str = "2026-10-10T09:00:00Z";
 
     #[test]
-    fn the_first_write_has_everything_and_the_second_pass_writes_nothing() {
+    fn first_status_is_complete_and_the_second_is_unchanged() {
         let found = report(ConditionStatus::True, ContractReason::RulesSatisfied);
         let first = of_report(&found, &SecretContractStatus::default(), 3, at(FIRST));
         let json = serde_json::to_value(&first).unwrap();
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stored_status_that_makes_no_sense_is_rewritten() {
+    fn malformed_stored_status_is_rewritten() {
         let stored: SecretContractStatus = crate::status::stored(&json!({"status": {"conditions": "none"}}));
         assert_eq!(stored, SecretContractStatus::default());
         let found = report(ConditionStatus::True, ContractReason::RulesSatisfied);

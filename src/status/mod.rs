@@ -1,4 +1,4 @@
-//! Findings and plans become status. Pure: `now` and the generation are arguments.
+//! Turns findings and plans into status. Pure: `now` and the generation are arguments.
 //!
 //! A status is compared with the stored one ignoring time, and written only when it differs or a scheduled check is due.
 

@@ -9,7 +9,7 @@ use crate::controller::ObjectName;
 use crate::rules::facts::ContractFacts;
 
 impl Contracts {
-    /// Completes `facts`. A contract that has nothing to do with injection costs no request.
+    /// Adds the injection facts to `facts`. Sends no request if the contract does not involve injection.
     pub(super) async fn read_injection(
         &self,
         key: &ObjectName,
@@ -20,7 +20,7 @@ impl Contracts {
             return;
         }
         let others = facts.other_contracts(contract);
-        // Indexed before they are read, so that no change of theirs is missed.
+        // Index the references before reading them, so that no change is missed.
         let mut referents = Referent::all_of(contract);
         referents.insert(Referent::new(WEBHOOK_CONFIGURATION, names::WEBHOOK_CONFIGURATION));
         referents.extend(others.iter().map(|name| Referent::new(CONTRACT, name)));

@@ -4,7 +4,7 @@
 use crate::api::secret_contract::ObservedSecret;
 use crate::rules::secret_contract::state;
 
-/// The last Secret that was there, also while there is none.
+/// The last Secret that was seen. It is remembered while the Secret is missing.
 #[derive(Debug, Default)]
 pub(super) struct LastSecret(Option<Seen>);
 
@@ -16,8 +16,8 @@ struct Seen {
 }
 
 impl LastSecret {
-    /// Records this Secret, and returns whether it replaced an immutable one. After a start only the `stored`
-    /// status tells what was there before, and not whether it was immutable: that it was is taken from its successor.
+    /// Records this Secret, and returns whether it replaced an immutable one. After a restart only the
+    /// `stored` status identifies the previous Secret, so that is assumed to be immutable if the new one is.
     pub(super) fn replaced_by(
         &mut self,
         secret: &state::ObservedSecret,
@@ -41,7 +41,7 @@ mod tests {
     }
 
     #[test]
-    fn an_immutable_secret_is_missed_whatever_takes_its_place() {
+    fn replacing_an_immutable_secret_is_detected() {
         let mut last = LastSecret::default();
         let mut replaced = |name, uid, immutable| last.replaced_by(&secret(name, uid), immutable, None);
         assert!(!replaced("web", "1", false));
@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_start_the_status_tells_what_was_there() {
+    fn previous_secret_comes_from_status_after_restart() {
         let stored = ObservedSecret { name: "web".into(), uid: "1".into(), ..ObservedSecret::default() };
         for (uid, immutable, expected) in [("1", true, false), ("2", true, true), ("2", false, false)] {
             let mut last = LastSecret::default();

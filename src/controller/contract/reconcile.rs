@@ -33,16 +33,16 @@ use crate::rules::secret_contract::state::{Evaluator, Report, apply_injection};
 use crate::rules::{Installation, shape, spec_of};
 use crate::status::{contract as status, stored};
 
-/// How many reads in a row may fail before a condition says so: one lost answer is no news.
+/// How many consecutive failed reads are tolerated before a condition reports them.
 const SILENT_FAILURES: u32 = 2;
 /// The shortest time between two writes of one status, however often the Secret changes.
 const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(1);
 /// When to retry a read that was denied, and one that failed.
 const RETRY_AFTER_DENIAL: Duration = Duration::from_mins(2);
 const RETRY_AFTER_ERROR: Duration = Duration::from_secs(10);
-/// By how much of its length a scheduled check is spread out.
+/// The jitter of a scheduled check, as a fraction of its delay.
 const JITTER: f64 = 0.1;
-/// What Events say that was done with a contract.
+/// The action of a contract's Events.
 const ACTION: &str = "Evaluate";
 
 /// The reconciler of SecretContracts.
@@ -74,8 +74,8 @@ pub(crate) struct Cached {
 }
 
 impl Contracts {
-    /// Handles an event of the contracts' watch, and returns the contract to enqueue: one that is new or has a new spec.
-    /// `listed` collects the contracts of a list in progress.
+    /// Handles an event of the contracts' watch, and returns the contract to enqueue if it is new or its spec
+    /// changed. `listed` collects the contracts of a list in progress.
     pub(crate) fn follow(
         &self,
         event: &Event<Metadata>,
@@ -127,7 +127,7 @@ impl Contracts {
         let before: SecretContractStatus = stored(&contract);
         let now = clock::now();
         self.pods.slots.read(key, progress::slot_until(&before.workloads, now).is_some());
-        // Indexed before they are read, so that no change of theirs is missed.
+        // Index the references before reading them, so that no change is missed.
         self.references.set(key, Referent::all_of(&effective));
         self.references.follow_status(key, true);
         let evaluation = self.evaluate(key, &contract, now).await?;
@@ -141,7 +141,7 @@ impl Contracts {
             secret: evaluation.secret().filter(|secret| !self.evaluator.is_denied(secret)),
             now: Timestamp::from_second(clock::now().as_second()).unwrap_or(now),
         };
-        // They are put back once the status is written.
+        // The counts return to the cache only after the status is written.
         let mut counts =
             self.with_cached(key, |cached| std::mem::take(&mut cached.counts)).unwrap_or_default();
         let pods = self.pods.prepare(&observed, &mut counts, &self.waker).await;

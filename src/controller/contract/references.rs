@@ -1,4 +1,4 @@
-//! Which contracts refer to which object: built from the contracts, asked when the object changes.
+//! An index from objects to the contracts that refer to them.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -62,7 +62,7 @@ struct Maps {
 }
 
 impl References {
-    /// The contract refers to these objects; to none when it is gone.
+    /// Sets the objects that a contract refers to. Pass an empty set for a deleted contract.
     pub(crate) fn set(&self, key: &ObjectName, referents: BTreeSet<Referent>) {
         let ObjectName { namespace, name: contract } = key;
         let mut maps = self.maps.write();
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contract_refers_to_all_that_it_names() {
+    fn referents_include_secret_external_secret_and_workloads() {
         let contract = json!({"spec": {
             "secretRef": {"name": "s"},
             "externalSecretRef": {"name": "e", "apiVersion": "external-secrets.io/v1"},

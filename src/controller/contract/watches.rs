@@ -28,7 +28,7 @@ pub(crate) struct Watched {
     group: &'static str,
     kind: &'static str,
     pub(crate) plural: &'static str,
-    /// Whether, as a rule, only another generation matters: the status of a workload changes with every pod.
+    /// Whether status-only updates are normally ignored. A workload's status changes with every Pod.
     by_generation: bool,
 }
 
@@ -47,7 +47,7 @@ impl Watched {
         Self { group: "batch", kind: "Job", plural: "jobs", by_generation: true },
     ];
 
-    /// The kind that comes with the External Secrets Operator. Its status counts, and so does the time in it.
+    /// The External Secrets Operator's kind. Status updates matter too, including their timestamps.
     const EXTERNAL_SECRET: Self = Self {
         group: "external-secrets.io",
         kind: EXTERNAL_SECRET,
@@ -66,7 +66,8 @@ impl Watched {
     }
 }
 
-/// The contracts to reconcile because they are new or have another spec, or because one that injects into their workloads has.
+/// The contracts to reconcile because they, or another contract that injects into their workloads, are new or
+/// have a changed spec.
 pub(crate) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,
@@ -92,7 +93,7 @@ pub(crate) fn contracts(
         };
         let others = match &event {
             Event::Delete(object) => dependent(&key(object)),
-            // A deletion during the gap of a watch has no event.
+            // A deletion while the watch was down produces no event.
             Event::InitDone => contracts.references.contracts_of_kind(CONTRACT),
             _ => queued.as_ref().map(dependent).unwrap_or_default(),
         };
@@ -134,8 +135,8 @@ pub(crate) fn built_in(
 
 /// The contracts to reconcile after a change of a CronJob or Job.
 ///
-/// These watches are no part of readiness. With a role that lacks the group `batch`, only the contracts that name such a
-/// workload are affected, and they report AccessDenied.
+/// These watches do not affect readiness. If the role lacks the `batch` group, only contracts that name such
+/// a workload are affected, and they report AccessDenied.
 pub(crate) fn batch(
     client: &Client,
     namespace: Option<&str>,
@@ -155,8 +156,8 @@ pub(crate) fn batch(
     stream::select_all(watches).boxed()
 }
 
-/// The contracts to reconcile after a change of an ExternalSecret, or because the API server has begun or ceased to
-/// serve that kind in one of `versions` (`external-secrets.io/v1`).
+/// The contracts to reconcile when an ExternalSecret changes, or when the API server starts or stops serving
+/// that kind in one of `versions` (`external-secrets.io/v1`).
 pub(crate) fn external_secrets(
     versions: &[String],
     client: &Client,
@@ -166,7 +167,7 @@ pub(crate) fn external_secrets(
 ) -> BoxStream<'static, Trigger> {
     let watched = Watched::EXTERNAL_SECRET;
     let apis = versions.iter().filter_map(|version| {
-        // The flag takes no other group.
+        // The flag's parser guarantees this form.
         let (_, short) = version.split_once('/')?;
         Some((format!("{} of {version}", watched.plural), watched.api(client, short, namespace)))
     });
@@ -186,7 +187,8 @@ fn triggers(
     })
 }
 
-/// What makes a version of a contract or a workload worth a reconcile: its UID, its generation, and whether it is being deleted.
+/// The fields of a contract or workload whose change triggers a reconcile: UID, generation, and whether it is
+/// being deleted.
 pub(crate) type Version = (Option<String>, Option<i64>, bool);
 
 pub(crate) fn version(object: &Metadata) -> Version {
@@ -201,7 +203,7 @@ pub(crate) fn key(object: &Metadata) -> ObjectName {
 struct EventHandler {
     watched: Watched,
     references: Arc<References>,
-    /// Of the workloads that contracts refer to, by namespace and name.
+    /// The last seen versions of the workloads that contracts refer to.
     versions: HashMap<ObjectName, Version>,
 }
 
@@ -211,7 +213,7 @@ impl EventHandler {
             Event::Apply(object) | Event::Delete(object) => {
                 self.changed(object, matches!(event, Event::Delete(_)))
             }
-            // What happened before the list was made has no events.
+            // Changes before a list produce no events, so enqueue every dependent contract.
             Event::InitDone => {
                 self.versions.clear();
                 self.references.contracts_of_kind(self.watched.kind)
@@ -267,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn every_change_of_a_secret_counts_for_those_who_name_it() {
+    fn every_secret_change_enqueues_its_contracts() {
         let [secret, ..] = Watched::BUILT_IN;
         let mut handler = handler(secret);
         for _ in 0..2 {
@@ -280,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_workload_only_another_generation_counts() {
+    fn workload_enqueues_only_on_a_new_generation() {
         let [_, deployment, ..] = Watched::BUILT_IN;
         let mut handler = handler(deployment);
         assert_eq!(names(&handler.follow(&Event::Apply(object("n", "web", 1)))), ["a"]);

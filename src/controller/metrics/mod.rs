@@ -1,4 +1,4 @@
-//! The figures of the controller. Labels are closed sets; nothing in them names an object.
+//! The controller's metrics. Labels have fixed sets of values, and never name an object.
 
 mod objects;
 
@@ -20,10 +20,10 @@ use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::binding::StepName;
 use crate::process::metrics::{Labels, add};
 
-/// From a reconcile that only reads to one that meets the limits of evaluation, in seconds.
+/// Histogram buckets in seconds, from a read-only reconcile to one that hits the evaluation limits.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];
 
-/// All figures of the controller. Clones share them.
+/// All metrics of the controller. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Metrics {
     seconds: Family<Labels<1>, Histogram, fn() -> Histogram>,
@@ -43,7 +43,7 @@ pub(crate) struct Metrics {
 }
 
 impl Metrics {
-    /// The figures, registered.
+    /// Creates and registers the metrics.
     pub(super) fn register(registry: &mut Registry) -> Self {
         let histogram: fn() -> Histogram = || Histogram::new(BUCKETS);
         let seconds = Family::new_with_constructor(histogram);
@@ -102,7 +102,7 @@ impl Metrics {
             leader: add(registry, "covenant_leader", "1 while this process is the leader"),
             objects: ObjectGauges::register(registry),
         };
-        // What never happened is shown as 0, so that its first time is an increase.
+        // Initialize the series to 0, so that the first occurrence shows as an increase.
         for field in certificates::plan::FIELDS {
             drop(metrics.configuration_repairs.get_or_create(&[("field", field)]));
         }
@@ -119,27 +119,27 @@ impl Metrics {
         metrics
     }
 
-    /// One reconcile of an object of `kind` took so long.
+    /// Records the duration of a reconcile.
     pub(super) fn reconciled(&self, kind: Kind, time: Duration) {
         self.seconds.get_or_create(&[("kind", kind.as_str())]).observe(time.as_secs_f64());
     }
 
-    /// An urgent reconcile has waited so long in the queue.
+    /// Records how long an urgent reconcile waited in the queue.
     pub(super) fn dequeued(&self, kind: Kind, time: Duration) {
         self.queue_seconds.get_or_create(&[("kind", kind.as_str())]).observe(time.as_secs_f64());
     }
 
-    /// One reconcile of an object of `kind` failed.
+    /// Counts a failed reconcile.
     pub(super) fn failed(&self, kind: Kind, class: FailureClass) {
         self.errors.get_or_create(&[("kind", kind.as_str()), ("class", class.as_str())]).inc();
     }
 
-    /// One status of an object of `kind` was written.
+    /// Counts a status write.
     pub(super) fn wrote(&self, kind: Kind) {
         self.writes.get_or_create(&[("kind", kind.as_str())]).inc();
     }
 
-    /// A write of the binding protocol was done, or was not.
+    /// Counts a write of the binding protocol, by result.
     pub(super) fn step(&self, step: StepName, result: &'static str) {
         self.steps.get_or_create(&[("step", step.as_str()), ("result", result)]).inc();
         if step == StepName::TakeClaim && result == "overtaken" {
@@ -147,12 +147,12 @@ impl Metrics {
         }
     }
 
-    /// The backend has made a change.
+    /// Counts a change that the backend made.
     pub(super) fn change(&self, kind: ChangeKind) {
         self.changes.get_or_create(&[("change", kind.as_str())]).inc();
     }
 
-    /// The restart of a workload has reached this state.
+    /// Counts a workload restart that reached `state`.
     pub(super) fn restart(&self, state: RestartState) {
         self.restarts.get_or_create(&[("state", state.as_str())]).inc();
     }
@@ -167,17 +167,18 @@ impl Metrics {
         self.bundle_in_sync.set(i64::from(is_in_sync));
     }
 
-    /// A step of keeping the certificates was done, or was not.
+    /// Counts a step of the certificates controller, by result.
     pub(super) fn certificate_step(&self, step: &'static str, result: &'static str) {
         self.certificate_steps.get_or_create(&[("step", step), ("result", result)]).inc();
     }
 
-    /// A field of the webhook configuration was put back.
+    /// Counts a restored field of the webhook configuration.
     pub(super) fn configuration_repaired(&self, field: &'static str) {
         self.configuration_repairs.get_or_create(&[("field", field)]).inc();
     }
 
-    /// A contract was counted by this Ready and now is by that one; none of before, or when it is gone.
+    /// Moves a contract between the Ready gauges. `before` is `None` for a new contract, and `now` for
+    /// a deleted one.
     pub(super) fn contract(&self, before: Option<ConditionStatus>, now: Option<ConditionStatus>) {
         let gauge =
             |status: ConditionStatus| self.contracts.get_or_create(&[("ready", status.as_str())]).clone();

@@ -19,8 +19,8 @@ use crate::controller::ObjectName;
 use crate::format::rfc3339;
 use crate::process::metrics::{Labels, add};
 
-/// The labels that an object is counted under. Users can write a status, and a label value stays for ever, so only known words
-/// are used.
+/// The labels that an object is counted under. Only known values are used, because users can write a status
+/// and a series is never removed.
 #[derive(Clone, Copy)]
 struct Counted {
     phase: &'static str,
@@ -92,7 +92,7 @@ impl ObjectGauges {
         self.add(kind, counted, 1);
     }
 
-    /// The object is gone.
+    /// Stops counting a deleted object.
     pub(crate) fn forget(&self, kind: Kind, name: &ObjectName) {
         let before = self.counted.lock().remove(&(kind, name.clone()));
         if let Some(before) = before {

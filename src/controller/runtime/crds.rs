@@ -1,6 +1,6 @@
-//! The check before the work begins: the definitions that the API server serves hold all that this version writes and asks
-//! for. A definition of an older version drops what it does not know, silently, and a status would be written for ever; one
-//! without the status subresource or the fields to select by answers "not found" or "bad request" to what must succeed.
+//! Checks at startup that the installed CRDs have everything that this version uses. An older CRD silently
+//! prunes unknown fields, so the status would be rewritten forever. Without the status subresource or the
+//! selectable fields, valid requests fail with 404 or 400.
 
 use std::time::Duration;
 
@@ -16,25 +16,25 @@ use crate::cluster::request::{FailureClass, RequestError, get};
 use crate::process::health::Check;
 use crate::rules::text;
 
-/// The pause between two looks while something is missing.
+/// The delay between checks while something is missing.
 const PAUSE: Duration = Duration::from_secs(2);
-/// How many faults of one kind are named.
-const FAULTS: usize = 5;
+/// How many missing items are listed for each kind.
+const MAX_LISTED: usize = 5;
 
-/// Waits until the definitions of `kind`, and of the kinds that are served together with it, are as this version needs them;
-/// false where `stop` came first. What is missing is said aloud, and `checks` fail for it.
+/// Waits until the CRDs of `kind`'s API group are up to date, and returns false if `stop` comes first.
+/// Meanwhile it logs what is missing and fails `checks`.
 pub(crate) async fn are_served(
     client: &Client,
     kind: Kind,
     checks: &[Check],
     stop: &CancellationToken,
 ) -> bool {
-    let (mut last, mut is_told) = (String::new(), false);
+    let (mut last, mut is_logged) = (String::new(), false);
     loop {
-        let fault = match document(client, kind).await {
-            Ok(document) => match faults(&document, kind) {
+        let problem = match document(client, kind).await {
+            Ok(document) => match problems(&document, kind) {
                 None => return true,
-                Some(fault) => fault,
+                Some(problem) => problem,
             },
             Err(error) if error.class() == FailureClass::AccessDenied => {
                 tracing::warn!(error = %error, "the definitions of {} cannot be checked, going on", kind.group());
@@ -42,15 +42,15 @@ pub(crate) async fn are_served(
             }
             Err(error) => format!("the definitions of {} cannot be read: {error}", kind.group()),
         };
-        // Definitions that were applied a moment ago are served a moment later.
-        if last != fault {
-            (last, is_told) = (fault.clone(), false);
-        } else if !is_told {
-            tracing::error!(error = fault, "{} are not worked on", kind.plural());
-            is_told = true;
+        // Log only on the second occurrence: a CRD that was just applied takes a moment to be served.
+        if last != problem {
+            (last, is_logged) = (problem.clone(), false);
+        } else if !is_logged {
+            tracing::error!(error = problem, "{} are not worked on", kind.plural());
+            is_logged = true;
         }
         for check in checks {
-            check.fail(fault.clone());
+            check.fail(problem.clone());
         }
         tokio::select! {
             () = stop.cancelled() => return false,
@@ -59,7 +59,7 @@ pub(crate) async fn are_served(
     }
 }
 
-/// What the API server publishes about the kinds of this one's group; null where it serves none of them.
+/// The OpenAPI document of `kind`'s API group; null if the group is not served.
 async fn document(client: &Client, kind: Kind) -> Result<Value, RequestError> {
     match get(client, &format!("/openapi/v3/apis/{}", kind.api_version())).await {
         Err(error) if error.class() == FailureClass::NotFound => Ok(Value::Null),
@@ -67,20 +67,20 @@ async fn document(client: &Client, kind: Kind) -> Result<Value, RequestError> {
     }
 }
 
-/// What is missing in the definitions of the kinds of this one's group, in one sentence with the remedy.
-fn faults(document: &Value, kind: Kind) -> Option<String> {
+/// Describes what the CRDs of `kind`'s API group lack, with the remedy.
+fn problems(document: &Value, kind: Kind) -> Option<String> {
     let kinds = Kind::ALL.into_iter().filter(|other| other.group() == kind.group());
-    let faults: Vec<String> = kinds.filter_map(|kind| fault(document, kind)).collect();
-    (!faults.is_empty()).then(|| {
+    let problems: Vec<String> = kinds.filter_map(|kind| problem(document, kind)).collect();
+    (!problems.is_empty()).then(|| {
         format!(
             "{}; install the CustomResourceDefinitions of version {} (`covenant crds` prints them)",
-            faults.join("; "),
+            problems.join("; "),
             env!("CARGO_PKG_VERSION")
         )
     })
 }
 
-fn fault(document: &Value, kind: Kind) -> Option<String> {
+fn problem(document: &Value, kind: Kind) -> Option<String> {
     let Some(served) = schema(document, kind) else {
         return Some(format!("the API server does not serve {}", kind.plural()));
     };
@@ -103,7 +103,7 @@ fn fault(document: &Value, kind: Kind) -> Option<String> {
     }
     properties(kind.schema(), served, "", &mut missing);
     (!missing.is_empty()).then(|| {
-        let listed = text::listed(missing.iter().map(String::as_str), FAULTS).replace('"', "");
+        let listed = text::listed(missing.iter().map(String::as_str), MAX_LISTED).replace('"', "");
         format!("the definition of {} is of another version: it lacks {listed}", kind.plural())
     })
 }
@@ -126,13 +126,13 @@ fn has_status(document: &Value, kind: Kind) -> bool {
     document.get("paths").and_then(|paths| paths.get(&path)).is_some()
 }
 
-/// The fields of our own schema that the served one has not, by their paths. Below a field that is missing nothing is named.
+/// Collects the paths of the fields in our schema that the served schema lacks, without their children.
 fn properties(wanted: &JSONSchemaProps, served: &Value, path: &str, missing: &mut Vec<String>) {
     let drops_nothing = served.get("x-kubernetes-preserve-unknown-fields") == Some(&Value::Bool(true));
     for (name, field) in wanted.properties.iter().flatten() {
         let below = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
         match served.get("properties").and_then(|properties| properties.get(name)) {
-            // Of the metadata the API server publishes its own schema.
+            // The API server publishes its own schema for `metadata`.
             _ if below == "metadata" => {}
             Some(found) => properties(field, found, &below, missing),
             None if drops_nothing => {}
@@ -150,7 +150,7 @@ mod tests {
 
     use super::*;
 
-    /// What an API server with our own definitions publishes.
+    /// The OpenAPI document of an API server with the current CRDs.
     fn published() -> Value {
         let (mut schemas, mut paths) = (serde_json::Map::new(), serde_json::Map::new());
         for kind in Kind::ALL.into_iter().filter(|kind| kind.group() == Kind::PostgreSQLTenant.group()) {
@@ -172,46 +172,46 @@ mod tests {
     }
 
     #[test]
-    fn our_own_definitions_lack_nothing() {
-        assert_eq!(faults(&published(), Kind::PostgreSQLTenant), None);
+    fn current_crds_pass() {
+        assert_eq!(problems(&published(), Kind::PostgreSQLTenant), None);
     }
 
     #[test]
-    fn what_an_older_crd_lacks_is_named() {
-        let said = |change: &dyn Fn(&mut Value)| {
+    fn missing_parts_of_an_older_crd_are_listed() {
+        let message = |change: &dyn Fn(&mut Value)| {
             let mut document = published();
             change(&mut document);
-            faults(&document, Kind::PostgreSQLDatabase).unwrap()
+            problems(&document, Kind::PostgreSQLDatabase).unwrap()
         };
         let of = |document: &mut Value, pointer: &str, name: &str| {
             document.pointer_mut(pointer).unwrap().as_object_mut().unwrap().remove(name);
         };
         let database = "/components/schemas/PostgreSQLDatabase";
         let text =
-            said(&|document| of(document, &format!("{database}/properties/status/properties"), "release"));
+            message(&|document| of(document, &format!("{database}/properties/status/properties"), "release"));
         assert!(
             text.starts_with(
                 "the definition of postgresqldatabases is of another version: it lacks status.release; install"
             ),
             "{text}"
         );
-        let text = said(&|document| of(document, database, "x-kubernetes-selectable-fields"));
+        let text = message(&|document| of(document, database, "x-kubernetes-selectable-fields"));
         assert!(text.contains("it lacks the selectable field spec.tenantRef.uid, the selectable"), "{text}");
         let status = "/apis/database.ayatori.ddupan.top/v1alpha1/postgresqlinstances/{name}/status";
-        let text = said(&|document| of(document, "/paths", status));
+        let text = message(&|document| of(document, "/paths", status));
         assert!(
             text.contains("postgresqlinstances is of another version: it lacks the subresource status"),
             "{text}"
         );
-        let text = said(&|document| of(document, &format!("{database}/properties"), "status"));
+        let text = message(&|document| of(document, &format!("{database}/properties"), "status"));
         assert!(text.contains("it lacks status; "), "{text}");
         let mut loose = published();
         of(&mut loose, database, "properties");
         loose.pointer_mut(database).unwrap()["x-kubernetes-preserve-unknown-fields"] = json!(true);
-        assert_eq!(faults(&loose, Kind::PostgreSQLDatabase), None, "it takes everything");
-        let text = said(&|document| of(document, "/components/schemas", "PostgreSQLTenant"));
+        assert_eq!(problems(&loose, Kind::PostgreSQLDatabase), None, "it takes everything");
+        let text = message(&|document| of(document, "/components/schemas", "PostgreSQLTenant"));
         assert!(text.starts_with("the API server does not serve postgresqltenants; "), "{text}");
-        let text = faults(&Value::Null, Kind::PostgreSQLDatabase).unwrap();
+        let text = problems(&Value::Null, Kind::PostgreSQLDatabase).unwrap();
         assert!(
             text.starts_with("the API server does not serve postgresqlinstances; the API server"),
             "{text}"

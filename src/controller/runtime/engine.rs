@@ -1,6 +1,7 @@
-//! Runs the reconciles over the objects of one kind, and survives whatever a reconcile does.
+//! Runs the reconciles of one kind, and recovers from their errors and panics.
 //!
-//! A reconcile is due when a stream says so, and when the last one asked for it. One object has at most one reconcile at a time.
+//! An object is reconciled when a trigger arrives, or when its last reconcile requested a requeue. Reconciles
+//! of the same object never overlap.
 
 use std::collections::HashMap;
 use std::panic::AssertUnwindSafe;
@@ -19,18 +20,18 @@ use crate::controller::ObjectName;
 use crate::controller::metrics::Metrics;
 use crate::rules::facts::ReadFailure;
 
-/// An object that is due now.
+/// An object to enqueue, with its priority.
 pub(crate) type Trigger = (ObjectName, Priority);
 
-/// An object that has changed, or something that it depends on.
+/// The trigger for a change of an object or of one of its dependencies.
 pub(crate) const fn urgent(object: ObjectName) -> Trigger {
     (object, Priority::Urgent)
 }
 
-/// When the next reconcile over an object is due if nothing changes.
+/// When to requeue an object if nothing changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// Never.
+    /// Do not requeue; wait for a change.
     Change,
     /// After this time.
     After(Duration),
@@ -38,9 +39,9 @@ pub(crate) enum Next {
     Routine(Duration),
 }
 
-/// One reconcile over one object of a kind.
+/// Reconciles the objects of one kind.
 pub(crate) trait Reconciler: Send + Sync {
-    /// How many objects are worked on at once.
+    /// How many objects are reconciled concurrently.
     const CONCURRENCY: usize;
 
     /// Reads the object of this name and what it depends on, and brings its status up to date.
@@ -52,7 +53,8 @@ pub(crate) trait Reconciler: Send + Sync {
     }
 }
 
-/// Works on the objects that `due` names, until `stop`: then no new reconcile begins, and those under way are finished.
+/// Reconciles the objects that `due` yields. After `stop` it starts no new reconcile, and waits for the
+/// running ones.
 pub(crate) async fn run<R: Reconciler>(
     kind: Kind,
     reconciler: &R,
@@ -65,10 +67,11 @@ pub(crate) async fn run<R: Reconciler>(
     let mut failures = HashMap::new();
     let mut running = FuturesUnordered::new();
     loop {
-        // Routine reconciles get a quarter of the workers. More would keep the API server busy, and changes waiting.
+        // Routine reconciles get a quarter of the workers. More would load the API server and delay urgent
+        // ones.
         let is_busy = running.len() >= R::CONCURRENCY.div_ceil(4);
         tokio::select! {
-            // Changes are taken in before a reconcile begins, so that several of one object cost one reconcile.
+            // Drain the triggers before dequeuing, so that several changes of one object cause one reconcile.
             biased;
             () = stop.cancelled() => break,
             Some((object, outcome)) = running.next() => {
@@ -108,7 +111,7 @@ async fn reconcile(
     metrics: &Metrics,
 ) -> (ObjectName, Result<Next, RequestError>) {
     let begun = Instant::now();
-    // A defect that one object brings to light costs that object its reconcile and no other object anything.
+    // Catch panics, so that a bug triggered by one object does not affect the others.
     let outcome = AssertUnwindSafe(reconciler.reconcile(&object)).catch_unwind().await;
     metrics.reconciled(kind, begun.elapsed());
     let outcome = outcome.unwrap_or_else(|_| Err(panicked()));
@@ -118,7 +121,7 @@ async fn reconcile(
     (object, outcome)
 }
 
-/// Tells of a failed reconcile; when to try again, if a new try can help.
+/// Logs a failed reconcile, and returns the retry delay if a retry can help.
 fn failed(
     kind: Kind,
     object: &ObjectName,
@@ -142,7 +145,7 @@ fn failed(
     retry::pause(error.class(), *count, &format!("{namespace}/{name}"))
 }
 
-/// The error of a reconcile that panicked. What the panic said stays unsaid.
+/// The error of a reconcile that panicked. It omits the panic message, which could hold a Secret value.
 pub(crate) fn panicked() -> RequestError {
     let text = "an internal error; the log line before this one has its place in the code";
     RequestError::new(ReadFailure::Internal, text)
@@ -157,7 +160,7 @@ mod tests {
 
     use super::*;
 
-    /// Remembers the reconciles in their order, and panics or fails for objects of that name.
+    /// Records the reconciles in order. The object's name selects the behaviour.
     #[derive(Default)]
     struct Recording(Mutex<Vec<String>>);
 
@@ -198,7 +201,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_panic_or_an_error_costs_other_objects_nothing() {
+    async fn panic_or_error_does_not_affect_other_objects() {
         let mut registry = Registry::default();
         let (metrics, stop) = (Metrics::register(&mut registry), CancellationToken::new());
         let recording = Arc::new(Recording::default());

@@ -1,4 +1,4 @@
-//! A semaphore at which namespaces take turns.
+//! A semaphore that is fair across namespaces.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -6,8 +6,9 @@ use std::sync::{Arc, Weak};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
-/// Each namespace has a queue of its own, from which only as many go on to the common queue as there are permits. So a namespace
-/// that is alone gets all permits, and a newcomer waits for one round of the others, however long their queues are.
+/// Each namespace has its own queue, and at most `permits` of its waiters enter the common queue. A lone
+/// namespace gets all permits, and a newcomer waits for one round of the others, however long their queues
+/// are.
 pub(crate) struct FairSemaphore {
     permits: usize,
     common: Semaphore,
@@ -16,7 +17,7 @@ pub(crate) struct FairSemaphore {
 
 /// Released when it is dropped.
 pub(crate) struct Permit<'a> {
-    // The semaphores are never closed, so both are always there.
+    // Always `Some`, because the semaphores are never closed.
     _common: Option<SemaphorePermit<'a>>,
     _namespace: Option<OwnedSemaphorePermit>,
 }
@@ -36,7 +37,7 @@ impl FairSemaphore {
         if let Some(queue) = queues.get(namespace).and_then(Weak::upgrade) {
             return queue;
         }
-        // Unused queues go when the map would otherwise grow.
+        // Evict unused queues only when the map is full.
         if queues.len() == queues.capacity() {
             queues.retain(|_, queue| queue.strong_count() > 0);
         }
@@ -61,7 +62,7 @@ mod tests {
             tokio::task::yield_now().await;
         };
         join_all(["busy"; 25].into_iter().chain(["quiet"]).map(work)).await;
-        // Two had their permits when it came, and it is one of the next two.
+        // Two tasks already held the permits when "quiet" arrived, and it is one of the next two.
         assert!(served.lock().iter().take(4).any(|namespace| *namespace == "quiet"));
     }
 

@@ -1,6 +1,6 @@
 //! The work queue of one kind: each object once, urgent ones first, then in the order in which they are due.
 //!
-//! kube's scheduler hands out overdue objects in the order of their hashes, so under load some wait for as long as it lasts.
+//! kube's scheduler returns overdue objects in hash order, which starves some of them under load.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -9,10 +9,10 @@ use tokio::time::Instant;
 
 use crate::controller::ObjectName;
 
-/// How long a routine reconcile lets others go first.
+/// The longest that a routine reconcile yields to urgent ones.
 pub(crate) const LONGEST_DELAY: Duration = Duration::from_mins(5);
 
-/// Whether a user waits for a reconcile.
+/// Whether a user is waiting for the reconcile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Priority {
     /// A change, a retry, or a deadline.
@@ -37,13 +37,13 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Makes an object due. If it is due already, the earlier time and the higher priority count.
+    /// Enqueues an object. If it is already queued, the earlier time and the higher priority win.
     pub(super) fn add(&mut self, object: ObjectName, mut at: Instant, mut priority: Priority) {
         if let Some(before) = self.remove(&object) {
             (at, priority) = (at.min(before.0), priority.min(before.1));
         }
         self.due.insert(object.clone(), (at, priority));
-        // One that is running joins the others when it is done.
+        // A running object is queued when its reconcile ends.
         if !self.running.contains(&object) {
             self.of(priority).insert((at, object));
         }
@@ -66,7 +66,7 @@ impl Queue {
         Dequeued { object, waited }
     }
 
-    /// The reconcile over an object has ended.
+    /// Marks an object's reconcile as finished.
     pub(super) fn done(&mut self, object: &ObjectName) {
         self.running.remove(object);
         if let Some(&(at, priority)) = self.due.get(object) {

@@ -1,4 +1,4 @@
-//! When to try again: by the class of the failure, later each time, and not at the same moment for every object.
+//! Retry delays: exponential backoff by failure class, with jitter.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
@@ -6,23 +6,23 @@ use std::time::Duration;
 use crate::cluster::backoff::doubled;
 use crate::cluster::request::FailureClass;
 
-/// The pause after the `failures`-th failure in a row (counted from 1) of the object whose identity is `seed`; `None`
-/// when only a change of the object can help.
+/// The delay after `failures` consecutive failures (at least 1). `seed` identifies the object, for jitter.
+/// `None` if a retry cannot help.
 pub(crate) fn pause(class: FailureClass, failures: u32, seed: &str) -> Option<Duration> {
     let (first, longest) = match class {
-        // Our own copy is older than what is stored; the watch brings the newer one at any moment.
+        // Our copy is stale, and the watch will deliver the newer one shortly.
         FailureClass::Conflict => (Duration::from_millis(200), Duration::from_secs(10)),
-        // It is gone, and the watch will say so.
+        // The object was deleted, and the watch will report that.
         FailureClass::NotFound => return None,
         FailureClass::Server | FailureClass::Transport => (Duration::from_secs(1), Duration::from_mins(1)),
-        // A person has to do something.
+        // An administrator has to act.
         FailureClass::AccessDenied => (Duration::from_mins(1), Duration::from_mins(10)),
         FailureClass::Refused | FailureClass::Internal => (Duration::from_mins(1), Duration::from_mins(30)),
     };
     Some(spread(doubled(first, longest, failures), 0.2, &format!("{seed}/{failures}")))
 }
 
-/// `duration`, lengthened by up to `share` of it; how much depends on `seed` alone.
+/// Adds a jitter of up to `share` of `duration`, derived from `seed`.
 pub(crate) fn spread(duration: Duration, share: f64, seed: &str) -> Duration {
     let mut hasher = DefaultHasher::new();
     seed.hash(&mut hasher);

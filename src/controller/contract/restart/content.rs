@@ -1,4 +1,5 @@
-//! Whether a Secret changed. A change is two readings of the same keys that differ; everything else starts a new record.
+//! Detects changes of a Secret. Only two differing readings of the same keys count as a change; readings that
+//! cannot be compared start a new record.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -29,7 +30,7 @@ pub struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    /// The record that follows the one in `stored`.
+    /// Computes the new content record from the previous one in `stored`.
     pub fn record(&self, stored: &SecretContractStatus, mac: &impl Mac) -> Content {
         // Only fingerprints with the same prefix can be compared: same key, same contract, same name of the Secret.
         let prefix = mac.of(&[self.uid.as_bytes(), self.secret.name.as_bytes()]);
@@ -40,7 +41,8 @@ impl Reading<'_> {
             None => Content { known_since: written, ..Content::default() },
             Some(last) if last.fingerprint == fingerprint(last) => last.clone(),
             Some(last) => {
-                // The API server notes no time when a key is removed; then the one that it has is of an earlier write.
+                // Removing a key updates no time in `managedFields`, so `written` may be from an earlier
+                // write.
                 let checked = stored.last_checked_time.as_ref().and_then(|time| time.parse().ok());
                 let time = if Some(written) > checked { written } else { self.now };
                 // The time identifies the change.
@@ -76,7 +78,7 @@ impl Reading<'_> {
             .filter(|time| *time >= Timestamp::UNIX_EPOCH)
     }
 
-    /// UID and time are part of it, so that nobody can compare it with the code of a value that they know.
+    /// Includes the UID and the time, so that the result cannot be compared with the MAC of a known value.
     fn code(&self, content: &Content, mac: &impl Mac) -> String {
         let since = content.known_since.as_second().to_be_bytes();
         let mut parts = vec![self.uid.as_bytes(), self.secret.name.as_bytes(), &since];

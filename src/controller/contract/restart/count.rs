@@ -19,7 +19,7 @@ pub const SHORTEST: SignedDuration = SignedDuration::from_secs(5);
 const LONGEST: SignedDuration = SignedDuration::from_hours(1);
 /// How long a kubelet may take to report that a container has started.
 const REPORT_DELAY: SignedDuration = SignedDuration::from_secs(10);
-/// How much of a Deployment's name is certainly in the names of its ReplicaSets.
+/// The length of the prefix of a Deployment's name that its ReplicaSets' names always keep.
 const REPLICA_SET_PREFIX: usize = 242;
 
 /// What is read of a Pod.
@@ -71,7 +71,7 @@ struct Annotations {
 /// The Pods of one workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Count {
-    /// All that have not ended.
+    /// All Pods that have not succeeded or failed.
     pub pods: i64,
     /// Those that started before the content changed.
     pub outdated: i64,
@@ -85,7 +85,7 @@ pub struct Count {
     pub expires: Option<Timestamp>,
 }
 
-/// The selected containers that keep the content with which they started.
+/// The selected containers that keep using the content that they read at startup.
 pub fn holders<'a>(
     contract: &EffectiveContract<'_>,
     reference: &EffectiveWorkload<'a>,
@@ -148,7 +148,8 @@ impl Pod {
         })
     }
 
-    /// When a container read the content that is in use. What an init container did with it outlasts the container.
+    /// When a container read the Secret. A finished init container counts too, because its output is still in
+    /// use.
     fn started(&self, container: &str) -> Option<Timestamp> {
         let [regular, init] = [&self.status.container_statuses, &self.status.init_container_statuses]
             .map(|all| all.iter().flatten().find(|status| status.name == container)?.state.as_ref());
@@ -163,14 +164,14 @@ impl Pod {
 }
 
 impl Count {
-    /// Counts one more Pod, in which the containers `holders` matter.
+    /// Counts a Pod, considering only the containers in `holders`.
     pub fn add(&mut self, pod: &Pod, holders: &[&str], content: &Content, now: Timestamp) {
         if pod.has_ended() {
             return;
         }
         self.pods += 1;
         let Metadata { creation_timestamp, deletion_timestamp, annotations, .. } = &pod.metadata;
-        // This holds whatever the node's clock says.
+        // The restart annotation proves that the Pod is current, regardless of the node's clock.
         let restarted_for =
             annotations.restarted_for.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
         if restarted_for.is_some_and(|time| (content.known_since..=now).contains(&time)) {
@@ -183,7 +184,7 @@ impl Count {
         let Some(started) = starts.chain(may_be_unreported.then_some(*creation_timestamp)).min() else {
             return;
         };
-        // Times have whole seconds: within the second of the change, it may have been before.
+        // Timestamps have one-second resolution, so a start in the same second counts as outdated.
         if Some(started) <= content.changed_time {
             self.outdated += 1;
             self.terminating += i64::from(deletion_timestamp.is_some());

@@ -24,7 +24,7 @@ pub struct Settings {
     pub interval: SignedDuration,
 }
 
-/// A reason with what there is to say about it.
+/// A reason and its message.
 pub type Verdict = (PodsReason, String);
 
 /// Why `restartOnChange` has no effect on a workload.
@@ -72,14 +72,14 @@ pub struct Plan {
     pub workloads: Vec<WorkloadStatus>,
     /// The index of the workload that waits for nothing but a slot, and the record of its restart.
     pub due: Option<(usize, Restart)>,
-    /// When the outcome changes although nothing else does.
+    /// When the outcome will change through time alone.
     pub next_change: Option<Timestamp>,
 }
 
 const REPLACING: &str = "its Pods are being replaced";
 const ALLOW_RESTARTS: &str =
     "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
-/// What stands between a message and its note.
+/// The separator between a message and its note.
 const NOTE: &str = ". Note: ";
 
 /// Decides for all workloads of a contract. They restart one after the other, in their order.
@@ -211,14 +211,15 @@ impl Planner<'_> {
             return (PodsReason::RestartBlocked, off.to_string());
         }
         let index = self.plan.workloads.len();
-        // Our own rollout is of replaced content, and may hang on that.
+        // Do not wait for our own earlier rollout: it has outdated content, and may be stuck because of that.
         let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
         let waits = [
             Some((after(changed, self.settings.delay), "for further changes")),
             workload.restart.map(|last| {
                 (after(last.start_time, self.settings.interval), "because the last one was recent")
             }),
-            // The Pods of that rollout may be enough. But it may also hang for want of the new content.
+            // A running rollout may replace the Pods anyway. Limit the wait, because it may be stuck
+            // without the new content.
             (rollout.is_running && !is_superseded)
                 .then(|| (progress::deadline(rollout, changed), "for a rollout to end")),
         ];
@@ -298,7 +299,8 @@ impl Plan {
     }
 }
 
-/// The condition `PodsCurrent`, which speaks of the workload that most needs attention. `None` without workloads.
+/// The `PodsCurrent` condition, which reports the workload that most needs attention. `None` without
+/// workloads.
 pub fn condition(workloads: &[WorkloadStatus]) -> Option<Wanted<'static>> {
     let reasons =
         workloads.iter().filter_map(|workload| Some((PodsReason::from_word(&workload.reason)?, workload)));

@@ -16,13 +16,14 @@ pub(super) fn deadline(rollout: &Rollout, time: Timestamp) -> Timestamp {
     after(time, rollout.progress_deadline.map_or(PROGRESS_DEADLINE, SignedDuration::from_secs).min(SLOT_KEPT))
 }
 
-/// What has become of a recorded restart. `None`: the workload was never patched, so the restart is still to be done.
+/// Updates a recorded restart from its rollout. `None` if the workload was never patched, so the restart is
+/// still due.
 pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) -> Option<Restart> {
     if !restart.state.is_unfinished() {
         return Some(restart);
     }
     if rollout.restarted_for < Some(restart.for_change) {
-        // To add the annotation and to remove it takes two generations.
+        // Adding the annotation and removing it again takes two generations.
         let was_patched = rollout.generation.saturating_sub(restart.generation) >= 2;
         return was_patched.then_some(Restart { state: RestartState::Reverted, ..restart });
     }

@@ -1,4 +1,4 @@
-//! The decisions, with times in seconds from 0.
+//! Tests of the restart decisions. Times are seconds since the epoch.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -37,7 +37,7 @@ struct Readings {
     restart_on_change: bool,
     immutable: bool,
     revoked_at: Option<&'static str>,
-    /// How long before a reading the last write was noted.
+    /// How long before a reading the Secret was last written.
     age: i64,
 }
 
@@ -72,7 +72,7 @@ impl Readings {
 }
 
 #[test]
-fn only_two_readings_of_declared_keys_that_differ_are_a_change() {
+fn only_differing_declared_keys_count_as_a_change() {
     let mut readings = Readings::default();
     let first = readings.read(&["a"], &[("a", "1")]);
     assert_eq!((first.changed_time, first.known_since), (None, at(100)));
@@ -99,7 +99,7 @@ fn only_two_readings_of_declared_keys_that_differ_are_a_change() {
 }
 
 #[test]
-fn a_change_has_the_time_of_its_write_unless_that_was_seen_before() {
+fn change_uses_the_write_time_unless_it_predates_the_last_check() {
     let mut readings = Readings { age: 40, ..Readings::default() };
     readings.read(&["a"], &[("a", "1")]);
     assert_eq!(readings.read(&["a"], &[("a", "2")]).changed_time, Some(at(160)));
@@ -108,7 +108,7 @@ fn a_change_has_the_time_of_its_write_unless_that_was_seen_before() {
 }
 
 #[test]
-fn a_change_remembers_what_held_when_it_was_made() {
+fn change_records_the_settings_at_its_time() {
     let mut readings = Readings::default();
     readings.read(&["a"], &[("a", "1")]);
     readings.read(&["a"], &[("a", "2")]);
@@ -254,7 +254,7 @@ fn a_restart_waits_for_the_delay_the_interval_and_a_rollout() {
 }
 
 #[test]
-fn after_a_revocation_a_restart_waits_for_none_of_them_and_happens_once() {
+fn revocation_restarts_immediately_and_once() {
     let revoked = |changed| Content { replaced_revoked: true, ..changed_at(changed) };
     let due =
         |workload, changed| plan::plan(vec![workload], &revoked(changed), SETTINGS, at(200)).due.is_some();
@@ -268,7 +268,7 @@ fn after_a_revocation_a_restart_waits_for_none_of_them_and_happens_once() {
 }
 
 #[test]
-fn a_stateful_set_with_old_pods_is_told_to_delete_them_also_when_it_is_stuck() {
+fn stateful_set_message_advises_deleting_old_pods() {
     let rollout = restarted();
     let deployment = outdated(&rollout, recorded());
     let set = Workload { kind: "StatefulSet", ..deployment.clone() };
@@ -314,7 +314,7 @@ fn a_recorded_restart_is_repeated_only_if_it_cannot_have_happened() {
 }
 
 #[test]
-fn a_stuck_rollout_holds_up_its_contract_until_the_content_changes_and_a_slot_for_an_hour() {
+fn stuck_rollout_blocks_its_contract_and_keeps_a_slot_for_an_hour() {
     let (first, second) = (restarted(), idle(1));
     let both = [outdated(&first, recorded()), outdated(&second, None)];
     assert_eq!(outcome(&planned(&both, 100, 729)), ("RestartRunning", None));
@@ -338,10 +338,10 @@ fn a_correction_replaces_our_own_unfinished_rollout_after_the_interval() {
 }
 
 #[test]
-fn nothing_restarts_into_a_faulty_secret_past_an_obstacle_or_when_turned_off() {
+fn no_restart_if_secret_is_invalid_workload_is_blocked_or_restarts_are_off() {
     let rollout = idle(1);
-    let faulty = Workload { is_secret_usable: false, ..outdated(&rollout, None) };
-    assert_eq!(outcome(&planned(&[faulty], 100, 200)), ("RestartBlocked", None));
+    let invalid = Workload { is_secret_usable: false, ..outdated(&rollout, None) };
+    assert_eq!(outcome(&planned(&[invalid], 100, 200)), ("RestartBlocked", None));
     let off = plan::plan(
         vec![outdated(&rollout, None)],
         &changed_at(100),

@@ -18,7 +18,7 @@ pub(crate) struct Counts(Vec<Counted>);
 
 #[derive(Debug)]
 struct Counted {
-    /// The place in `spec.workloadRefs`.
+    /// The index in `spec.workloadRefs`.
     index: usize,
     resource_version: String,
     time: Timestamp,
@@ -61,7 +61,7 @@ impl Counts {
         Ok(count)
     }
 
-    /// The last count, if it is still good.
+    /// The cached count, if it is still valid.
     fn last(
         &self,
         observed: &Observation<'_>,
@@ -77,7 +77,7 @@ impl Counts {
         {
             return None;
         }
-        // Later Pods have the present content, but they miss injection while its component is not installed.
+        // New Pods get the current content, but they miss injection while its component is not installed.
         if stored.reason == PodsReason::AllPodsCurrent.as_str() && !observed.contract.injects() {
             return Some(Count::default());
         }

@@ -91,7 +91,7 @@ impl KeyStore {
         if let Some(key) = secret.value(ENTRY).filter(|key| key.len() >= KEY_BYTES) {
             return Ok(FingerprintKey::new(key));
         }
-        // The text of a refusal could quote the key.
+        // Drop the error message, which could quote the key.
         stored_secret::replace(&self.client, &secret, &[(ENTRY, Some(fallback))])
             .await
             .map_err(|error| error.failure)?;

@@ -61,7 +61,7 @@ pub(crate) struct Observation<'a> {
     pub(crate) now: Timestamp,
 }
 
-/// What is to be written.
+/// The result of [`Pods::prepare`]: the status to write, and the restart to send.
 #[derive(Default)]
 pub(crate) struct Prepared {
     pub(crate) content: Option<Content>,
@@ -85,7 +85,8 @@ impl Pods {
         Self { client, settings, events, metrics, fingerprint_key, slots }
     }
 
-    /// Decides. What fails here is reported in `PodsCurrent`, and does not hold up the other conditions.
+    /// Plans the status and the next restart. Failures are reported in `PodsCurrent`, and do not block
+    /// the other conditions.
     pub(crate) async fn prepare(
         &self,
         observed: &Observation<'_>,
@@ -159,7 +160,7 @@ impl Pods {
         if self.settings.at_once == 0 {
             return Some(RestartsOff::ByFlag);
         }
-        // A rollout causes many reconciles, and has shown the permission.
+        // Skip the check during a restart: it causes many reconciles, and already proves the permission.
         if workload.restart.is_some_and(|restart| restart.state == RestartState::Running) {
             return None;
         }
@@ -197,7 +198,7 @@ impl Pods {
         }
     }
 
-    /// Acts on a status that is stored.
+    /// Sends the planned restart and reports progress. Call this after the status is stored.
     pub(crate) async fn finish(
         &self,
         observed: &Observation<'_>,

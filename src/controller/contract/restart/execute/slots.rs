@@ -1,6 +1,8 @@
-//! Limits how many contracts restart a workload at a time. Those that wait are served in order, and enqueued once they have a slot.
+//! Limits how many contracts restart a workload at a time. Waiting contracts get slots in FIFO order, and are
+//! then enqueued.
 //!
-//! The status of a contract says whether it has a slot. So after a start none is given out until every contract was read.
+//! Slots are recorded in the contracts' status, so after startup none is granted until every contract has
+//! been read.
 
 use std::collections::{HashSet, VecDeque};
 
@@ -19,7 +21,7 @@ pub(crate) struct Slots {
 
 #[derive(Default)]
 struct State {
-    /// How many of the first lists of contracts are not complete.
+    /// How many initial lists of contracts are incomplete.
     unlisted: usize,
     unread: HashSet<ObjectName>,
     holders: HashSet<ObjectName>,
@@ -27,24 +29,24 @@ struct State {
 }
 
 impl Slots {
-    /// Slots for the contracts of so many `lists`: one for each watched namespace, or one for the cluster.
+    /// `lists` is the number of initial lists: one for each watched namespace, or one for the cluster.
     pub(crate) fn new(limit: usize, lists: usize) -> Self {
         Self { limit, state: Mutex::new(State { unlisted: lists, ..State::default() }) }
     }
 
-    /// A first list has this contract.
+    /// Records a contract from an initial list, which must be read before any slot is granted.
     pub(crate) fn expect(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.insert(contract.clone());
         });
     }
 
-    /// A first list is complete.
+    /// Records that an initial list is complete.
     pub(crate) fn listed(&self) {
         self.change(|state| state.unlisted = state.unlisted.saturating_sub(1));
     }
 
-    /// The contract was read, and its status says whether it has a slot.
+    /// Records that the contract was read, and whether its status holds a slot.
     pub(crate) fn read(&self, contract: &ObjectName, has_slot: bool) {
         self.change(|state| {
             state.unread.remove(contract);
@@ -66,7 +68,7 @@ impl Slots {
         self.state.lock().holders.contains(contract)
     }
 
-    /// The contract neither has a slot nor wants one.
+    /// Releases the contract's slot, or removes it from the queue.
     pub(crate) fn release(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.remove(contract);
@@ -97,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slots_of_an_earlier_process_count_and_the_rest_is_served_in_order() {
+    fn slots_survive_a_restart_and_are_granted_in_order() {
         let [old, first, second, third] = ["old", "1", "2", "3"].map(|name| ObjectName::new("", name));
         let (waker, mut due) = futures::channel::mpsc::unbounded();
         let mut requeued = || due.next().now_or_never().flatten();
