@@ -10,7 +10,7 @@ fn main() -> ExitCode {
     covenant::cli::main(std::env::args_os())
 }
 
-/// The demo runs webhook and controller from this program, so that nothing has to stand beside it.
+/// The demo runs the webhook and the controller from this binary, so that it needs no others installed.
 #[cfg(feature = "demo")]
 fn process_of_the_demo() -> Option<ExitCode> {
     use covenant::api::names;

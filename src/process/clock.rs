@@ -1,8 +1,8 @@
-//! The one clock. Everything that judges takes `now` as an argument; only the outermost layer asks here.
+//! The only access to the wall clock. Rules and planners take `now` as an argument.
 
 use jiff::Timestamp;
 
-/// The time now, by the machine's wall clock.
+/// The current wall-clock time.
 #[expect(clippy::disallowed_methods, reason = "this is the one clock")]
 pub fn now() -> Timestamp {
     Timestamp::now()

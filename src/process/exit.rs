@@ -1,4 +1,4 @@
-//! How a process starts and ends: one line for a person, one code for a supervisor.
+//! Process startup and exit: a one-line error message and an exit code.
 
 use std::fmt::Display;
 use std::io::Write as _;
@@ -6,22 +6,22 @@ use std::process::ExitCode;
 
 use super::telemetry;
 
-/// The most cores that are worked on. A machine with many more would only cost memory: each thread keeps some.
+/// The maximum number of worker threads. More would only cost memory.
 const CORES: usize = 8;
-/// The most threads for work that blocks. More than reviews are judged at once by default, so that one is left for files and
-/// names where none of those ever ends.
+/// The maximum number of blocking threads. It exceeds the default review concurrency, so that file access and
+/// DNS still work if reviews hang.
 const BLOCKING: usize = 32;
 
-/// Why a process does not start, or does not go on. The text is one line that names what is wrong and what to do.
+/// Why a process fails to start, or stops. An error is one line that names the problem and the remedy.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// A flag, file, port or kubeconfig that has to be mended first: exit code 2, and nothing was begun.
+    /// An invalid flag, file, port or kubeconfig: exit code 2, and the process never started.
     #[error("{0}")]
     Configuration(String),
     /// The process ran and stopped by itself: exit code 1, so that its supervisor starts it again.
     #[error("{0}")]
     Stopped(String),
-    /// What was asked for has been printed, such as `--help`: exit code 0.
+    /// Requested output to print, such as `--help`: exit code 0.
     #[error("{0}")]
     Printed(String),
 }
@@ -50,9 +50,10 @@ where
 {
     telemetry::install_panic_hook();
     let log = telemetry::End;
-    // Exactly one provider, before anything makes a TLS configuration; a second call finds the first one in place.
+    // Install the provider before any TLS configuration is built. The call fails harmlessly if one is
+    // installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    // At least two, so that a review that does not end leaves one for the others.
+    // At least two workers, so that a hung review does not block the others.
     let workers = std::thread::available_parallelism().map_or(1, usize::from).clamp(2, CORES);
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = match runtime.worker_threads(workers).max_blocking_threads(BLOCKING).enable_all().build() {
@@ -60,7 +61,7 @@ where
         Err(error) => return report(name, &StartError::Stopped(format!("no threads to run on: {error}"))),
     };
     let result = runtime.block_on(body());
-    // A blocking judgement that is still under way must not hold the exit.
+    // A blocking evaluation that is still running must not delay the exit.
     runtime.shutdown_background();
     drop(log);
     match result {
@@ -77,7 +78,7 @@ fn report(name: &str, error: &StartError) -> ExitCode {
     ExitCode::from(error.code())
 }
 
-/// The text on one line: whatever breaks a line becomes a space.
+/// Joins the lines of `text` with spaces.
 pub fn one_line(text: &str) -> String {
     text.split(['\n', '\r']).map(str::trim).filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
 }

@@ -1,4 +1,4 @@
-//! The flags that the webhook and the controller share, the parsers of flag values, and how a wrong value is told.
+//! The flags that the webhook and the controller share, their value parsers, and their error messages.
 //!
 //! Every flag can also be given as an environment variable, `COVENANT_` and its name in capitals; the flag wins. A
 //! repeatable flag takes its variable's values separated by commas.
@@ -20,7 +20,7 @@ use crate::rules::Installation;
 /// The group of the External Secrets Operator.
 const EXTERNAL_SECRETS_GROUP: &str = "external-secrets.io";
 
-/// What both long-running processes take.
+/// The flags of both the webhook and the controller.
 #[derive(Clone, Debug, clap::Args)]
 pub struct SharedFlags {
     /// Kubeconfig file. Without it: the pod's own service account, else `$KUBECONFIG`,
@@ -75,7 +75,7 @@ pub struct RuleFlags {
 }
 
 impl RuleFlags {
-    /// What the installation decides for SHAPE.
+    /// The installation's settings for spec validation.
     pub fn installation(&self) -> Installation {
         Installation {
             external_secret_api_versions: self.external_secret_api_versions.clone(),
@@ -96,7 +96,7 @@ pub fn parse<F: clap::Parser>(arguments: impl IntoIterator<Item = OsString>) -> 
     })
 }
 
-/// What is wrong, on one line in clap's words, without the usage text and without the advice to pass an unknown flag as a value.
+/// Formats a clap error as one line, without the usage text and the tip to pass an unknown flag as a value.
 pub fn wrong(error: &clap::Error) -> String {
     let rendered = error.render().to_string();
     let is_end =

@@ -1,12 +1,12 @@
 //! Liveness and readiness, answered as Kubernetes' own components answer: a set of named checks.
 //!
-//! `/livez` says that the process can go on: it fails only where a restart is the remedy, and never for certificates or
-//! the API server. `/readyz` passes while every named check passes; `/readyz/<name>` asks one of
-//! them; `?verbose` lists them all. Unlike in the API server the reason of a failure is shown: it is for the person who
-//! installs, and a check never puts anything of a Secret into it.
+//! `/livez` fails only if a restart would help, never because of certificates or the API server. `/readyz`
+//! passes while every named check passes; `/readyz/<name>` queries one of them; `?verbose` lists them all.
+//! Unlike the API server, these endpoints show why a check fails, to help during installation. Reasons never
+//! hold Secret content.
 //!
-//! `PUT /debug/flags/log-level` with a level as body changes how much is logged until the process ends; only for callers of
-//! the same pod, as through `kubectl port-forward`.
+//! `PUT /debug/flags/log-level`, with a level as the body, changes the log level until the process ends. It
+//! is accepted only from loopback, as through `kubectl port-forward`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -30,7 +30,7 @@ use super::telemetry::{self, LogLevel};
 #[derive(Clone, Debug, Default)]
 pub struct Checks(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
 
-/// One named check, held by what it is about.
+/// A handle to one named check, held by the component that it reports on.
 #[derive(Clone, Debug)]
 pub struct Check {
     name: String,
@@ -43,7 +43,7 @@ impl Checks {
         Self::default()
     }
 
-    /// Adds the check `name` (lower case, words joined by `-`), failing for `reason` until it says otherwise.
+    /// Adds the check `name` (in kebab case). It fails with `reason` until it is updated.
     pub fn register(&self, name: impl Into<String>, reason: impl Into<String>) -> Check {
         let check = Check { name: name.into(), checks: self.clone() };
         check.fail(reason);
@@ -64,7 +64,7 @@ impl Checks {
         self.0.lock()
     }
 
-    /// Sets the state of a check; true if it had another.
+    /// Sets the state of a check, and returns whether it changed.
     fn write(&self, name: &str, state: Result<(), String>) -> bool {
         self.lock().insert(name.to_owned(), state.clone()) != Some(state)
     }
@@ -90,14 +90,14 @@ impl Checks {
 }
 
 impl Check {
-    /// The check passes from now on.
+    /// Marks the check as passing.
     pub fn pass(&self) {
         if self.checks.write(&self.name, Ok(())) {
             tracing::info!("health check {} passes", self.name);
         }
     }
 
-    /// The check fails from now on, for `reason`.
+    /// Marks the check as failing with `reason`.
     pub fn fail(&self, reason: impl Into<String>) {
         let reason = reason.into();
         if self.checks.write(&self.name, Err(reason.clone())) {
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_log_level_is_changed_from_here_alone() {
+    async fn log_level_can_be_changed_only_from_loopback() {
         let ask = async |from: [u8; 4], level: &'static str| {
             let request = Request::put("/debug/flags/log-level").body(Body::from(level)).unwrap();
             let app = router(Checks::new(), Checks::new(), Registry::default());

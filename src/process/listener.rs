@@ -7,8 +7,8 @@ use tokio::net::{TcpListener, TcpSocket};
 
 use super::exit::StartError;
 
-/// How many connections may wait to be accepted; the kernel cuts it to its own limit. One that finds the queue full is tried
-/// again only after a second.
+/// The listen backlog, which the kernel caps at its own limit. A client that finds it full retries only after
+/// a second.
 const QUEUE: u32 = 65_535;
 
 /// Binds `address` for `flag`; call it inside the runtime. A port in use is a configuration error that names both.
@@ -23,7 +23,7 @@ pub fn bind(flag: &str, address: SocketAddr) -> Result<TcpListener, StartError> 
 
 fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // A port of which only old connections are left is free.
+    // Allow binding while old connections are in TIME_WAIT.
     #[cfg(unix)]
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;

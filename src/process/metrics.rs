@@ -12,7 +12,7 @@ pub const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; cha
 /// The names and values of a series' labels.
 pub type Labels<const N: usize, Value = &'static str> = [(&'static str, Value); N];
 
-/// A new metric, registered.
+/// Creates and registers a metric.
 pub fn add<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
     let metric = M::default();
     registry.register(name, help, metric.clone());

@@ -1,10 +1,10 @@
 //! What every long-running process needs: flags, telemetry, the clock, health endpoints, signals.
 //!
-//! The start of a process, in this order: [`exit::run`] wraps `main`; it installs the panic hook and the one TLS
-//! provider, reads the flags, starts the log, binds the metrics listener, and only then does the process begin its own
-//! work. Whatever is wrong before that point is one line on standard error and exit code 2.
+//! [`exit::run`] wraps `main`, and installs the panic hook and the TLS provider. The process then reads its
+//! flags, starts the log and binds the metrics listener before it begins its work. A configuration error is
+//! one line on standard error and exit code 2.
 //!
-//! No rule, and nothing of one kind, lives here.
+//! Nothing here is specific to a rule or a kind.
 
 pub mod clock;
 pub mod exit;

@@ -5,12 +5,12 @@ use tokio_util::sync::CancellationToken;
 
 use super::exit::StartError;
 
-/// What the signals ask for.
+/// The shutdown requests from signals.
 #[derive(Clone, Debug, Default)]
 pub struct Termination {
-    /// Cancelled at the first SIGTERM or SIGINT: end in order.
+    /// Cancelled at the first SIGTERM or SIGINT: shut down gracefully.
     pub stop: CancellationToken,
-    /// Cancelled at the second one: end at once.
+    /// Cancelled at the second signal: exit immediately.
     pub stop_now: CancellationToken,
 }
 

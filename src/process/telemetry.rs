@@ -1,7 +1,7 @@
-//! The log of a process, how much it says, and what a panic may say.
+//! Logging and the panic hook.
 //!
-//! Only our own words are logged at the chosen level. Client libraries are kept quiet: their messages repeat what we
-//! report ourselves, and some of them would print the bodies that they could not read.
+//! Only Covenant's own messages are logged at the chosen level. Libraries are kept quiet: they repeat what we
+//! report, and some would print response bodies that they failed to parse.
 
 use std::fmt;
 use std::io::Write as _;
@@ -22,13 +22,13 @@ use tracing_subscriber::{Layer as _, Registry};
 /// How much is logged: everything down to this level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub enum LogLevel {
-    /// What went wrong and needs a person.
+    /// Failures that need attention.
     Error,
-    /// What went wrong and is tried again.
+    /// Failures that are retried.
     Warn,
-    /// What happened.
+    /// Normal operation.
     Info,
-    /// Why it happened.
+    /// Details for troubleshooting.
     Debug,
     /// Every step.
     Trace,
@@ -37,9 +37,9 @@ pub enum LogLevel {
 /// How a log line looks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum LogFormat {
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
-    /// One line for a person.
+    /// Human-readable lines.
     Text,
 }
 
@@ -55,11 +55,11 @@ impl From<LogLevel> for LevelFilter {
     }
 }
 
-/// How many lines may wait for whoever reads standard output. Further ones are lost: a log that is not read must not stop the
-/// process.
+/// How many log lines are buffered. Further lines are dropped, so that a blocked standard output cannot stall
+/// the process.
 const WAITING: usize = 1024;
 
-/// What writes the log, until the process ends.
+/// Keeps the log's writer thread alive until the process ends.
 static WRITER: Mutex<Option<WorkerGuard>> = Mutex::new(None);
 
 /// The filter of the running log, so that its level can be changed.
@@ -73,7 +73,7 @@ fn filter(level: LogLevel) -> Targets {
         .with_target("kube", LevelFilter::OFF)
 }
 
-/// Changes how much is logged from now on; false where no log was started.
+/// Changes the log level; returns false if logging was not started.
 pub fn set_level(level: LogLevel) -> bool {
     FILTER.get().is_some_and(|handle| handle.reload(filter(level)).is_ok())
 }
@@ -115,7 +115,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for Json
     }
 }
 
-/// Ends the log when it is dropped, also by a panic: waits, for about a second at most, until all of it is written.
+/// Flushes the log when dropped, even during a panic. Waits for about a second at most.
 #[derive(Debug)]
 pub struct End;
 
@@ -125,7 +125,7 @@ impl Drop for End {
     }
 }
 
-/// Makes a panic say where it happened and nothing else: its own text could hold what the code was working on.
+/// Makes a panic report only its location, because its message could hold a Secret value.
 pub fn install_panic_hook() {
     std::panic::set_hook(Box::new(|panic| {
         let place = panic.location().map_or_else(

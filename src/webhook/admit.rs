@@ -1,6 +1,6 @@
-//! From a review to a decision: which chain of rules judges it.
+//! Selects and runs the rules that decide an admission review.
 //!
-//! No rule lives here, and no network, file or clock: the same review gets the same decision every time.
+//! This module defines no rules and uses no network, file or clock, so its decisions are deterministic.
 
 use json_patch::Patch;
 
@@ -20,30 +20,31 @@ pub struct Decision {
     pub findings: Findings,
     /// How many errors became warnings because the stored object has them too.
     pub ratcheted: usize,
-    /// Why a deletion or a Pod is refused.
+    /// Why a deletion or a Pod is denied.
     pub refusal: Option<Refusal>,
-    /// The identifiers of the rules that found something, joined by commas.
+    /// The comma-separated identifiers of the rules that had findings.
     pub rule_ids: String,
     /// What is added to a Pod.
     pub patch: Patch,
-    /// Whether a Pod is refused for a contract that is not known.
+    /// Whether a Pod is denied because of an unknown contract.
     pub misses_contract: bool,
 }
 
 impl Decision {
-    /// Whether the request passes.
+    /// Whether the request is allowed.
     pub fn is_allowed(&self) -> bool {
         self.refusal.is_none() && !self.findings.has_errors()
     }
 
-    /// Whether it misses another object. The API server may have told the caller of that object before it has told us.
+    /// Whether the denial is due to a missing object. That object may just not have reached the webhook's
+    /// cache yet.
     pub fn misses_another_object(&self) -> bool {
         self.misses_contract || self.findings.errors().any(|finding| finding.fault == Fault::NotFound)
     }
 }
 
-/// Judges a review of CREATE or UPDATE. Everything that is not an object of ours passes: a webhook that is asked about
-/// something it does not know must not stand in its way.
+/// Validates a CREATE or UPDATE. Allows any object that is not one of Covenant's kinds, so that a
+/// misconfigured webhook blocks nothing.
 pub fn validate(review: &Review, installation: &Installation, view: &View) -> Decision {
     if !review.sub_resource.is_empty() || !matches!(review.operation, Operation::Create | Operation::Update) {
         return Decision::default();
@@ -59,7 +60,7 @@ pub fn validate(review: &Review, installation: &Installation, view: &View) -> De
     }
     let ratcheted = found - findings.error_count();
     if rules::stands_beside_others(kind) {
-        // The view is locked during the look, so nothing else is done in it.
+        // This holds the view's lock, so keep other work out of the closure.
         findings.extend(view.look(|world| rules::beside(kind, object, old, world)));
         findings = findings.in_document_order(rules::order(kind));
     }
@@ -78,7 +79,7 @@ fn rule_ids(kind: Kind, findings: &Findings) -> String {
     rules.iter().map(|rule| rule.identifier(kind)).collect::<Vec<_>>().join(",")
 }
 
-/// Judges a review of DELETE.
+/// Validates a DELETE.
 pub fn protect(review: &Review, _: &Installation, view: &View) -> Decision {
     if review.operation == Operation::Delete
         && review.sub_resource.is_empty()

@@ -1,4 +1,5 @@
-//! Builds the answer: a complete v1 `AdmissionReview`, with a status that the API server hands to the user unchanged.
+//! Builds the response: a complete v1 `AdmissionReview`, whose status the API server passes to the user
+//! unchanged.
 
 use std::collections::HashSet;
 
@@ -10,19 +11,19 @@ use super::admit::Decision;
 use super::review::Review;
 use crate::rules::finding::{Finding, Findings};
 
-/// How many causes an answer holds before the rest is only counted.
+/// How many causes a response lists; the rest are only counted.
 const CAUSES: usize = 100;
 
-/// How long the message and the causes together may be as JSON, in bytes, before the rest is only counted.
+/// The size limit of the message and the causes together, in bytes of JSON.
 const TEXT: usize = 16 * 1024;
 
-/// How many warnings an answer holds.
+/// How many warnings a response holds.
 const WARNINGS: usize = 10;
 
 /// How long a warning may be, in characters: the API server cuts at 256.
 const WARNING: usize = 250;
 
-/// The size of the buffer for an answer, in bytes: most refusals fit, so it does not have to grow.
+/// The initial size of the response buffer, in bytes. Most denials fit.
 const CAPACITY: usize = 4096;
 
 #[derive(Serialize)]
@@ -51,7 +52,7 @@ struct Response<'a> {
     patch: Option<String>,
 }
 
-/// For the API server's audit event. They hold no user's data.
+/// Annotations for the API server's audit event. They hold no user data.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct AuditAnnotations<'a> {
@@ -101,14 +102,14 @@ struct Cause {
     field: String,
 }
 
-/// The answer to a review, as JSON.
+/// The response to a review, as JSON.
 pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     let status = if let Some(refusal) = &decision.refusal {
         let message = refusal.message.clone();
         Some(Status { status: "Failure", code: 403, reason: "Forbidden", message, details: None })
     } else if decision.findings.has_errors() {
-        // The form of the built-in kinds. The message is complete in itself: with several objects in one run, `kubectl`
-        // shows nothing else.
+        // Same format as for built-in kinds. The message must be self-contained: when applying several
+        // objects, `kubectl` shows nothing else.
         let (group, kind, name) = (&review.kind.group, &review.kind.kind, review.shown_name());
         let details = Details { group, kind, name, causes: causes(&decision.findings) };
         let message = details.message();
@@ -148,7 +149,7 @@ fn causes(findings: &Findings) -> Vec<Cause> {
             break;
         }
         let (field, message) = (finding.field.to_string(), finding.body());
-        let line = written(&field) + ": ".len() + written(&message);
+        let line = json_len(&field) + ": ".len() + json_len(&message);
         if length + line <= TEXT / 2 {
             length += line;
             causes.push(Cause { reason: finding.fault.cause(), message, field });
@@ -163,7 +164,7 @@ fn causes(findings: &Findings) -> Vec<Cause> {
     causes
 }
 
-/// At most ten, none repeated.
+/// The distinct warnings, at most [`WARNINGS`].
 fn warnings(findings: &Findings) -> Vec<String> {
     let mut seen = HashSet::new();
     let mut lines: Vec<String> =
@@ -177,14 +178,13 @@ fn warnings(findings: &Findings) -> Vec<String> {
 }
 
 /// How long a text is as JSON, in bytes.
-fn written(text: &str) -> usize {
+fn json_len(text: &str) -> usize {
     let quoted = text.bytes().filter(|byte| matches!(byte, b'"' | b'\\')).count();
     let controls = text.bytes().filter(|byte| *byte < b' ').count();
     text.len() + quoted + controls * "u0000".len()
 }
 
-/// A warning is dropped by the API server when it holds a control character, and cut when it is long: neither may
-/// happen to ours.
+/// Formats a warning so that the API server neither drops it (control characters) nor truncates it.
 fn warning(finding: &Finding) -> String {
     let line: String =
         finding.line().chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
@@ -218,31 +218,31 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_counted_that_is_not_shown() {
-        let fault = |number: usize| duplicate("spec.a", &number.to_string(), "");
-        for (faults, shown, last) in [
+    fn omitted_errors_are_counted() {
+        let finding = |number: usize| duplicate("spec.a", &number.to_string(), "");
+        for (errors, shown, last) in [
             (100, 100, None),
             (101, 100, Some("1 more violation not shown")),
             (9_000, 100, Some("8900 more violations not shown")),
         ] {
-            let causes = causes(&(0..faults).map(fault).collect());
+            let causes = causes(&(0..errors).map(finding).collect());
             assert_eq!(causes.get(shown).map(|cause| cause.message.as_str()), last);
         }
     }
 
     #[test]
-    fn an_answer_has_an_end_whatever_it_quotes() {
+    fn response_size_is_bounded() {
         let review: Review = serde_json::from_str(r#"{"uid": "u"}"#).unwrap();
         for letter in ["a", "\u{1}", "\"", "é"] {
-            let fault = |number: usize| duplicate("spec.a", "b", letter.repeat(10 * number));
-            let findings = (1..=200).map(fault).collect();
+            let finding = |number: usize| duplicate("spec.a", "b", letter.repeat(10 * number));
+            let findings = (1..=200).map(finding).collect();
             let answer = answer(&review, &Decision { findings, ..Decision::default() });
             let most = TEXT + CAUSES * 64;
             assert!((TEXT / 2..most).contains(&answer.len()), "{letter:?}: {}", answer.len());
         }
     }
 
-    /// With the longest names that an object can have.
+    /// Uses the longest possible object names.
     #[test]
     fn the_warnings_about_other_objects_are_not_cut() {
         for (field, text) in [

@@ -1,6 +1,6 @@
-//! The certificate that the endpoint shows, and the authorities of clients where `--client-ca-file` asks for them.
+//! Loads the serving certificate, and the client CAs from `--client-ca-file`.
 //!
-//! One loop reads both again every ten seconds. What cannot be used never replaces what works.
+//! Both are reloaded every ten seconds. An unusable update never replaces a working one.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::process::exit::StartError;
 use crate::process::health::Check;
 use crate::rules::facts::Lookup;
 
-/// How often everything is read again, and how often until there is a certificate.
+/// The reload interval, with and without a certificate.
 const POLL: Duration = Duration::from_secs(10);
 const POLL_WITHOUT: Duration = Duration::from_secs(1);
 
@@ -75,14 +75,14 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
     std::fs::read(path).map_err(|error| Error::unreadable(path.display(), error))
 }
 
-/// The authorities whose certificates clients must show.
+/// The CAs that client certificates are verified against.
 #[derive(Debug)]
-struct ClientAuthorities {
+struct ClientCas {
     pem: Vec<u8>,
     verifier: Arc<dyn ClientCertVerifier>,
 }
 
-impl ClientAuthorities {
+impl ClientCas {
     fn load(file: &Path) -> Result<Self, Error> {
         let pem = read(file)?;
         let mut roots = RootCertStore::empty();
@@ -90,7 +90,7 @@ impl ClientAuthorities {
             let certificate = certificate.map_err(|_| Error::no_certificate(file.display()))?;
             roots.add(certificate).map_err(|_| Error::malformed(file.display()))?;
         }
-        // It refuses to be built without a root.
+        // `build` fails if there is no root.
         let verifier = WebPkiClientVerifier::builder(Arc::new(roots))
             .build()
             .map_err(|_| Error::no_certificate(file.display()))?;
@@ -98,8 +98,8 @@ impl ClientAuthorities {
     }
 }
 
-/// TLS 1.2 and 1.3, and HTTP/1.1 alone: API servers speak it to Services, and take it wherever nothing else is offered. With
-/// `clients`, only who shows a certificate of those authorities gets through the handshake.
+/// The TLS configuration: TLS 1.2 and 1.3, and only HTTP/1.1, which API servers use for Services and accept
+/// everywhere else. With `clients`, the handshake requires a client certificate that this verifier accepts.
 pub fn tls_config(pair: &ServingPair, clients: Option<Arc<dyn ClientCertVerifier>>) -> ServerConfig {
     let builder = ServerConfig::builder();
     let builder = match clients {
@@ -112,34 +112,33 @@ pub fn tls_config(pair: &ServingPair, clients: Option<Arc<dyn ClientCertVerifier
     config
 }
 
-/// What the TLS configuration in use is made of.
+/// The current TLS configuration and its inputs.
 pub(super) struct Certificates {
     source: Source,
     client_ca_file: Option<PathBuf>,
-    /// The name that API servers ask for.
+    /// The DNS name that API servers verify.
     service_name: String,
     metrics: Metrics,
     pair: Option<ServingPair>,
-    clients: Option<ClientAuthorities>,
+    clients: Option<ClientCas>,
     tls: Tls,
-    /// What was last logged about each, so that one fault is one line.
-    complaint: Option<String>,
-    client_complaint: Option<String>,
+    /// The last logged errors, so that repeats are logged once.
+    last_error: Option<String>,
+    last_client_error: Option<String>,
 }
 
 impl Certificates {
-    /// Files that cannot be served are an error of the start. A pair that API servers would refuse (another name, expired) is
-    /// served all the same, and the process is not ready. A Secret may be filled later.
+    /// Fails if the files cannot be loaded. A pair that API servers would reject (wrong name, expired) is
+    /// served anyway, but the process is not ready. A Secret may be filled in later.
     pub(super) async fn start(
         source: Source,
         client_ca_file: Option<PathBuf>,
         service_name: String,
         metrics: Metrics,
     ) -> Result<Self, StartError> {
-        let clients =
-            client_ca_file.as_deref().map(ClientAuthorities::load).transpose().map_err(|error| {
-                StartError::configuration(error, "give --client-ca-file the PEM certificates of CAs")
-            })?;
+        let clients = client_ca_file.as_deref().map(ClientCas::load).transpose().map_err(|error| {
+            StartError::configuration(error, "give --client-ca-file the PEM certificates of CAs")
+        })?;
         let mut certificates = Self {
             source,
             client_ca_file,
@@ -148,8 +147,8 @@ impl Certificates {
             pair: None,
             clients,
             tls: Tls::default(),
-            complaint: None,
-            client_complaint: None,
+            last_error: None,
+            last_client_error: None,
         };
         if let Source::Files { .. } = certificates.source {
             let pair = certificates.source.load().await.map_err(|error| {
@@ -165,28 +164,28 @@ impl Certificates {
         self.tls.clone()
     }
 
-    /// Reads everything again and again. `ready` says whether API servers can accept the certificate in use.
+    /// Reloads forever. `ready` passes while the current certificate is valid for the Service.
     pub(super) async fn run(mut self, mut trust: Trust, ready: Check) {
         loop {
             self.reload_clients();
             self.reload().await;
             match &self.pair {
-                None => ready.fail(self.complaint.clone().unwrap_or_default()),
+                None => ready.fail(self.last_error.clone().unwrap_or_default()),
                 Some(pair) => match pair.check(&self.service_name, clock::now()) {
                     Ok(()) => ready.pass(),
                     Err(error) => ready.fail(error.to_string()),
                 },
             }
-            trust.look(self.pair.as_ref(), &self.service_name).await;
+            trust.check(self.pair.as_ref(), &self.service_name).await;
             tokio::time::sleep(if self.pair.is_some() { POLL } else { POLL_WITHOUT }).await;
         }
     }
 
-    /// Takes a new pair that API servers accept, or any other while the one in use does not work either.
+    /// Switches to a new pair, unless it is invalid and the current one is valid.
     async fn reload(&mut self) {
         let loaded = self.source.load().await;
         let works = |pair: &ServingPair| pair.check(&self.service_name, clock::now());
-        let fault = match loaded {
+        let failure = match loaded {
             Ok(pair) if self.pair.as_ref().is_some_and(|current| current.is_same(&pair)) => None,
             Ok(pair) => match works(&pair) {
                 Err(error) if self.pair.as_ref().is_some_and(|current| works(current).is_ok()) => Some(error),
@@ -199,24 +198,25 @@ impl Certificates {
             },
             Err(error) => Some(error),
         };
-        let fault = fault.map(|error| error.to_string());
-        if let Some(error) = fault.as_ref().filter(|_| fault != self.complaint) {
+        let failure = failure.map(|error| error.to_string());
+        if let Some(error) = failure.as_ref().filter(|_| failure != self.last_error) {
             if self.pair.is_some() {
                 tracing::warn!(error, "keeping the certificate in use");
                 self.count("failed");
             } else {
-                // No reload has failed: every installation begins with an empty Secret. Readiness shows a wait that lasts.
+                // Not counted as a failed reload: every installation starts with an empty Secret. Readiness
+                // shows a long wait.
                 tracing::warn!(error, "waiting for a certificate");
             }
         }
-        self.complaint = fault;
+        self.last_error = failure;
     }
 
     fn reload_clients(&mut self) {
         let Some(file) = &self.client_ca_file else { return };
-        match ClientAuthorities::load(file) {
+        match ClientCas::load(file) {
             Ok(loaded) => {
-                self.client_complaint = None;
+                self.last_client_error = None;
                 if self.clients.as_ref().is_none_or(|current| current.pem != loaded.pem) {
                     tracing::info!("asking clients for certificates of new CAs");
                     self.clients = Some(loaded);
@@ -225,9 +225,9 @@ impl Certificates {
             }
             Err(error) => {
                 let error = Some(error.to_string());
-                if error != self.client_complaint {
+                if error != self.last_client_error {
                     tracing::warn!(error, "keeping the client CAs in use");
-                    self.client_complaint = error;
+                    self.last_client_error = error;
                 }
             }
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 pub struct Limits {
     /// The largest request body, in bytes. A review holds two objects of up to 3 MiB, escaped.
     pub body_bytes: usize,
-    /// How many reviews are judged at once.
+    /// How many reviews are evaluated at once.
     pub concurrent_reviews: usize,
     /// How many more reviews may wait.
     pub queued_reviews: usize,
@@ -34,8 +34,8 @@ impl Default for Limits {
 pub struct Timeouts {
     /// From the TCP connection to the end of the TLS handshake. The API server gives up after 10 s.
     pub handshake: Duration,
-    /// How long a connection may be idle, including the time for the next request's headers. API servers keep idle
-    /// connections for 90 s, and do not repeat a request that meets a closing one.
+    /// How long a connection may be idle, including the time for the next request's headers. API servers keep
+    /// idle connections for 90 s, and do not retry a request sent on a closing connection.
     pub idle: Duration,
     /// From the headers of a request to the end of its body.
     pub body: Duration,
@@ -43,7 +43,7 @@ pub struct Timeouts {
     pub review: Duration,
     /// How long new requests are still served after the signal to stop, until no API server picks this endpoint.
     pub drain_delay: Duration,
-    /// How long requests under way may take to end after that.
+    /// How long in-flight requests may take to finish after that.
     pub drain_timeout: Duration,
 }
 

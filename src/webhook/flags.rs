@@ -57,11 +57,11 @@ pub struct Arguments {
     #[arg(long, env = "COVENANT_MAX_CONCURRENT_REVIEWS", value_name = "COUNT", default_value_t = Limits::default().concurrent_reviews as u64, value_parser = clap::value_parser!(u64).range(1..=1024))]
     max_concurrent_reviews: u64,
 
-    /// How many reviews may be queued; one more is answered 429 and tried again by the API server.
+    /// How many reviews may be queued; further ones get HTTP 429, and the API server retries them.
     #[arg(long, env = "COVENANT_MAX_QUEUED_REVIEWS", value_name = "COUNT", default_value_t = Limits::default().queued_reviews as u64, value_parser = clap::value_parser!(u64).range(0..=100_000))]
     max_queued_reviews: u64,
 
-    /// How many bytes the bodies of all reviews under way may hold together.
+    /// How many bytes the bodies of all in-flight reviews may hold together.
     #[arg(long, env = "COVENANT_MAX_QUEUED_BYTES", value_name = "BYTES", default_value_t = Limits::default().queued_bytes as u64, value_parser = clap::value_parser!(u64).range(64 * 1024..=1 << 32))]
     max_queued_bytes: u64,
 
@@ -73,7 +73,7 @@ pub struct Arguments {
     #[arg(long, env = "COVENANT_DRAIN_DELAY", value_name = "DURATION", default_value = "15s", value_parser = duration_between("0s", "10m"))]
     pub(super) drain_delay: Duration,
 
-    /// How long requests under way may take to end after that.
+    /// How long in-flight requests may take to finish after the drain delay.
     #[arg(long, env = "COVENANT_DRAIN_TIMEOUT", value_name = "DURATION", default_value = "30s", value_parser = duration_between("1s", "10m"))]
     drain_timeout: Duration,
 }

@@ -1,4 +1,4 @@
-//! One request, one answer: reads a review within limits, has it judged, and tells the verdict.
+//! Handles one admission request: reads the review within limits, evaluates it, and reports the verdict.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,16 +26,17 @@ use crate::cluster::view::View;
 use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
 
-/// Bodies over this size, in bytes, are judged alone, for a review can take thirty times its size in memory, and on a thread
-/// for blocking work. To hand a small one to another thread costs a quarter of the time that it takes in all.
+/// Bodies over this many bytes are evaluated one at a time on a blocking thread, because a review can take
+/// thirty times its size in memory. For a small review, the handoff would cost a quarter of its total time.
 const LARGE: usize = 64 * 1024;
 
-/// How long a review that misses another object is judged again, and how often.
-const SEEN: Duration = Duration::from_secs(1);
-const LOOK: Duration = Duration::from_millis(50);
+/// How long, and how often, a review is re-evaluated while an object that it refers to is missing
+/// from the cache.
+const CACHE_WAIT: Duration = Duration::from_secs(1);
+const CACHE_POLL: Duration = Duration::from_millis(50);
 
-/// Rules are bounded, so a review that takes this long beyond its deadline is a defect: the process is not ready, and after the
-/// second time not alive.
+/// Rules are bounded, so a review that overruns its deadline this long is a bug. Readiness fails after the
+/// first period, and liveness after the second.
 const NOT_READY: Duration = Duration::from_secs(10);
 const NOT_ALIVE: Duration = Duration::from_secs(20);
 const HANGS: &str = "a review does not end; see the log";
@@ -43,9 +44,9 @@ const HANGS: &str = "a review does not end; see the log";
 /// How a review becomes a decision.
 pub type Judge = fn(&Review, &Installation, &View) -> Decision;
 
-/// Answers the requests of API servers.
+/// Handles admission requests.
 pub struct Handler {
-    judge: Judge,
+    evaluate: Judge,
     installation: Installation,
     view: Arc<View>,
     limits: Limits,
@@ -54,15 +55,16 @@ pub struct Handler {
     spans: Option<Spans>,
     ready: Check,
     alive: Check,
-    /// One permit for each review under way.
-    places: Arc<Semaphore>,
+    /// One permit for each in-flight review.
+    slots: Arc<Semaphore>,
     /// One permit for each byte of their bodies.
     memory: Arc<Semaphore>,
-    /// One permit for each review that is judged; a large one takes all.
-    turns: Arc<Semaphore>,
+    /// One permit for each review being evaluated; a large review takes all of them.
+    workers: Arc<Semaphore>,
 }
 
-/// Why a request gets an HTTP error instead of a verdict. `failurePolicy` decides then, and after 429 the API server tries again.
+/// Why a request gets an HTTP error instead of a verdict. The API server retries after 429; otherwise
+/// `failurePolicy` decides.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 enum Failure {
     #[error("too many reviews at once; try again in a second")]
@@ -96,14 +98,15 @@ impl IntoResponse for Failure {
     }
 }
 
-/// A body, and its share of the limits until it is dropped.
+/// A request body, with the permits that it holds until dropped.
 struct Received {
     body: Bytes,
     _share: [OwnedSemaphorePermit; 2],
 }
 
 impl Handler {
-    /// Judges by the rules, with the settings of `installation` and the objects in `view`.
+    /// Creates a handler that evaluates the rules with the settings of `installation` and the
+    /// objects in `view`.
     pub fn new(
         installation: Installation,
         view: Arc<View>,
@@ -113,12 +116,12 @@ impl Handler {
     ) -> Self {
         let semaphore = |permits: usize| Arc::new(Semaphore::new(permits));
         Self {
-            judge: admit::validate,
+            evaluate: admit::validate,
             installation,
             view,
-            places: semaphore(limits.concurrent_reviews + limits.queued_reviews),
+            slots: semaphore(limits.concurrent_reviews + limits.queued_reviews),
             memory: semaphore(limits.queued_bytes),
-            turns: semaphore(limits.concurrent_reviews),
+            workers: semaphore(limits.concurrent_reviews),
             limits,
             timeouts,
             metrics,
@@ -128,10 +131,10 @@ impl Handler {
         }
     }
 
-    /// Judges CREATE and UPDATE in another way, for tests.
+    /// Replaces the validation of CREATE and UPDATE, for tests.
     #[must_use]
-    pub fn with_judge(self, judge: Judge) -> Self {
-        Self { judge, ..self }
+    pub fn with_judge(self, evaluate: Judge) -> Self {
+        Self { evaluate, ..self }
     }
 
     /// Sends the spans of sampled reviews to a collector.
@@ -140,7 +143,7 @@ impl Handler {
         Self { spans, ..self }
     }
 
-    /// Adds the check `judging` to both, which fails while a review does not end.
+    /// Registers the liveness and readiness check `judging`, which fails when a review hangs.
     #[must_use]
     pub fn with_health(self, liveness: &Checks, readiness: &Checks) -> Self {
         let (ready, alive) = (readiness.register("judging", HANGS), liveness.register("judging", HANGS));
@@ -151,11 +154,11 @@ impl Handler {
 
     /// The routes: `/validate` for CREATE and UPDATE, `/protect` for DELETE, `/inject` for new Pods.
     pub fn router(self) -> Router {
-        let validate = self.judge;
-        let answered_by = |judge: Judge| {
+        let validate = self.evaluate;
+        let answered_by = |evaluate: Judge| {
             post(async move |State(handler): State<Arc<Self>>, request: Request| {
                 let started = Instant::now();
-                let response = handler.respond(judge, request, started).await;
+                let response = handler.respond(evaluate, request, started).await;
                 handler.metrics.review_seconds.observe(started.elapsed().as_secs_f64());
                 response.inspect_err(|failure| handler.report_failure(*failure))
             })
@@ -169,32 +172,32 @@ impl Handler {
 
     async fn respond(
         self: &Arc<Self>,
-        judge: Judge,
+        evaluate: Judge,
         request: Request,
         started: Instant,
     ) -> Result<Response, Failure> {
         let trace = TraceContext::of(request.headers());
-        let deadline = started + self.patience(request.uri().query());
+        let deadline = started + self.review_timeout(request.uri().query());
         let received = Arc::new(self.receive(request.into_body()).await?);
         #[expect(clippy::cast_precision_loss, reason = "a body is far below 2^52 bytes")]
         self.metrics.body_bytes.observe(received.body.len() as f64);
-        let until = (deadline - 2 * LOOK).min(started + SEEN);
+        let until = (deadline - 2 * CACHE_POLL).min(started + CACHE_WAIT);
         let (review, decision, answer) = loop {
-            let (review, decision, answer) = self.decide(judge, received.clone(), deadline).await?;
+            let (review, decision, answer) = self.decide(evaluate, received.clone(), deadline).await?;
             if !decision.misses_another_object() || Instant::now() >= until {
                 break (review, decision, answer);
             }
-            // The API server may have told the caller of that object before it tells us.
-            sleep(LOOK).await;
+            // The caller may have seen that object before our watch delivers it.
+            sleep(CACHE_POLL).await;
         };
         self.report(&review, &decision, started, trace);
         let json = [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))];
         Ok((json, Body::from(answer)).into_response())
     }
 
-    /// How long a review may take. An API server rounds `?timeout=` up to a second and does not lower it when it tries again,
-    /// so only half of it counts.
-    fn patience(&self, query: Option<&str>) -> Duration {
+    /// The timeout of a review. Uses only half of `?timeout=`, because the API server rounds it up to a
+    /// second and does not lower it on retries.
+    fn review_timeout(&self, query: Option<&str>) -> Duration {
         let mut parameters = query.unwrap_or_default().split('&');
         let asked =
             parameters.find_map(|pair| pair.strip_prefix("timeout=")?.strip_suffix('s')?.parse().ok());
@@ -206,7 +209,7 @@ impl Handler {
     /// Reads a body, if there is room for it.
     async fn receive(&self, mut body: Body) -> Result<Received, Failure> {
         let limit = self.limits.body_bytes;
-        // An API server always says how long a body is.
+        // The API server always sends `Content-Length`.
         let size = body.size_hint().upper().map_or(limit, |size| usize::try_from(size).unwrap_or(usize::MAX));
         let share = self.share(size);
         let read = async {
@@ -217,7 +220,8 @@ impl Handler {
                     Err(_) => Err(Failure::Incomplete),
                 },
                 Err(failure) => {
-                    // A caller that is still sending would lose the answer with the connection.
+                    // Drain the body, or a caller that is still sending would lose the response
+                    // with the connection.
                     while let Some(Ok(_)) = body.frame().await {}
                     Err(failure)
                 }
@@ -226,60 +230,62 @@ impl Handler {
         timeout(self.timeouts.body, read).await.unwrap_or(Err(Failure::Incomplete))
     }
 
-    /// Takes a body's share of the limits.
+    /// Acquires the permits for a body of this size.
     fn share(&self, size: usize) -> Result<[OwnedSemaphorePermit; 2], Failure> {
         let bytes = u32::try_from(size).ok().filter(|_| size <= self.limits.body_bytes);
         let bytes = bytes.ok_or(Failure::TooLarge(self.limits.body_bytes))?;
-        let place = self.places.clone().try_acquire_owned().map_err(|_| Failure::Full("reviews"))?;
+        let slot = self.slots.clone().try_acquire_owned().map_err(|_| Failure::Full("reviews"))?;
         let memory = self.memory.clone().try_acquire_many_owned(bytes).map_err(|_| Failure::Full("bytes"))?;
-        Ok([place, memory])
+        Ok([slot, memory])
     }
 
-    /// Reads, judges and answers a review in its turn.
+    /// Waits for a worker permit, then parses and evaluates the review and builds the response.
     async fn decide(
         self: &Arc<Self>,
-        judge: Judge,
+        evaluate: Judge,
         received: Arc<Received>,
         deadline: Instant,
     ) -> Result<(Review, Decision, Vec<u8>), Failure> {
         let is_large = received.body.len() > LARGE;
-        let turns = if is_large { self.limits.concurrent_reviews } else { 1 };
-        let turns = self.turns.clone().acquire_many_owned(u32::try_from(turns).unwrap_or(u32::MAX));
+        let workers = if is_large { self.limits.concurrent_reviews } else { 1 };
+        let workers = self.workers.clone().acquire_many_owned(u32::try_from(workers).unwrap_or(u32::MAX));
         let queued = Counted::new(&self.metrics.queued);
-        let Ok(Ok(turn)) = timeout_at(deadline, turns).await else { return Err(Failure::Full("reviews")) };
+        let Ok(Ok(worker)) = timeout_at(deadline, workers).await else {
+            return Err(Failure::Full("reviews"));
+        };
         drop(queued);
         let handler = self.clone();
         let work = move || {
-            let (_turn, _judged) = (turn, Counted::new(&handler.metrics.in_flight));
+            let (_worker, _in_flight) = (worker, Counted::new(&handler.metrics.in_flight));
             let mut review = Review::read(&received.body)?;
-            let decision = judge(&review, &handler.installation, &handler.view);
+            let decision = evaluate(&review, &handler.installation, &handler.view);
             let answer = answer(&review, &decision);
             if review.name.is_empty() {
                 // Most Pods have only a `generateName` at this point.
                 review.name = review.shown_name().to_owned();
             }
-            // The objects are what takes memory, so they go before the next review has its turn.
+            // Drop the objects, which take most of the memory, before the next review gets the permit.
             Ok((Review { object: None, old_object: None, ..review }, decision, answer))
         };
         // A panic ends only the task.
         let mut work = if is_large { spawn_blocking(work) } else { tokio::spawn(async { work() }) };
-        let Ok(judged) = timeout_at(deadline, &mut work).await else {
-            tokio::spawn(see_out(work, self.ready.clone(), self.alive.clone()));
+        let Ok(result) = timeout_at(deadline, &mut work).await else {
+            tokio::spawn(watch_overrun(work, self.ready.clone(), self.alive.clone()));
             return Err(Failure::Late);
         };
-        judged.map_err(|_| Failure::Panicked)?
+        result.map_err(|_| Failure::Panicked)?
     }
 
-    /// Puts a decision into the metrics, the log and the trace.
+    /// Records a decision in the metrics, the log and the trace.
     fn report(&self, review: &Review, decision: &Decision, started: Instant, trace: Option<TraceContext>) {
         let foreign = if review.is_of_pod() { "Pod" } else { "other" };
         let kind = review.our_kind().map_or(foreign, |kind| kind.as_str());
         let operation = review.operation.as_str();
         let verdict = if decision.is_allowed() { "allowed" } else { "refused" };
         self.count(kind, operation, verdict, review.dry_run);
-        // There are many reviews without a fault, and nothing to say about them.
-        let is_sound = decision.is_allowed() && decision.findings.is_empty();
-        if !is_sound || tracing::enabled!(tracing::Level::DEBUG) {
+        // Most reviews have no findings; log those only when debug logging is on.
+        let is_clean = decision.is_allowed() && decision.findings.is_empty();
+        if !is_clean || tracing::enabled!(tracing::Level::DEBUG) {
             tracing::info!(
                 uid = review.uid,
                 kind = review.kind.kind,
@@ -322,8 +328,8 @@ impl Handler {
     }
 }
 
-/// Waits for a review that went on after its deadline.
-async fn see_out<T>(mut work: JoinHandle<T>, ready: Check, alive: Check) {
+/// Watches a review that overran its deadline, and fails the health checks if it hangs.
+async fn watch_overrun<T>(mut work: JoinHandle<T>, ready: Check, alive: Check) {
     if timeout(NOT_READY, &mut work).await.is_ok() {
         return;
     }
@@ -331,7 +337,7 @@ async fn see_out<T>(mut work: JoinHandle<T>, ready: Check, alive: Check) {
     if timeout(NOT_ALIVE, &mut work).await.is_ok() {
         ready.pass();
     } else {
-        // Only a new process helps.
+        // Only a restart helps.
         alive.fail(HANGS);
     }
 }

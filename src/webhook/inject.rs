@@ -1,4 +1,4 @@
-//! From the review of a new Pod to a JSON patch with its variables, or to a refusal.
+//! Turns the review of a new Pod into a JSON patch with its variables, or into a denial.
 
 use json_patch::jsonptr::PointerBuf;
 use json_patch::{AddOperation, Patch, PatchOperation};
@@ -15,7 +15,7 @@ use crate::rules::injection::{self, Error, Owner, Plan, Variable};
 use crate::rules::protection::Refusal;
 use crate::rules::text::counted;
 
-/// How many errors a refusal lists before it counts the rest. An Event holds about that many.
+/// How many errors a denial lists before it counts the rest. An Event holds about that many.
 const LISTED: usize = 4;
 
 /// Decides on the creation of a Pod. Everything else passes unchanged, and so does a Pod without the label.

@@ -52,7 +52,7 @@ pub struct Metrics {
     pub certificate_reloads: Family<Labels<1>, Counter>,
     /// Whether API servers trust the serving certificate: 1 for the current `state`, 0 for the others.
     pub certificate_trust: Family<Labels<1>, Gauge>,
-    /// Spans of reviews: `ok` are those that a collector has taken.
+    /// Exported spans, by `result`: `ok` means that the collector accepted them.
     pub spans: Family<Labels<1>, Counter>,
 }
 

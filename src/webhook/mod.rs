@@ -1,6 +1,7 @@
 //! The adapter to admission. No rule lives here.
 //!
-//! A request goes from the `server` to the `handler`, is read by `review`, judged by `admit` or `inject`, and gets its `answer`.
+//! A request goes from the `server` to the `handler`. `review` parses it, `admit` or `inject` evaluates it,
+//! and `answer` builds the response.
 
 mod admit;
 mod answer;

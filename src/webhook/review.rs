@@ -114,7 +114,7 @@ impl Review {
         self.kind.group.is_empty() && self.kind.kind == "Pod"
     }
 
-    /// The name to speak of: on CREATE with `generateName` there is no name yet.
+    /// The name to show in messages. Falls back to `generateName`, because a new object may have no name yet.
     pub fn shown_name(&self) -> &str {
         let metadata = |field| raw::text(raw::object(self.object.as_ref(), "metadata"), field);
         let names = [Some(self.name.as_str()), metadata("name"), metadata("generateName")];

@@ -1,4 +1,4 @@
-//! Starts the webhook: certificate, listeners; then serves until it is told to stop.
+//! Starts the webhook, and serves until it receives a termination signal.
 
 use std::sync::Arc;
 

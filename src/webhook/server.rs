@@ -26,18 +26,18 @@ use super::certificates::Tls;
 use super::config::Timeouts;
 use super::metrics::{Counted, Metrics};
 
-/// The pause after a failed accept, such as for want of file descriptors.
+/// The delay after a failed accept, such as when file descriptors run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// How long an idle connection stays open at the end: the next request may be on its way, and an API server does not repeat
-/// one that meets a closing connection.
-const ON_ITS_WAY: Duration = Duration::from_secs(1);
+/// How long an idle connection stays open during shutdown. A request may be in transit, and the API server
+/// does not retry one sent on a closing connection.
+const IDLE_GRACE: Duration = Duration::from_secs(1);
 
 /// Enough for a typical review in one read; TLS by itself reads 4 KiB at a time.
 const READ_BUFFER: usize = 8 * 1024;
 
-/// How often the runtime is woken. While a worker judges, the others may sleep, and nobody looks at the clock and at
-/// connections: a review that does not end would stop them all.
+/// How often the runtime is woken. While one worker evaluates a review, the others may be parked with none
+/// polling timers or sockets, so a hung review would stall them all.
 const PULSE: Duration = Duration::from_millis(100);
 
 /// What all connections have in common.
@@ -50,16 +50,17 @@ pub struct Server {
     pub connections: usize,
     /// Time limits.
     pub timeouts: Timeouts,
-    /// The figures.
+    /// The webhook's metrics.
     pub metrics: Metrics,
 }
 
 impl Server {
-    /// Serves until `stop`, then drains: for a while it answers new requests and closes each connection with its answer, so
-    /// that callers move to other endpoints; then it accepts nothing more, and requests under way may end.
+    /// Serves until `stop`, then drains. During the drain delay it still answers, but closes each connection
+    /// afterwards so that callers move to other endpoints. Then it stops accepting, and waits for in-flight
+    /// requests.
     pub async fn run(self, listener: TcpListener, stop: CancellationToken) {
         let server = Arc::new(self);
-        let places = Arc::new(Semaphore::new(server.connections));
+        let slots = Arc::new(Semaphore::new(server.connections));
         let (connections, closing) = (TaskTracker::new(), CancellationToken::new());
         let (runtime, ended) = (Handle::current(), closing.clone());
         std::thread::spawn(move || {
@@ -85,13 +86,13 @@ impl Server {
                     continue;
                 }
             };
-            let Ok(place) = places.clone().try_acquire_owned() else {
+            let Ok(slot) = slots.clone().try_acquire_owned() else {
                 server.metrics.shed.get_or_create(&[("reason", "connections")]).inc();
                 continue;
             };
             let (server, stop, closing) = (server.clone(), stop.clone(), closing.clone());
             connections.spawn(async move {
-                let _place = place;
+                let _slot = slot;
                 server.serve(stream, &stop, &closing).await;
             });
         }
@@ -103,11 +104,11 @@ impl Server {
         }
     }
 
-    /// Serves one connection until the peer goes, is idle for too long, or `closing`.
+    /// Serves one connection until the peer disconnects, it is idle for too long, or `closing` is cancelled.
     async fn serve(&self, stream: TcpStream, stop: &CancellationToken, closing: &CancellationToken) {
         let _open = Counted::new(&self.metrics.connections);
         let _ = stream.set_nodelay(true);
-        // Without a certificate there is nothing to show.
+        // There is no certificate yet.
         let Some(tls) = self.tls.load_full() else { return };
         let handshake = TlsAcceptor::from(tls).accept(BufReader::with_capacity(READ_BUFFER, stream));
         let handshake = timeout(self.timeouts.handshake, handshake).await;
@@ -132,12 +133,12 @@ impl Server {
             .max_buf_size(16 * 1024)
             .serve_connection(TokioIo::new(stream), service);
         let mut connection = pin!(connection);
-        // How a connection ends is of no interest: its peer may go at any time.
+        // Ignore connection errors: the peer may disconnect at any time.
         tokio::select! {
             _ = connection.as_mut() => return,
             () = closing.cancelled() => {}
         }
-        if timeout(ON_ITS_WAY, connection.as_mut()).await.is_err() {
+        if timeout(IDLE_GRACE, connection.as_mut()).await.is_err() {
             connection.as_mut().graceful_shutdown();
             let _ = connection.await;
         }

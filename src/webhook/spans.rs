@@ -21,18 +21,18 @@ use super::metrics::Metrics;
 use crate::api::names;
 use crate::process::clock;
 
-/// How many spans wait to be sent, and are sent at once.
+/// The capacity of the span queue, and the largest batch.
 const QUEUE: usize = 2048;
-/// How long spans gather before they are sent, and the first pause before they are sent again.
+/// The interval between batches, and the first retry delay.
 const PAUSE: Duration = Duration::from_secs(1);
 /// How often a batch is sent to a collector that is busy.
 const ATTEMPTS: u32 = 5;
 /// How long a collector may take to answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// The largest answer that is read, in bytes.
-const ANSWER_BYTES: usize = 64 * 1024;
+const RESPONSE_BYTES: usize = 64 * 1024;
 
-/// Where in a trace a request comes from: the header `traceparent` of W3C Trace Context.
+/// The caller's W3C Trace Context, from the `traceparent` header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TraceContext {
     /// The trace, 32 hexadecimal digits.
@@ -43,7 +43,7 @@ pub struct TraceContext {
 }
 
 impl TraceContext {
-    /// What the headers say. A `traceparent` that is not valid is ignored.
+    /// Parses the `traceparent` header; `None` if it is missing or invalid.
     pub fn of(headers: &HeaderMap) -> Option<Self> {
         let mut parts = headers.get("traceparent")?.to_str().ok()?.split('-').skip(1);
         let mut identifier = |digits: usize| {
@@ -86,7 +86,7 @@ impl Spans {
         Self { queue, metrics, random: RandomState::new() }
     }
 
-    /// Takes the span of a review that ended now, if its trace is sampled. Never waits.
+    /// Queues the span of a review that just ended, if its trace is sampled. Never blocks.
     pub fn send(&self, parent: TraceContext, taken: Duration, attributes: [(&str, &str); 3]) {
         if !parent.is_sampled {
             return;
@@ -96,7 +96,7 @@ impl Spans {
         let nanoseconds = |time: Timestamp| time.as_nanosecond().to_string();
         let span = json!({
             "traceId": parent.trace_id,
-            // All zeros would be no identifier.
+            // An all-zero span ID is invalid.
             "spanId": format!("{:016x}", self.random.hash_one((&parent.span_id, end.as_nanosecond())).max(1)),
             "parentSpanId": parent.span_id,
             "name": "admission review",
@@ -141,7 +141,7 @@ async fn export(endpoint: Uri, mut waiting: Receiver<Value>, metrics: Metrics) {
     }
 }
 
-/// Sends a batch, and again while the collector is busy; how many spans it rejected.
+/// Sends a batch, with retries while the collector is busy. Returns how many spans it rejected.
 async fn send(
     client: &Client<HttpConnector, Full<Bytes>>,
     endpoint: &Uri,
@@ -155,11 +155,12 @@ async fn send(
             .map_err(|error| error.to_string())?;
         let exchange = async {
             let (head, body) = client.request(request).await.map_err(|error| error.to_string())?.into_parts();
-            let body = Limited::new(body, ANSWER_BYTES).collect().await.map_err(|error| error.to_string())?;
+            let body =
+                Limited::new(body, RESPONSE_BYTES).collect().await.map_err(|error| error.to_string())?;
             Ok((head, body.to_bytes()))
         };
         let (head, answer) =
-            timeout(PATIENCE, exchange).await.unwrap_or_else(|_| Err("no answer in time".to_owned()))?;
+            timeout(TIMEOUT, exchange).await.unwrap_or_else(|_| Err("no answer in time".to_owned()))?;
         // https://opentelemetry.io/docs/specs/otlp/#retryable-response-codes
         let is_busy = matches!(
             head.status,

@@ -19,23 +19,23 @@ const STATES: [&str; 4] = ["trusted", "untrusted", "unregistered", "unknown"];
 pub(super) struct Trust {
     client: Client,
     metrics: Metrics,
-    /// What the last look at a certificate found.
+    /// The result of the previous check of a certificate.
     seen: Option<State>,
     /// What was last logged.
-    told: Option<State>,
+    logged: Option<State>,
 }
 
-/// One of [`STATES`], with the reason where somebody has to act.
+/// One of [`STATES`], with the reason unless it is "trusted".
 type State = (&'static str, String);
 
 impl Trust {
     /// `client` reads the configuration; it needs `get` on this one name.
     pub(super) const fn new(client: Client, metrics: Metrics) -> Self {
-        Self { client, metrics, seen: None, told: None }
+        Self { client, metrics, seen: None, logged: None }
     }
 
-    /// Sets the metric, and logs what is new.
-    pub(super) async fn look(&mut self, pair: Option<&ServingPair>, service_name: &str) {
+    /// Updates the metric, and logs changes.
+    pub(super) async fn check(&mut self, pair: Option<&ServingPair>, service_name: &str) {
         let registered =
             objects::read(&self.client, WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
         let found = match (registered, pair) {
@@ -56,16 +56,17 @@ impl Trust {
             let labels = [("state", state)];
             self.metrics.certificate_trust.get_or_create(&labels).set(i64::from(state == found.0));
         }
-        // At an installation, `caBundle` comes a moment after the certificate. Only what lasts is worth a warning.
+        // During installation, `caBundle` arrives just after the certificate, so warn only if a state is seen
+        // twice.
         let lasts = pair.is_some() && self.seen.replace(found.clone()).as_ref() == Some(&found);
-        if (lasts || found.0 == "trusted") && self.told.as_ref() != Some(&found) {
+        if (lasts || found.0 == "trusted") && self.logged.as_ref() != Some(&found) {
             let (state, reason) = &found;
             if *state == "trusted" {
                 tracing::info!("API servers trust the certificate in use");
             } else {
                 tracing::warn!(error = reason, "whether API servers trust the certificate in use: {state}");
             }
-            self.told = Some(found);
+            self.logged = Some(found);
         }
     }
 }
@@ -81,10 +82,10 @@ fn trust(configuration: &Value, pair: &ServingPair, service_name: &str, now: Tim
         entries += 1;
         let config = raw::object(Some(entry), "clientConfig");
         let bundle = STANDARD.decode(raw::text(config, "caBundle").unwrap_or_default()).unwrap_or_default();
-        let authorities = Certificate::all_in(&bundle);
+        let cas = Certificate::all_in(&bundle);
         // Without a bundle, API servers trust a URL by their system's roots.
-        let is_by_url = authorities.is_empty() && raw::text(config, "url").is_some();
-        if !is_by_url && !authorities.iter().any(|each| each.vouches_for(pair.chain(), service_name, now)) {
+        let is_by_url = cas.is_empty() && raw::text(config, "url").is_some();
+        if !is_by_url && !cas.iter().any(|each| each.vouches_for(pair.chain(), service_name, now)) {
             return ("untrusted", format!("caBundle of {name:?} does not trust the certificate in use"));
         }
     }
