@@ -1,5 +1,5 @@
-//! Kubernetes' programs for one release: from the folder that `KUBEBUILDER_ASSETS` names, else from the cache. The cache gets
-//! Kubernetes 1.34 from conda-forge. Other releases, and 1.34 where no conda is, are built from source.
+//! Finds the Kubernetes binaries of one release, in `KUBEBUILDER_ASSETS` or else in the cache. Kubernetes
+//! 1.34 is fetched from conda-forge. Other releases, and 1.34 without conda, are built from source.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -24,8 +24,8 @@ pub const SUPPORTED: [Version; 4] = [
     Version { minor: 37, patch: 2 },
 ];
 
-/// The release that conda-forge has. It runs where no other is asked for.
-const READY: Version = Version { minor: 34, patch: 4 };
+/// The default release, which conda-forge packages.
+const DEFAULT: Version = Version { minor: 34, patch: 4 };
 
 impl Version {
     /// Reads `1.34`, `v1.34`, or the whole version `1.34.4`.
@@ -58,7 +58,7 @@ impl fmt::Display for Version {
 pub struct Binaries {
     /// The release.
     pub version: Version,
-    /// The store.
+    /// etcd.
     pub etcd: PathBuf,
     /// The API server.
     pub kube_apiserver: PathBuf,
@@ -73,7 +73,7 @@ impl Binaries {
     pub fn obtain(asked: Option<Version>) -> Result<Self, Error> {
         let assets = cache::variable("KUBEBUILDER_ASSETS");
         let own = assets.as_deref().and_then(Version::in_folder);
-        let version = asked.or(own).unwrap_or(READY);
+        let version = asked.or(own).unwrap_or(DEFAULT);
         let assets = assets.filter(|_| own == Some(version));
         let program = |name: &str| {
             let on_path = cache::on_path(name).filter(|_| name == "kubectl");
@@ -94,8 +94,8 @@ impl Binaries {
 fn fetch(version: Version) -> Result<PathBuf, Error> {
     let name = format!("kubernetes-1.{}", version.minor);
     cache::programs(&name, |folder| {
-        if version == READY && cache::conda().is_some() {
-            // What these packages depend on is for nodes.
+        if version == DEFAULT && cache::conda().is_some() {
+            // Their dependencies are only needed on nodes.
             let packages = ["--no-deps", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd"];
             cache::install("Kubernetes 1.34", &packages, folder)
         } else {
@@ -117,7 +117,7 @@ fn build(version: Version, folder: &Path) -> Result<(), Error> {
             "it is built from Covenant's source tree; run `cargo demo` there, or set KUBEBUILDER_ASSETS",
         ));
     }
-    // The version is what the programs report to their clients. A build from a module has no other way to know it.
+    // Set the version that the binaries report; a module build cannot get it from git.
     let variable = "k8s.io/component-base/version.git";
     let link = format!(
         "-s -w -X {variable}Version=v{version} -X {variable}Major=1 -X {variable}Minor={}",
@@ -135,7 +135,7 @@ fn build(version: Version, folder: &Path) -> Result<(), Error> {
         cache::say(&format!("building {name}"));
         cache::run(&format!("{name} {version}"), || {
             let mut command = Command::new(&go);
-            // A workspace around the source tree must not take the module's place.
+            // Ignore any enclosing Go workspace.
             command.current_dir(module).env("GOWORK", "off");
             command
                 .args(["build", "-mod=readonly", "-trimpath", "-ldflags", &link, "-o"])
@@ -155,7 +155,7 @@ mod tests {
     #[test]
     fn a_release_is_named_by_its_minor_version_or_in_full() {
         for text in ["1.34", "v1.34", " 1.34.4 "] {
-            assert_eq!(Version::parse(text).unwrap(), READY);
+            assert_eq!(Version::parse(text).unwrap(), DEFAULT);
         }
         for text in ["", "1", "1.33", "1.34.1", "newest"] {
             let expected =
@@ -174,14 +174,15 @@ mod tests {
     }
 
     #[test]
-    fn the_release_of_a_folder_is_what_its_api_server_says() {
+    fn folder_version_comes_from_kube_apiserver() {
         use std::os::unix::fs::PermissionsExt as _;
 
         let work = Processes::new().unwrap();
         let program = work.folder().join("kube-apiserver");
         assert_eq!(Version::in_folder(work.folder()), None);
         for (version, expected) in [("1.36.1", Some(36)), ("1.31.0", None)] {
-            // Written by another process: a child of this one could inherit a file that is open for writing.
+            // Write it from a subprocess: a concurrently forked child could inherit our open file, which
+            // makes exec fail.
             let mut command = Command::new("/bin/sh");
             command.args(["-c", "printf '#!/bin/sh\\necho Kubernetes v%s' \"$1\" >\"$0\"; chmod 755 \"$0\""]);
             command.arg(&program).arg(version);

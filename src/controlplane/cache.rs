@@ -9,16 +9,16 @@ use std::time::Duration;
 
 use super::{Error, Processes};
 
-/// The tools that install from conda-forge by the same command, the quickest first.
+/// The conda-compatible installers, fastest first.
 const CONDA: [&str; 3] = ["micromamba", "mamba", "conda"];
 
-/// The pauses before a command that downloads is tried again.
+/// The delays between download attempts.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(15)];
 
 /// The file that says that a folder is complete.
 const COMPLETE: &str = ".complete";
 
-/// The folder `bin` of something in the cache. If it is not there yet, `fill` makes it; a second process waits meanwhile.
+/// The `bin` folder of a cache entry. If the entry is missing, `fill` creates it under a lock.
 pub(super) fn programs(name: &str, fill: impl FnOnce(&Path) -> Result<(), Error>) -> Result<PathBuf, Error> {
     programs_in(&folder()?, name, fill)
 }
@@ -38,7 +38,7 @@ fn programs_in(
             lock.lock().map_err(Error::file(&path))?;
         }
         if !folder.join(COMPLETE).exists() {
-            // What a killed process has left.
+            // Remove the leftovers of a killed process.
             let _ = fs::remove_dir_all(&folder);
             fill(&folder)?;
             File::create(folder.join(COMPLETE)).map_err(Error::file(&folder))?;
@@ -47,7 +47,8 @@ fn programs_in(
     Ok(folder.join("bin"))
 }
 
-/// PostgreSQL refuses to run as root, and the user that it runs as instead cannot enter root's home folder.
+/// The cache folder. Root gets `/var/cache`, because PostgreSQL then runs as another user, who cannot enter
+/// root's home.
 fn folder() -> Result<PathBuf, Error> {
     let missing = "no folder to keep programs in: set XDG_CACHE_HOME or HOME";
     let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
@@ -63,7 +64,7 @@ fn folder() -> Result<PathBuf, Error> {
     Ok(cache.join("covenant"))
 }
 
-/// A folder that the environment names.
+/// The absolute path in an environment variable.
 pub(super) fn variable(name: &str) -> Option<PathBuf> {
     env::var_os(name).filter(|value| !value.is_empty()).and_then(|value| std::path::absolute(value).ok())
 }
@@ -91,7 +92,7 @@ pub(super) fn install(what: &str, packages: &[&str], folder: &Path) -> Result<()
     let tool = conda().ok_or_else(|| Error::Missing(format!("no {what}: {remedy}")))?;
     say(&format!("fetching {what} from conda-forge"));
     run(what, || {
-        // What a failed attempt has left.
+        // Remove the leftovers of a failed attempt.
         let _ = fs::remove_dir_all(folder);
         let mut create = Command::new(&tool);
         create.args(["create", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix"]);
@@ -100,7 +101,7 @@ pub(super) fn install(what: &str, packages: &[&str], folder: &Path) -> Result<()
     })
 }
 
-/// Runs a command that makes programs, and again if it fails, as a download may. It ends with this program.
+/// Runs a download or build command, with retries. The command is killed when this process exits.
 pub(super) fn run(what: &str, command: impl Fn() -> Command) -> Result<(), Error> {
     let mut pauses = PAUSES.into_iter();
     loop {
@@ -119,7 +120,7 @@ pub(super) fn run(what: &str, command: impl Fn() -> Command) -> Result<(), Error
     }
 }
 
-/// Tells a person why nothing happens for a while. The test runner would keep back what print macros write.
+/// Prints progress to standard error. Avoids the print macros, whose output the test runner captures.
 pub(super) fn say(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
@@ -131,11 +132,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_two_want_at_once_is_made_once_and_what_failed_is_made_again() {
+    fn entry_is_filled_once_concurrently_and_again_after_a_failure() {
         let work = Processes::new().unwrap();
         let made = AtomicU32::new(0);
         let fill = |folder: &Path| {
-            // What is left of a failure does not count.
+            // This fails if the failed attempt's folder was not removed.
             fs::create_dir(folder).unwrap();
             if made.fetch_add(1, Ordering::Relaxed) == 0 { Err(Error::Failed("no".into())) } else { Ok(()) }
         };

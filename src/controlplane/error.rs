@@ -1,8 +1,8 @@
-//! What can keep a server from running, each with what is wrong and what to do.
+//! Errors in starting a local server.
 
 use std::path::Path;
 
-/// Why a server, or one of its programs, is not there.
+/// Why a server or one of its programs is unavailable.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The user has to install or set something first.

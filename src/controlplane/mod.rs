@@ -4,7 +4,7 @@
 //! - [`binaries`] finds Kubernetes' programs, or fetches them into a cache.
 //! - [`ControlPlane`] is a running etcd, kube-apiserver and kube-controller-manager.
 //! - [`postgresql`] does both for a PostgreSQL server.
-//! - [`processes`] ends everything with this program, however it ends.
+//! - [`processes`] stops all of them when this program exits, even if it is killed.
 //!
 //! Every function here blocks. From async code call them in `spawn_blocking`.
 

@@ -1,4 +1,4 @@
-//! What each part of the control plane is started with: files in its folder, and flags.
+//! The files and flags that each control plane component starts with.
 
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -22,7 +22,7 @@ const VALIDITY: SignedDuration = SignedDuration::from_hours(365 * 24);
 /// Leaves room for a clock that is set back a little.
 const BACKDATE: SignedDuration = SignedDuration::from_hours(1);
 
-/// Without a name, only the health endpoints are served.
+/// Anonymous requests reach only the health endpoints.
 const AUTHENTICATION: &str = "apiVersion: apiserver.config.k8s.io/v1
 kind: AuthenticationConfiguration
 anonymous:
@@ -30,10 +30,10 @@ anonymous:
   conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]
 ";
 
-/// An authority whose certificates are for servers and clients on this machine.
-pub(super) struct LocalAuthority(Authority);
+/// A CA for local servers and clients.
+pub(super) struct LocalCa(Authority);
 
-impl LocalAuthority {
+impl LocalCa {
     pub(super) fn new(name: &str) -> Result<Self, Error> {
         Ok(Self(Authority::new(name, clock::now() - BACKDATE, clock::now() + VALIDITY)?))
     }
@@ -65,7 +65,7 @@ pub(super) fn write_private(path: &Path, content: &str) -> Result<(), Error> {
 }
 
 /// Writes certificates, keys and configuration files, which the flags below name.
-pub(super) fn write_files(folder: &Path, authority: &LocalAuthority) -> Result<(), Error> {
+pub(super) fn write_files(folder: &Path, authority: &LocalCa) -> Result<(), Error> {
     let write = |name: &str, content: &str| write_private(&folder.join(name), content);
     for (name, pair) in [
         ("etcd", authority.server(ETCD)?),
@@ -81,7 +81,7 @@ pub(super) fn write_files(folder: &Path, authority: &LocalAuthority) -> Result<(
     write("authentication.yaml", AUTHENTICATION)
 }
 
-/// etcd. It keeps nothing that must survive, so it does not wait for the disk.
+/// etcd, without fsync because its data is disposable.
 pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
     let url = format!("https://127.0.0.1:{port}");
     let mut command = Command::new(&binaries.etcd);
@@ -104,7 +104,8 @@ pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &
     command.arg(format!("--secure-port={port}")).arg(format!("--etcd-servers=https://127.0.0.1:{etcd}"));
     command.args([
         "--bind-address=127.0.0.1",
-        // A loopback address may not stand in the endpoints of the Service `kubernetes`; nothing here reads them.
+        // Endpoints may not hold a loopback address, and nothing here needs those of the Service
+        // `kubernetes`.
         "--advertise-address=127.0.0.1",
         "--endpoint-reconciler-type=none",
         "--service-cluster-ip-range=10.0.0.0/24",
@@ -125,7 +126,7 @@ pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &
     command
 }
 
-/// kube-controller-manager. It listens nowhere.
+/// kube-controller-manager, without a listening port.
 pub(super) fn kube_controller_manager(binaries: &Binaries) -> Command {
     let mut command = Command::new(&binaries.kube_controller_manager);
     command.args([
@@ -135,7 +136,7 @@ pub(super) fn kube_controller_manager(binaries: &Binaries) -> Command {
         "--service-account-private-key-file=service-account.key",
         "--root-ca-file=ca.crt",
         "--leader-elect=false",
-        // At its usual 20 requests a second it spends five seconds on its own service accounts before it works.
+        // At the default 20 QPS it spends five seconds on its own service accounts at startup.
         "--kube-api-qps=1000",
         "--kube-api-burst=2000",
         "--profiling=false",

@@ -1,4 +1,4 @@
-//! Ports for servers that are told where to listen.
+//! Allocates ports for local servers.
 //!
 //! An ephemeral port would not do: the system may give it to any connection before the server has bound it, or while the
 //! server restarts.
@@ -23,7 +23,8 @@ pub fn free_port() -> Result<u16, Error> {
 }
 
 struct Reserved {
-    /// A block belongs to whoever has bound its first port for UDP. That lock ends with the process and leaves TCP free.
+    /// A process reserves a block by binding its first port for UDP. That lock ends with the process and
+    /// leaves TCP free.
     locks: Vec<UdpSocket>,
     unused: Range<u16>,
 }
@@ -49,13 +50,14 @@ impl Reserved {
 fn lock_block() -> Option<(u16, UdpSocket)> {
     let blocks = PORTS.step_by(BLOCK.into());
     let count = blocks.len();
-    // Processes begin at different blocks, because the clients of one that has just ended may still call its ports.
+    // Start at a block chosen by PID, because clients of a process that just exited may still connect to its
+    // ports.
     let mut blocks = blocks.cycle().skip(std::process::id() as usize % count).take(count);
     blocks.find_map(|first| Some((first, UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).ok()?)))
 }
 
-/// Binds without listening. A child that another thread starts meanwhile holds a copy of the socket for a moment, and a
-/// listening one would be in the server's way.
+/// Binds without listening. A child forked by another thread briefly inherits the socket, and a listening one
+/// would block the server's bind.
 fn is_free(port: u16) -> bool {
     let bound = TcpSocket::new_v4().and_then(|socket| {
         socket.set_reuseaddr(true)?;

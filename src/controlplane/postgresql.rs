@@ -1,4 +1,5 @@
-//! A PostgreSQL server of one's own: on loopback, with TLS and SCRAM as in production, gone with the process that started it.
+//! A private PostgreSQL server on loopback, with TLS and SCRAM as in production. It ends with the process
+//! that started it.
 
 use std::fs::{self, Permissions};
 use std::ops::RangeInclusive;
@@ -9,7 +10,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use super::parts::{LocalAuthority, write_private};
+use super::parts::{LocalCa, write_private};
 use super::start::retry;
 use super::{Error, Output, Processes, cache, free_port};
 
@@ -23,9 +24,9 @@ const ADMINISTRATOR: &str = "administrator";
 /// The user and group `nobody`, by the numbers that all distributions give them. PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65534;
 
-/// How long a server has for a shutdown that waits for nobody.
+/// How long a fast shutdown may take.
 const STOP_GRACE: Duration = Duration::from_secs(30);
-/// Time between two looks at a server that is not ready yet.
+/// The interval between readiness checks.
 const POLL: Duration = Duration::from_millis(20);
 
 /// The folder with a major version's programs: `$PG_PREFIXES/<major>/bin`, by default that of Debian's packages.
@@ -34,7 +35,7 @@ fn find(major: u32) -> Option<PathBuf> {
     Some(prefixes.join(major.to_string()).join("bin")).filter(|folder| folder.join("initdb").is_file())
 }
 
-/// The same folder, fetched into the cache if there is none.
+/// The folder with a major version's programs, which are fetched into the cache if they are not installed.
 pub fn obtain(major: u32) -> Result<PathBuf, Error> {
     find(major).map_or_else(|| cache::from_conda_forge("postgresql", &major.to_string()), Ok)
 }
@@ -44,7 +45,7 @@ pub fn is_in_reach(major: u32) -> bool {
     find(major).is_some() || cache::conda().is_some()
 }
 
-/// The newest major version that is there already, else the newest supported one.
+/// The newest installed major version, else the newest supported one.
 pub fn newest() -> u32 {
     MAJORS.rev().find(|major| find(*major).is_some()).unwrap_or(*MAJORS.end())
 }
@@ -64,11 +65,11 @@ impl Default for Options {
     }
 }
 
-/// A running server of this process's own. Dropping it ends the server and removes its data.
+/// A running private server. Dropping it stops the server and removes its data.
 pub struct PostgreSql {
     /// The port on 127.0.0.1; the server's certificate is for that address and for `localhost`.
     pub port: u16,
-    /// The certificate of the authority that signed the server's, in PEM.
+    /// The CA certificate that signed the server's certificate, in PEM.
     pub authority: String,
     /// A role with LOGIN, CREATEDB and CREATEROLE that is no superuser.
     pub administrator: String,
@@ -86,7 +87,7 @@ impl PostgreSql {
     pub fn start(major: u32, options: Options) -> Result<Self, Error> {
         let programs = obtain(major)?;
         retry(|| {
-            let authority = LocalAuthority::new("covenant-postgresql")?;
+            let authority = LocalCa::new("covenant-postgresql")?;
             let server = Self {
                 port: free_port()?,
                 authority: authority.cert_pem(),
@@ -105,12 +106,12 @@ impl PostgreSql {
     }
 
     /// Makes the data folder, with certificate and configuration.
-    fn initialize(&self, authority: &LocalAuthority, settings: &str) -> Result<(), Error> {
+    fn initialize(&self, authority: &LocalCa, settings: &str) -> Result<(), Error> {
         let (folder, data) = (self.processes.folder(), self.data());
         fs::create_dir(&data).map_err(Error::file(&data))?;
-        give_away(&data)?;
+        chown_to_server(&data)?;
         if runs_as_root() {
-            // Others may pass through to the server's own folder. They cannot look around.
+            // Let the server's user traverse the folder, but not list it.
             fs::set_permissions(folder, Permissions::from_mode(0o711)).map_err(Error::file(folder))?;
         }
         let password = folder.join("password");
@@ -159,12 +160,11 @@ impl PostgreSql {
         let mut server = self.program(SERVER);
         server.arg("-D").arg(self.data());
         let pid = self.processes.start(SERVER, server)?.to_string();
-        let obstacle = || Ok((!self.is_ready(&pid)).then(|| "it is still starting".to_owned()));
-        self.processes.wait_until_ready(&[SERVER], POLL, obstacle)
+        let blocker = || Ok((!self.is_ready(&pid)).then(|| "it is still starting".to_owned()));
+        self.processes.wait_until_ready(&[SERVER], POLL, blocker)
     }
 
-    /// Whether the server says so in its lock file, where `pg_ctl` looks too: the first line is its process number, the
-    /// eighth its state.
+    /// Reads the lock file, as `pg_ctl` does: the first line is the server's PID, the eighth its state.
     fn is_ready(&self, pid: &str) -> bool {
         let text = fs::read_to_string(self.data().join("postmaster.pid")).unwrap_or_default();
         let mut lines = text.lines();
@@ -172,7 +172,7 @@ impl PostgreSql {
     }
 
     fn create_administrator(&self) -> Result<(), Error> {
-        // Whatever the settings log, the password is not in it.
+        // Keep the password out of the log, whatever the settings.
         let statements = format!(
             "SET log_statement = 'none'; SET log_min_duration_statement = -1;\n\
              CREATE ROLE {} LOGIN CREATEDB CREATEROLE PASSWORD '{}';",
@@ -187,7 +187,7 @@ impl PostgreSql {
         self.psql_as("postgres", &self.superuser_password, database, statements)
     }
 
-    /// The same as another role.
+    /// Like [`Self::psql`], as another role.
     pub fn psql_as(&self, user: &str, password: &str, database: &str, statements: &str) -> Output {
         let mut psql = Command::new(self.programs.join("psql"));
         psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only"]);
@@ -241,7 +241,7 @@ impl PostgreSql {
 
 impl Drop for PostgreSql {
     fn drop(&mut self) {
-        // Killed, it would leave its shared memory behind.
+        // Stop it cleanly: SIGKILL would leak its shared memory.
         let _ = self.stop();
     }
 }
@@ -253,11 +253,11 @@ fn runs_as_root() -> bool {
 /// Writes a file that only the server's user can read.
 fn write_for_server(path: &Path, content: &str) -> Result<(), Error> {
     write_private(path, content)?;
-    give_away(path)
+    chown_to_server(path)
 }
 
-/// Gives a file or folder to the user that the server runs as.
-fn give_away(path: &Path) -> Result<(), Error> {
+/// Makes the server's user the owner of a file or folder.
+fn chown_to_server(path: &Path) -> Result<(), Error> {
     if runs_as_root() {
         chown(path, Some(NOBODY), Some(NOBODY)).map_err(Error::file(path))?;
     }

@@ -1,7 +1,8 @@
-//! A folder and the processes that work in it. Both are gone when this program ends, even by SIGKILL.
+//! A temporary folder and the processes that run in it. Both are cleaned up when this program exits,
+//! even on SIGKILL.
 //!
-//! The processes are in a process group of their own. A shell beside them waits at a pipe from this program. When the pipe
-//! ends, the shell kills the group and removes the folder.
+//! The processes run in their own process group. A guard shell reads a pipe from this program; when the pipe
+//! closes, it kills the group and removes the folder.
 
 use std::collections::BTreeMap;
 use std::fs::{DirBuilder, File};
@@ -18,7 +19,8 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::Error;
 
-/// `$1` is the process group, `$2` the folder. On SIGINT, PostgreSQL gives its shared memory back.
+/// `$1` is the process group, `$2` the folder. SIGINT comes first, so that PostgreSQL releases its
+/// shared memory.
 const GUARD: &str = r#"
 cat >/dev/null
 if kill -s INT -- "-$1"; then sleep 1; kill -s KILL -- "-$1"; fi
@@ -32,12 +34,12 @@ const INHERITED: [&str; 4] = ["PATH", "HOME", "TMPDIR", "LANG"];
 const READY: Duration = Duration::from_mins(5);
 /// How long the kernel gets to end a process after SIGKILL.
 const KILLED: Duration = Duration::from_secs(30);
-/// Time between two looks at a process.
+/// The interval between checks of a process.
 const POLL: Duration = Duration::from_millis(10);
 /// How many of a log's last lines an error shows.
 const LOG_LINES: usize = 8;
 
-/// What a finished program left.
+/// The exit code and output of a finished program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Output {
     /// The exit code; none if a signal ended it.
@@ -66,7 +68,7 @@ impl Output {
 /// A folder and its processes. Dropping it ends the processes and removes the folder.
 pub struct Processes {
     folder: PathBuf,
-    /// Only gives the process group its number.
+    /// An idle process that only provides the process group's ID.
     leader: Child,
     guard: Child,
     started: Mutex<BTreeMap<String, Process>>,
@@ -118,7 +120,7 @@ impl Processes {
             let mut child = command.process_group(self.group()).spawn()?;
             let stdin = child.stdin.take();
             std::thread::scope(|scope| {
-                // It may write more than a pipe holds before it has read everything.
+                // Write from another thread: the child may fill its output pipe before it has read all input.
                 scope.spawn(move || stdin.map(|mut stdin| stdin.write_all(input.as_bytes())));
                 child.wait_with_output()
             })
@@ -128,7 +130,7 @@ impl Processes {
         Ok(Output { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) })
     }
 
-    /// Starts a program in the folder, in the background. Returns its process number.
+    /// Starts a program in the folder, in the background. Returns its PID.
     pub fn start(&self, name: &str, mut command: Command) -> Result<u32, Error> {
         let path = self.log_file(name);
         let log = File::options().create(true).append(true).mode(0o600).open(&path);
@@ -152,7 +154,7 @@ impl Processes {
         Ok(pid)
     }
 
-    /// Starts a process that has ended once more, with the same arguments.
+    /// Restarts an exited process with the same arguments.
     pub fn start_again(&self, name: &str) -> Result<u32, Error> {
         let ended =
             self.started().remove(name).ok_or_else(|| Error::Failed(format!("{name} was never started")))?;
@@ -171,7 +173,7 @@ impl Processes {
     /// Asks a process to end with this signal, kills it after `grace`, and waits for it.
     pub fn stop(&self, name: &str, signal: Signal, grace: Duration) -> Result<ExitStatus, Error> {
         self.signal(name, signal);
-        // A stopped process does not see the signal before it goes on.
+        // A suspended process handles the signal only after SIGCONT.
         self.signal(name, Signal::CONT);
         self.wait(name, grace).or_else(|_| {
             self.signal(name, Signal::KILL);
@@ -201,22 +203,23 @@ impl Processes {
         }
     }
 
-    /// Calls `obstacle` every `poll` until it finds none, while these processes run. The first is the one to become ready.
+    /// Calls `blocker` every `poll` until it returns `None`. Fails if one of the processes exits; a timeout
+    /// is reported for the first one.
     pub(super) fn wait_until_ready(
         &self,
         names: &[&str],
         poll: Duration,
-        obstacle: impl Fn() -> Result<Option<String>, Error>,
+        blocker: impl Fn() -> Result<Option<String>, Error>,
     ) -> Result<(), Error> {
         let end = Instant::now() + READY;
-        while let Some(obstacle) = obstacle()? {
+        while let Some(blocker) = blocker()? {
             let ended =
                 names.iter().find_map(|name| Some((name, format!("ended with {}", self.exited(name)?))));
             let late = names.first().filter(|_| Instant::now() >= end);
-            let late = late.map(|name| (name, format!("is not ready after {READY:?} ({obstacle:.200})")));
-            if let Some((name, fault)) = ended.or(late) {
+            let late = late.map(|name| (name, format!("is not ready after {READY:?} ({blocker:.200})")));
+            if let Some((name, problem)) = ended.or(late) {
                 let log = self.last_lines(name);
-                return Err(Error::NotReady(format!("{name} {fault}; the last lines of its log:\n{log}")));
+                return Err(Error::NotReady(format!("{name} {problem}; the last lines of its log:\n{log}")));
             }
             std::thread::sleep(poll);
         }
@@ -297,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_ignores_the_request_and_one_that_is_stopped_both_end() {
+    fn stop_ends_suspended_processes_and_those_that_ignore_sigterm() {
         let processes = Processes::new().unwrap();
         processes.start("deaf", shell("trap '' TERM; echo deaf; while :; do sleep 1; done")).unwrap();
         while processes.last_lines("deaf").is_empty() {
@@ -312,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn dropped_it_leaves_nothing() {
+    fn drop_kills_processes_and_removes_the_folder() {
         let processes = Processes::new().unwrap();
         let pid = processes.start("sleeper", shell("exec sleep 600")).unwrap();
         let folder = processes.folder().to_owned();

@@ -8,16 +8,17 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::parts::{self, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, LocalAuthority, write_private};
+use super::parts::{self, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, LocalCa, write_private};
 use super::{Binaries, Error, Output, Processes, Version, free_port};
 use crate::pki::Pair;
 
 /// How often a start is tried when another process takes a port meanwhile.
 const ATTEMPTS: u32 = 3;
-/// Time between two looks at a process that is not ready yet. Each look runs `kubectl`, which takes time from that process.
+/// The interval between readiness checks. Each runs `kubectl`, which competes with the starting process for
+/// CPU.
 const POLL: Duration = Duration::from_millis(500);
 
-/// A running control plane of this process's own. Dropping it ends all its processes and removes its data.
+/// A running private control plane. Dropping it stops its processes and removes its data.
 pub struct ControlPlane {
     binaries: Binaries,
     server: String,
@@ -34,7 +35,7 @@ impl ControlPlane {
 
     fn try_start(binaries: Binaries, flags: &[&str]) -> Result<Self, Error> {
         let processes = Processes::new()?;
-        let authority = LocalAuthority::new("covenant-control-plane")?;
+        let authority = LocalCa::new("covenant-control-plane")?;
         parts::write_files(processes.folder(), &authority)?;
         let (etcd, port) = (free_port()?, free_port()?);
         let plane = Self {
@@ -54,7 +55,7 @@ impl ControlPlane {
         plane.processes.start(KUBE_APISERVER, parts::kube_apiserver(&plane.binaries, etcd, port, flags))?;
         plane.wait_until_ready()?;
         plane.processes.start(KUBE_CONTROLLER_MANAGER, parts::kube_controller_manager(&plane.binaries))?;
-        // It makes this one in every namespace.
+        // The controller manager creates this service account in every namespace.
         plane.wait_until(&[KUBE_CONTROLLER_MANAGER], &["get", "serviceaccount", "default"])?;
         Ok(plane)
     }
@@ -64,7 +65,8 @@ impl ControlPlane {
         self.wait_until(&[KUBE_APISERVER, ETCD], &["get", "--raw=/readyz", "--request-timeout=10s"])
     }
 
-    /// Repeats a `kubectl` command until it succeeds, while these processes run. The first is the one to become ready.
+    /// Repeats a `kubectl` command until it succeeds. Fails if one of `processes` exits; a timeout is
+    /// reported for the first one.
     pub fn wait_until(&self, processes: &[&str], arguments: &[&str]) -> Result<(), Error> {
         self.processes.wait_until_ready(processes, POLL, || {
             let output = self.kubectl(arguments, None)?;
@@ -93,7 +95,7 @@ impl ControlPlane {
 
     /// Makes a kubeconfig with a real token of a service account, which must exist; it lasts a week.
     pub fn kubeconfig_for_service_account(&self, namespace: &str, name: &str) -> Result<PathBuf, Error> {
-        // Each caller has a file of its own: another one's process may be reading its kubeconfig just now.
+        // Use a new file for each call: another caller's process may be reading its kubeconfig.
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let output =
             self.kubectl(&["create", "token", name, "--namespace", namespace, "--duration=168h"], None)?;
@@ -124,7 +126,8 @@ current-context: covenant
         Ok(path)
     }
 
-    /// Its parts, and further processes that end with it. A part that is started again keeps its port and its data.
+    /// The components, and other processes that end with the control plane. A restarted component keeps its
+    /// port and data.
     pub fn processes(&self) -> &Processes {
         &self.processes
     }
@@ -139,7 +142,7 @@ current-context: covenant
         &self.server
     }
 
-    /// The certificate of the authority that signed the API server's certificate, in PEM.
+    /// The CA certificate that signed the API server's certificate, in PEM.
     pub fn authority_pem(&self) -> &str {
         &self.authority
     }
@@ -165,7 +168,7 @@ fn by_certificate(pair: &Pair) -> String {
     format!("client-certificate-data: {certificate}, client-key-data: {key}")
 }
 
-/// Tries again while another process takes the port that was free a moment ago.
+/// Retries if another process took the port before the server could bind it.
 pub(super) fn retry<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
     for _ in 1..ATTEMPTS {
         match attempt() {
