@@ -1,10 +1,10 @@
-# The image of both processes and of the command line: three static binaries and nothing else, no shell, no libraries, no
-# user database. Deployments choose with `command`; as it stands it is the webhook.
+# The image of the webhook, the controller and the CLI: three static binaries, with no shell, libraries or
+# user database. Deployments choose one with `command`; the default is the webhook.
 #
 #   docker build --tag covenant:0.1.0 .
 #
-# Certificates of public authorities are left out: the processes talk to the API server, whose authority stands beside the
-# service account's token.
+# There is no system CA bundle: the API server's CA is mounted with the service account's token, and the
+# controller has the public roots compiled in.
 
 FROM rust:1.95-bookworm AS builder
 ARG PROFILE=dist

@@ -1,9 +1,9 @@
-//! `covenant check` over many contracts with their Secrets in one stream: peak memory beside the size of the input, and time
-//! beside the least that such a program has to do, reading the documents and judging them by a schema.
+//! Benchmarks `covenant check` on many contracts and Secrets in one stream. It compares peak memory with the
+//! input size, and time with a baseline that only parses the documents and validates their schema.
 //!
-//! `cargo bench --profile bar --bench check` prints one line a figure and ends with an error when one falls short. Both
-//! times are of one run on one machine, in turns; only their ratio says something. Memory is asked for three inputs: contracts
-//! like the shipped sample, contracts with hardly anything in them, and the first as one `List`.
+//! `cargo bench --profile bar --bench check` prints one line for each result, and fails if memory exceeds its
+//! limit. The two timings alternate in one run, and only their ratio is meaningful. Memory is measured for
+//! three inputs: contracts like the shipped sample, minimal contracts, and the former as one `List`.
 
 #![allow(
     clippy::expect_used,
@@ -23,23 +23,24 @@ use covenant::rules::schema;
 
 /// How many contracts, each with its Secret.
 const CONTRACTS: usize = 10_000;
-/// How often each is timed; the least time counts.
-const TURNS: usize = 5;
-/// How much of the output is held back while the process is asked: more than pipe and buffer take.
+/// How often each timing is repeated; the fastest counts.
+const ROUNDS: usize = 5;
+/// How much output stays unread while memory is sampled. It exceeds the pipe and the buffer, so the
+/// process is still alive.
 const HELD_BACK: u64 = 256 << 10;
-/// Peak memory may be so many times the input.
+/// The limit of peak memory, as a multiple of the input size.
 const MEMORY: f64 = 40.0;
 
 fn main() -> ExitCode {
-    // `cargo test --all-targets` starts benches too, without this word.
+    // `cargo test --all-targets` runs benches too, but without this flag.
     if !std::env::args().any(|argument| argument == "--bench") {
         return ExitCode::SUCCESS;
     }
     let input = input(&SAMPLE);
     let (mut floor, mut whole) = (Duration::MAX, Duration::MAX);
-    for _ in 0..TURNS {
+    for _ in 0..ROUNDS {
         let begun = Instant::now();
-        read_and_judge_by_schema(&input);
+        parse_and_validate_schema(&input);
         floor = floor.min(begun.elapsed());
         let begun = Instant::now();
         run(&input, None);
@@ -69,7 +70,7 @@ fn main() -> ExitCode {
     if all_hold { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// What stands below `spec` and in the Secret of each contract of an input.
+/// The required keys of each generated contract, and the values of its Secret.
 struct Shape {
     rules: &'static str,
     values: &'static str,
@@ -82,13 +83,13 @@ const SAMPLE: Shape = Shape {
     values: "  username: web\n  password: correct-horse-battery\n  endpoint: https://db.example.com/\n",
 };
 
-/// As small as contracts are that ask for something.
+/// A minimal contract that still has rules.
 const SMALL: Shape = Shape {
     rules: "    - name: password\n      minLength: 16\n    - name: url\n      format: URI\n",
     values: "  password: correct-horse-battery-staple\n  url: https://example.com/\n",
 };
 
-/// Contracts and Secrets, every contract's own Secret far from it.
+/// Generates contracts and Secrets, with each Secret far from its contract.
 fn input(shape: &Shape) -> String {
     let mut text = String::new();
     for number in 0..CONTRACTS {
@@ -124,28 +125,28 @@ fn list(text: &str) -> String {
     list
 }
 
-/// What a program that knows only schemas does with the same text.
-fn read_and_judge_by_schema(text: &str) {
-    let mut faults = 0;
+/// The baseline: parses the text and validates only the schema.
+fn parse_and_validate_schema(text: &str) {
+    let mut errors = 0;
     for document in yaml::documents(text) {
         let value = document.root.map(|root| root.value).unwrap_or_default();
         let word = |field: &str| value.get(field).and_then(serde_json::Value::as_str).unwrap_or_default();
         if let Some(kind) = Kind::of(word("apiVersion"), word("kind")) {
-            faults += schema::check(kind, &value, usize::MAX).len();
+            errors += schema::check(kind, &value, usize::MAX).len();
         }
     }
-    assert_eq!(faults, 0);
+    assert_eq!(errors, 0);
 }
 
-/// Peak memory in bytes over an input. The last of what it writes is held back, and the process asked while it is still
-/// there.
+/// Peak memory in bytes for an input. The first run finds the size of the output.
 fn peak(input: &str) -> u64 {
     let written = run(input, None).0;
     run(input, Some(written)).1
 }
 
-/// Runs the program: how much it wrote, and its peak memory in bytes if `output` tells how much it will write. What it
-/// writes is then held back shortly before the end, and the process asked while it is still there.
+/// Runs the program, and returns the size of its output and its peak memory in bytes. Memory is sampled only
+/// if `output` gives the expected size: reading then pauses shortly before the end, while the process is
+/// still alive.
 fn run(input: &str, output: Option<u64>) -> (u64, u64) {
     let mut child = Command::new(env!("CARGO_BIN_EXE_covenant"))
         .args(["check", "-o", "json", "-"])

@@ -27,11 +27,11 @@ use covenant::rules::Installation;
 use covenant::webhook::{Review, answer, validate};
 use serde_json::Value;
 
-/// How many reviews are answered unless told otherwise.
+/// The default number of reviews.
 const REVIEWS: u32 = 100_000;
 
 fn main() {
-    // `cargo test --all-targets` starts benches too, without this word.
+    // `cargo test --all-targets` runs benches too, but without this flag.
     if !std::env::args().any(|argument| argument == "--bench") {
         return;
     }

@@ -1,4 +1,4 @@
-//! A duration: what is read is written so that it reads back.
+//! A parsed duration round-trips through its text.
 #![no_main]
 
 use covenant::go::duration;
@@ -7,6 +7,6 @@ use libfuzzer_sys::fuzz_target;
 fuzz_target!(|text: &str| {
     match duration::parse(text) {
         Ok(parsed) => assert_eq!(duration::parse(&parsed.to_string()), Ok(parsed)),
-        Err(fault) => assert!(fault.to_string().starts_with("time: ")),
+        Err(error) => assert!(error.to_string().starts_with("time: ")),
     }
 });

@@ -1,4 +1,4 @@
-//! JSON: whatever another reader of the same library builds a value from is valid here.
+//! Any JSON that `serde_json` parses into a value is valid here.
 #![no_main]
 
 use covenant::format::json;

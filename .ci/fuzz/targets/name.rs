@@ -1,4 +1,4 @@
-//! Names: the grammars hold one another.
+//! A name that is valid in a stricter grammar is valid in the looser ones.
 #![no_main]
 
 use covenant::format::{dns_label, dns_subdomain, env_name, qualified_name, secret_key};

@@ -13,7 +13,7 @@ fuzz_target!(|input: &[u8]| {
     };
     let Ok(pattern) = std::str::from_utf8(pattern) else { return };
     match Program::compile(pattern) {
-        Err(fault) => assert!(pattern.contains(fault.expression())),
+        Err(error) => assert!(pattern.contains(error.expression())),
         Ok(program) => {
             assert!(program.instructions() <= MAX_INSTRUCTIONS);
             let matched = program.is_match(value, &mut Budget::new(STEPS));

@@ -1,4 +1,4 @@
-//! PEM: what is valid stays so with white space around it, and twice over.
+//! Valid PEM stays valid with white space around it, and when repeated.
 #![no_main]
 
 use covenant::format::pem;

@@ -1,4 +1,4 @@
-//! Times: what is read has the grammar.
+//! Every accepted timestamp matches the RFC 3339 grammar.
 #![no_main]
 
 use covenant::format::rfc3339;

@@ -1,4 +1,4 @@
-//! URIs: what is valid is ASCII without spaces and begins with a scheme.
+//! A valid URI is ASCII without spaces, and begins with a scheme.
 #![no_main]
 
 use covenant::format::uri;
