@@ -252,3 +252,18 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     );
     assert!(!world.logs_in(&second));
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
+    // From PostgreSQL 16 on, REPLICATION does not protect a role.
+    let world = World::new("forbidden", 14);
+    let leaked = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop REPLICATION");
+    world.ask(TENANT, "shop", "revoke", "1");
+    let note = world.until_says(TENANT, "shop", "a superuser runs: ");
+    assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
+    world.sql("postgres", note.split_once("a superuser runs: ").unwrap().1);
+    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+}

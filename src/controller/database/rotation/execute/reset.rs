@@ -52,8 +52,8 @@ impl Worker<'_> {
         let stored = moved.as_ref().unwrap_or(stored);
         let (owner, before) = (self.database.login_role.as_str(), stored.credential.clone());
         let twin = found.own_twin().map(|_| twin_name(owner));
+        let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
         if ends_sessions {
-            let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
             self.close(connection, &roles, Some(stored)).await?;
             self.revoked(&roles);
         }
@@ -64,7 +64,9 @@ impl Worker<'_> {
         match connection.administrator().await?.change_logins(&changes, self.is_current(Some(stored))).await {
             Ok(true) => {}
             Ok(false) => return Err(StoreError::Conflict.into()),
-            Err(error) => return Err(self.password_not_set(error, ends_sessions)),
+            Err(error) => {
+                return Err(self.password_not_set(with_permission_advice(error, &roles), ends_sessions));
+            }
         }
         self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {owner:?}"));
         // The old password is gone, so the new one is stored for delivery whatever a login would say. That comes next.
@@ -138,7 +140,7 @@ impl Worker<'_> {
             session.end_sessions(roles).await?;
             closed = session.change_logins(&changes, self.is_current(stored)).await;
         }
-        if !closed? {
+        if !closed.map_err(|error| with_permission_advice(error, roles))? {
             return Err(StoreError::Conflict.into());
         }
         session.end_sessions_of_closed(roles).await.map_err(|error| {
@@ -157,6 +159,20 @@ impl Worker<'_> {
         let read = self.backend.credentials.read(self.uid()).await;
         matches!(read, Ok(Some(current)) if current.credential == stored.credential)
     }
+}
+
+/// Before PostgreSQL 16, only a superuser may change a role that has REPLICATION.
+fn with_permission_advice(mut error: PgError, roles: &[&str]) -> PgError {
+    if error.kind == PgErrorKind::NotPermitted {
+        let statements: Vec<String> =
+            roles.iter().map(|role| format!("ALTER ROLE {role:?} NOREPLICATION;")).collect();
+        error.message = format!(
+            "{}. Unless the PostgreSQLInstance names a missing privilege, a superuser runs: {}",
+            error.message,
+            statements.join(" ")
+        );
+    }
+    error
 }
 
 fn closed(roles: &[&str]) -> String {
