@@ -53,6 +53,11 @@ impl Named {
         let excludes = excludes.collect::<Result<_, _>>()?;
         Ok(Self::Folder(Folder { path: path.to_owned(), location, excludes }))
     }
+
+    /// The folder, if it is one.
+    pub const fn folder(&self) -> Option<&Folder> {
+        if let Self::Folder(folder) = self { Some(folder) } else { None }
+    }
 }
 
 impl Folder {

@@ -83,6 +83,23 @@ pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
     })
 }
 
+/// Encodes the values in `data` that a tool is to fill in, such as `${PASSWORD}` or `<path:shop#password>`. They are then
+/// read as placeholders, and not as invalid base64.
+pub fn encode_placeholders(object: &mut Object) {
+    if (object.api_version(), object.kind()) != ("v1", "Secret") {
+        return;
+    }
+    for value in
+        object.value.get_mut("data").and_then(Value::as_object_mut).into_iter().flat_map(Map::values_mut)
+    {
+        let is_placeholder =
+            |text: &&str| ["${", "$(", "{{", "<"].iter().any(|start| text.starts_with(start));
+        if let Some(text) = value.as_str().filter(is_placeholder) {
+            *value = base64::engine::general_purpose::STANDARD.encode(text).into();
+        }
+    }
+}
+
 /// The fields of a Secret.
 const FIELDS: [&str; 7] = ["apiVersion", "kind", "metadata", "immutable", "data", "stringData", "type"];
 

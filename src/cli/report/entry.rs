@@ -242,7 +242,8 @@ impl Entry {
 
     /// Whether it is about something that cannot be read.
     pub fn is_unreadable(&self) -> bool {
-        self.findings.iter().any(|finding| finding.reason == CheckReason::InputUnreadable.as_str())
+        self.with_severity(Severity::Error)
+            .any(|finding| finding.reason == CheckReason::InputUnreadable.as_str())
     }
 
     /// The line of a finding, from 1.

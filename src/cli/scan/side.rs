@@ -12,6 +12,8 @@ use crate::cli::input::{self, Input, builds};
 use crate::cli::paths::{Folder, Named, require_one_environment};
 use crate::cli::report::Entry;
 use crate::cli::repository::{self, Problem, ProblemKind, Repository};
+use crate::cli::secret;
+use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Holdings, Role, Root, Roots, Skipped};
 use crate::rules::scan::{Estate, Settings};
 
@@ -162,7 +164,10 @@ impl<'a> Reader<'a> {
         // Flux may replace `${NAME}` by what only the cluster knows.
         self.open(root.is_deployed);
         let mut holdings = Holdings::default();
-        for object in root.objects().take_while(|_| !root.is_broken) {
+        for mut object in root.objects().take_while(|_| !root.is_broken) {
+            if !self.settings.is_complete {
+                secret::encode_placeholders(&mut object);
+            }
             holdings.insert(&object.value, &self.inventory.namespace, &root.hashed_names);
             self.inventory.add(Item::Object(object));
         }
@@ -203,6 +208,11 @@ impl<'a> Reader<'a> {
 
     /// Gives `root` what was added since it was opened.
     fn close(&mut self, mut root: Root) {
+        if root.skipped != Skipped::Nothing && !self.settings.is_complete {
+            // The skipped step may write the values that a Secret cannot have as they are.
+            let findings = self.inventory.entries.iter_mut().flat_map(|entry| &mut entry.findings);
+            findings.filter(|it| it.key.is_some()).for_each(|it| it.severity = Severity::Warning);
+        }
         let roots = if root.role == Role::Named { Vec::new() } else { vec![root.name.clone()] };
         let entries = self.inventory.entries.drain(..).map(|entry| Entry { roots: roots.clone(), ..entry });
         self.side.entries.extend(entries);

@@ -2,6 +2,7 @@
 
 use super::{Repository, external};
 use crate::check::harness::{GOOD, SECRET};
+use crate::json_schema;
 
 fn with_contract(name: &str) -> Repository {
     let repository = Repository::new(name);
@@ -67,7 +68,10 @@ fn a_root_that_cannot_be_built_is_unreadable_unless_excluded() {
     let repository = with_contract("check-broken");
     let run = repository.overlay("dev", "- nowhere.yaml\n", &[]).run(&["check", "."]);
     assert!(run.code == 2 && run.out.contains("dev/kustomization.yaml:3"), "{}", run.out);
-    assert_eq!(repository.run(&["check", ".", "--exclude", "dev"]).code, 0);
+    let excluded = repository.run(&["check", ".", "--exclude", "dev", "--exclude", "hack", "-o", "json"]);
+    assert!(excluded.code == 0 && excluded.out.contains("UnusedSetting"), "{}", excluded.out);
+    let schema = repository.run(&["check", "--print-schema"]).json();
+    assert_eq!(json_schema::faults(&schema, &excluded.json()), [""; 0]);
     assert_eq!(repository.file(".covenant.yaml", "check: {exclude: [dev]}\n").run(&["check", "."]).code, 0);
 }
 
@@ -76,4 +80,21 @@ fn a_contract_that_no_kustomization_lists_gets_a_note() {
     let repository = with_contract("check-left-out");
     let run = repository.file("prod/forgotten.yaml", &GOOD.replace("good", "forgotten")).run(&["check", "."]);
     assert!(run.code == 0 && run.out.contains("prod/forgotten.yaml:1"), "{}", run.out);
+}
+
+#[test]
+fn old_is_built_too_and_compared_overlay_by_overlay() {
+    let repository = Repository::new("check-old");
+    let invalid = GOOD.replace("{name: token}", "{name: token, minLength: 9, maxLength: 3}");
+    for (folder, contract) in
+        [("old/dev", GOOD), ("old/prod", &invalid), ("new/dev", GOOD), ("new/prod", &invalid)]
+    {
+        repository.kustomization(folder, "namespace: shop\n", &[("contract.yaml", contract)]);
+    }
+    let refused = || {
+        repository.run(&["check", "new", "--old", "old", "-o", "json"]).json()["summary"]["invalid"].clone()
+    };
+    assert_eq!(refused(), 0);
+    repository.file("new/dev/contract.yaml", &invalid);
+    assert_eq!(refused(), 1);
 }

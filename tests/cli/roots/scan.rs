@@ -180,6 +180,23 @@ fn a_syntax_error_in_an_included_file_and_an_empty_folder_cannot_be_read() {
 }
 
 #[test]
+fn data_that_a_tool_fills_in_is_no_syntax_error() {
+    let repository = Repository::with_overlays("placeholder", &[]);
+    let secret =
+        |value| format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\ndata:\n  token: {value}\n");
+    repository.overlay("prod", "", &[("mail.yaml", &secret("${TOKEN}"))]);
+    assert_eq!(repository.scan(&[]), expected(0, "warning ImplausibleValue prod/mail.yaml:5 [prod]"));
+    assert_eq!(repository.scan(&["--complete"]).0, 2);
+    assert_eq!(repository.file("prod/mail.yaml", &secret("CANARY!")).scan(&[]).0, 2);
+    let replacements = "replacements: [{source: {kind: Deployment}, targets: [{select: {kind: Secret}}]}]\n";
+    repository.overlay("prod", replacements, &[("mail.yaml", &secret("CANARY!"))]);
+    assert_eq!(
+        repository.scan(&[]),
+        expected(0, "warning InputUnreadable prod/mail.yaml:5 [prod]; note NotFollowed")
+    );
+}
+
+#[test]
 fn all_charts_get_one_note() {
     let repository = Repository::with_overlays("charts", &["dev"]);
     for chart in ["a", "b", "c"] {

@@ -6,7 +6,7 @@
 
 mod merge;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
 use self::merge::Merged;
@@ -16,7 +16,7 @@ use crate::api::{Kind, Message};
 use crate::cli::config::Config;
 use crate::cli::exit::Failure;
 use crate::cli::gaps::{self, Effect, Gaps};
-use crate::cli::input::object::{Item, Object};
+use crate::cli::input::object::{Item, Object, Place};
 use crate::cli::input::{self, Input};
 use crate::cli::paths::{Folder, Named, require_one_environment};
 use crate::cli::repository::{Repository, Root};
@@ -98,13 +98,19 @@ impl Environments {
 
     /// Reads the paths.
     pub fn read(&mut self, paths: &[Named], config: &Config) -> Result<(), Failure> {
-        let read =
-            |path| if let &Named::Folder(ref folder) = path { folder.read() } else { Repository::default() };
+        let read = |path: &Named| path.folder().map(Folder::read).unwrap_or_default();
         let repositories: Vec<_> = paths.iter().map(read).collect();
         let has_roots =
             repositories.iter().flat_map(|repository| &repository.roots).any(|root| root.is_kustomized);
-        let unused = paths.iter().zip(&repositories).filter(|(path, _)| matches!(path, Named::Folder(_)));
+        let unused = paths.iter().zip(&repositories).filter(|(path, _)| path.folder().is_some());
         self.notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
+        if let Some(folder) = paths.iter().find_map(Named::folder) {
+            // Each entry of the report is in a file, also the one about a flag.
+            let place = Place { file: folder.path.to_string_lossy().into(), document: 1, line: 1 };
+            for note in self.notes.iter_mut().filter(|note| !note.has_position()) {
+                *note = Entry { findings: std::mem::take(&mut note.findings), ..Entry::at(&place) };
+            }
+        }
         let mut ids = HashSet::new();
         for (path, repository) in paths.iter().zip(repositories) {
             let mut visit = |item| if has_roots { self.plain.push(item) } else { self.common.add(item) };
@@ -235,7 +241,7 @@ impl Shared {
     fn beside(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
         let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
         let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));
-        let mut scopes: std::collections::BTreeSet<_> = scopes.map(|(scope, _)| scope).collect();
+        let mut scopes: BTreeSet<_> = scopes.map(|(scope, _)| scope).collect();
         // A Tenant makes a Secret that a contract may name.
         if !scopes.is_empty() {
             scopes.insert(None);
