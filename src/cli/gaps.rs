@@ -1,6 +1,7 @@
 //! What could not be followed or read when the roots of a repository were built, as `scan` and `check` report it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
 
 use super::config::Config;
 use super::input::object::Place;
@@ -117,7 +118,7 @@ fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: 
     };
     let mut note = Finding::new(Severity::Note, reason.as_str(), &headline, "");
     for (_, Problem { place, message, .. }) in ranked {
-        note.message += &format!(". {}: {message}", place.file_and_line());
+        let _ = write!(note.message, ". {}: {message}", place.file_and_line());
         note.parts.push(Part::at(place, &message.to_string(), ""));
     }
     note

@@ -70,7 +70,7 @@ impl Environments {
             Item::Object(object) if kind_of(&object).is_some() => plain.push(object),
             Item::Broken(place, problem) => broken.push(format!("{}:{}: {problem}", place.file, place.line)),
             Item::UnreadableFile(place, problem) => {
-                broken.push(format!("{}: {problem}", place.file_and_line()))
+                broken.push(format!("{}: {problem}", place.file_and_line()));
             }
             _ => {}
         };
@@ -132,7 +132,7 @@ impl Environments {
             {
                 match Effect::of(problem, None, true) {
                     Effect::Unreadable => {
-                        visit(Item::UnreadableFile(problem.place.clone(), problem.message.clone()))
+                        visit(Item::UnreadableFile(problem.place.clone(), problem.message.clone()));
                     }
                     effect => self.gaps.insert(effect, problem, None),
                 }
@@ -195,7 +195,9 @@ impl Environments {
                 .beside(&own, &self.namespace)
                 .for_each(|object| inventory.add(Item::Object(object.clone())));
             inventory.skipped = 0;
-            own.into_iter().for_each(|object| inventory.add(Item::Object(object)));
+            for object in own {
+                inventory.add(Item::Object(object));
+            }
             self.add_former(&mut inventory, folder);
             merged.add_root(evaluate(inventory, None)?, &root.name);
         }

@@ -106,7 +106,9 @@ impl Scan {
         let findings = shared::findings(&entries).map(Located::new).collect();
         if self.roots.iter().len() == 1 {
             // People need not be told the only root.
-            entries.iter_mut().for_each(|entry| entry.roots.clear());
+            for entry in &mut entries {
+                entry.roots.clear();
+            }
         }
         let gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).collect();
         Report { api_version: API_VERSION, secrets, findings, gaps, summary, entries }

@@ -68,7 +68,7 @@ impl Baseline {
     /// Evaluates the roots of the base revision.
     pub fn new(roots: &Roots) -> Self {
         let mut baseline = Self::default();
-        for (root, foreign) in roots.roots.iter().zip(&roots.foreign) {
+        for (root, foreign) in roots.all.iter().zip(&roots.foreign) {
             let Evaluated { rows, findings, .. } = roots.evaluate_root(root, foreign);
             let mut former = Former { holdings: root.holdings.clone(), ..Former::default() };
             for maker in root.estate.makers.iter().filter(|maker| maker.reach == Reach::Namespace) {
@@ -77,7 +77,7 @@ impl Baseline {
             for row in &rows {
                 let secret = root.unhashed(row.secret);
                 if let Some(maker) = row.makers.first().filter(|_| row.presence == Presence::Made) {
-                    let lender = foreign.get(row.secret).and_then(|maker| roots.roots.get(maker.root));
+                    let lender = foreign.get(row.secret).and_then(|maker| roots.all.get(maker.root));
                     let made = (maker.object.clone(), lender.unwrap_or(root).id.clone());
                     // A reference to any namespace has a row in the namespace of its maker only while there is one.
                     let wanted =

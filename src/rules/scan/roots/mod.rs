@@ -86,7 +86,7 @@ impl Root {
 /// All roots, after they have borrowed from each other.
 #[derive(Debug, Default)]
 pub struct Roots {
-    roots: Vec<Root>,
+    all: Vec<Root>,
     /// For each root, one maker in another root for each Secret that it does not make.
     foreign: Vec<BTreeMap<SecretName, Foreign>>,
     /// The makers that other roots borrow: the id of the object, and the name of the Secret.
@@ -118,23 +118,23 @@ impl Roots {
             root.estate.borrowed = borrowed;
         }
         spare::offer(&mut roots, &lent);
-        Self { roots, foreign, lent }
+        Self { all: roots, foreign, lent }
     }
 
     /// One input, which is evaluated as it is.
     pub fn single(root: Root) -> Self {
-        Self { roots: vec![root], foreign: vec![BTreeMap::new()], lent: HashSet::new() }
+        Self { all: vec![root], foreign: vec![BTreeMap::new()], lent: HashSet::new() }
     }
 
     /// The roots, in the order in which they were given.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = &Root> {
-        self.roots.iter()
+        self.all.iter()
     }
 
     /// Evaluates one root after the other. With a `baseline`, what it has too is set apart.
     pub fn evaluate<'a>(&'a self, baseline: Option<&'a Baseline>) -> impl Iterator<Item = Evaluated<'a>> {
         let changes = baseline.map(|baseline| baseline.changes(self));
-        self.roots.iter().zip(&self.foreign).map(move |(root, foreign)| {
+        self.all.iter().zip(&self.foreign).map(move |(root, foreign)| {
             let mut evaluation = self.evaluate_root(root, foreign);
             if let Some(changes) = &changes {
                 changes.apply(root, &mut evaluation);
@@ -161,7 +161,7 @@ impl Roots {
             |row: &Row<'_>| root.has_skipped(Skipped::Manifests) || root.estate.is_presumed(row.secret);
         for row in rows.iter().filter(|row| lacks_maker(row) && !may_be_made(row)) {
             let Some(maker) = foreign.get(row.secret) else { continue };
-            let Some(holder) = self.roots.get(maker.root) else { continue };
+            let Some(holder) = self.all.get(maker.root) else { continue };
             if let Some(finding) = left_out(row, &maker.object, holder, root.estate.is_complete()) {
                 replace(&mut findings, finding);
             }
@@ -180,11 +180,14 @@ fn lacks_maker(row: &Row<'_>) -> bool {
 
 /// A finding at the reference that needs the Secret most. Its text goes on from `start` with the Secret.
 fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Option<Finding> {
-    let (user, used) = row.neediest()?;
+    let (user, reference) = row.neediest()?;
     // A warning does not claim that the Secret will be missing.
     let is_certain = reason == ScanReason::MakerRemoved || reason == ScanReason::SecretNotMade;
-    let (severity, effect) =
-        if is_certain { (used.severity(), consequence(user, used, false)) } else { (Severity::Warning, "") };
+    let (severity, effect) = if is_certain {
+        (reference.severity(), consequence(user, reference, false))
+    } else {
+        (Severity::Warning, "")
+    };
     let finding =
         Finding::error(reason, &user.object, format!("{start} {}{effect}", needed(row, user)), remedy);
     Some(finding.about(row.secret, None).with_severity(severity))
