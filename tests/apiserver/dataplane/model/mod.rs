@@ -15,7 +15,6 @@ mod state;
 mod steps;
 mod waiting;
 
-use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Instant;
 
@@ -24,12 +23,15 @@ use crate::binding::lab::{DATABASE, TENANT};
 use run::Run;
 use steps::Step;
 
-const SEEDS: RangeInclusive<u64> = 1..=4;
+/// With the weights in `draw`, these reach the errors of the release 54e7fb5: a request that is taken back (1), a former team's
+/// value (2), a re-opening with an unused twin (5), a revocation without the store (6), and a drop that a grant blocks (13).
+/// Seed 3 restores the cluster.
+const SEEDS: &str = "1-3,5,6,13";
 const STEPS: usize = 30;
 
 /// The seeds that `COVENANT_TEST_SEEDS` names, as in `7` or `7,100-139`.
 fn seeds() -> Vec<u64> {
-    let Ok(asked) = std::env::var("COVENANT_TEST_SEEDS") else { return SEEDS.collect() };
+    let asked = std::env::var("COVENANT_TEST_SEEDS").unwrap_or_else(|_| SEEDS.to_owned());
     let range = |part: &str| {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let [first, last] = [first, last].map(|seed| seed.trim().parse().expect("COVENANT_TEST_SEEDS"));

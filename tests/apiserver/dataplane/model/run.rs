@@ -74,7 +74,7 @@ impl Run {
             }
             Step::Lose(Outage::Controller) | Step::Restart => self.world.kill(),
             Step::Recover if self.state.outage == Some(Outage::Server) => {
-                self.world.server.restart().unwrap()
+                self.world.server.restart().unwrap();
             }
             Step::Recover => self.faults.heal_store(),
             Step::Crash { at_write, is_applied } => self.faults.crash(at_write, is_applied),
@@ -327,7 +327,9 @@ impl Run {
                 self[name].owed = self.unanswered_annotations(name);
             }
         }
-        bound.into_iter().for_each(|name| self.hand_back(name));
+        for name in bound {
+            self.hand_back(name);
+        }
     }
 }
 

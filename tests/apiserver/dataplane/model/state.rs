@@ -93,7 +93,7 @@ impl Database {
             Action::ReceiveGrant => self.has_grant = true,
             Action::DropOwned => self.has_grant = false,
             Action::DeleteTenant(Policy::Retain) => {
-                (self.stage, self.is_delayed) = (Stage::Released, !is_watched)
+                (self.stage, self.is_delayed) = (Stage::Released, !is_watched);
             }
             Action::DeleteTenant(Policy::Delete) | Action::DeleteDatabase => self.enter(Stage::Dropping),
             Action::Reopen => self.enter(Stage::Available),

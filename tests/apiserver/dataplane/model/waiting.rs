@@ -187,7 +187,7 @@ fn reached(expected: &Database, objects: &Objects) -> Progress {
         }
         Stage::Released => require(objects.phase() == "Released", "the Database is Released")?,
         Stage::Available => {
-            require(objects.phase() == "Available" && is_ready(database), "the Database is Available")?
+            require(objects.phase() == "Available" && is_ready(database), "the Database is Available")?;
         }
         Stage::Bound => {
             let is_paired = tenant["status"]["databaseRef"]["uid"] == database["metadata"]["uid"];
