@@ -273,6 +273,22 @@ fn what_was_lost_stays_lost_while_nobody_can_look() {
     }
 }
 
+/// The Tenant's reconcile can come before the Database's. `ExtensionNotAvailable` would fail a GitOps sync then.
+#[test]
+fn a_new_extension_is_pending_until_the_server_was_asked() {
+    let mut tenant = tenant().bound_to("tenant-t1", "d1");
+    tenant.extensions = vec!["pgcrypto".to_owned()];
+    let delivery = Delivery::Delivered {
+        secret: "orders".to_owned(),
+        credential_url: None,
+        answered: Requests::default(),
+        login: None,
+    };
+    let world = claimed(with(tenant, made().on_record("t1")));
+    let world = TenantWorld { observation: verified(), delivery, ..world };
+    assert_eq!(tenant_step(&world), "ReportStatus Provisioning/ExtensionPending");
+}
+
 #[test]
 fn the_settled_states_are_idle() {
     for world in vec![
