@@ -1,4 +1,4 @@
-//! The definitions of the kinds as plain data: brought into the form that the API server stores, ready to be printed.
+//! Normalises the generated CRDs to the form that the API server stores.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     CustomResourceDefinition, JSON, JSONSchemaProps, JSONSchemaPropsOrArray,
@@ -10,10 +10,11 @@ use super::Kind;
 /// The longest name of an object.
 const MAX_NAME: i64 = 253;
 
-/// The kind's definition as it is installed, with the same bytes on every run.
+/// The kind's CRD as it is installed. The output is deterministic.
 ///
 /// # Errors
-/// Never for the four kinds; the error is that of the serialization.
+///
+/// A serialization error, which does not occur for the four kinds.
 pub fn to_value(kind: Kind) -> Result<Value, serde_json::Error> {
     let mut value = serde_json::to_value(kind.crd())?;
     whole_numbers(&mut value);
@@ -28,12 +29,11 @@ pub(crate) fn default_status() -> Value {
     json!({"observedGeneration": 0})
 }
 
-/// Brings a derived definition into the shape we ship.
+/// Normalises a derived CRD for shipping.
 ///
-/// Nothing may be null: an optional field is one that may be left out. The derive would also let it be null, which
-/// means the same to a person but not to a tool that compares what was applied with what is stored. No field of `status` has a
-/// default, because only the controller writes it. A description is one line for each paragraph. The title is
-/// dropped: it says the kind a second time.
+/// Removes `nullable`, which the derive adds to optional fields: tools that diff applied and stored objects treat null and
+/// omitted differently. Removes defaults in `status`, which only the controller writes. Unwraps each paragraph of a
+/// description into one line, and drops the title, which repeats the kind.
 pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
     let schemas = crd.spec.versions.iter_mut().filter_map(|version| version.schema.as_mut());
     for root in schemas.filter_map(|schema| schema.open_api_v3_schema.as_mut()) {
@@ -56,13 +56,13 @@ pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
             status.default = Some(JSON(default_status()));
         }
         if judges_name {
-            // Without a bound the API server takes a rule on the name for too costly.
+            // Without a length limit, a CEL rule on the name exceeds the API server's cost limit.
             properties.insert("metadata".to_owned(), bounded_name());
         }
     }
 }
 
-/// All that the API server lets a schema say about `metadata`.
+/// A `metadata` schema that limits the name's length. A CRD may not restrict other metadata, except generateName.
 fn bounded_name() -> JSONSchemaProps {
     let name = JSONSchemaProps {
         type_: Some("string".to_owned()),

@@ -1,4 +1,4 @@
-//! The four kinds, with what the API server and the rules must know of each.
+//! The four kinds, with their groups, names and schemas.
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -57,7 +57,7 @@ impl Kind {
         VERSION
     }
 
-    /// Group and version as they stand in `apiVersion:`.
+    /// The value of `apiVersion:`.
     pub fn api_version(self) -> String {
         format!("{}/{}", self.group(), self.version())
     }
@@ -92,7 +92,7 @@ impl Kind {
         }
     }
 
-    /// The full name of the resource, as kubectl takes it: `plural.group`. Another project uses one of our kinds' names.
+    /// The fully qualified resource name, `plural.group`. Needed because another project has a kind of the same name.
     pub fn resource(self) -> String {
         format!("{}.{}", self.plural(), self.group())
     }
@@ -110,7 +110,7 @@ impl Kind {
         Self::ALL.into_iter().find(|known| known.group() == group && known.as_str() == kind)
     }
 
-    /// The kind of an object by its `apiVersion` and `kind`; none for another version than ours.
+    /// The kind with this `apiVersion` and `kind`; `None` for an unsupported version.
     pub fn of(api_version: &str, kind: &str) -> Option<Self> {
         let (group, version) = api_version.split_once('/')?;
         Self::find(group, kind).filter(|known| known.version() == version)
@@ -136,7 +136,7 @@ impl Kind {
         crd
     }
 
-    /// The schema of a whole object of the kind, made once.
+    /// The kind's root schema, built once and cached.
     pub fn schema(self) -> &'static JSONSchemaProps {
         static SCHEMAS: [OnceLock<JSONSchemaProps>; 4] = [const { OnceLock::new() }; 4];
         static EMPTY: OnceLock<JSONSchemaProps> = OnceLock::new();

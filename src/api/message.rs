@@ -1,14 +1,14 @@
-//! What a person is told: what is wrong and what to do about it, apart until they are shown.
+//! A user-facing message, with the problem and the remedy kept separate until it is printed.
 
 use std::borrow::Cow;
 use std::fmt;
 
-/// One thing to tell a person. Neither part ends with a full stop.
+/// A problem and its remedy. Neither ends with a full stop.
 #[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Message {
-    /// What is so, or what is wrong. May be empty where the remedy says it all: `must be a DNS label`.
+    /// The state or the problem. May be empty if the remedy is enough, as in `must be a DNS label`.
     pub summary: Cow<'static, str>,
-    /// What to do, or what is right. May be empty.
+    /// What to do, or what a valid value looks like. May be empty.
     pub remedy: Cow<'static, str>,
 }
 
@@ -18,12 +18,12 @@ impl Message {
         Self { summary: Cow::Borrowed(summary), remedy: Cow::Borrowed(remedy) }
     }
 
-    /// Whether it says nothing.
+    /// Whether both parts are empty.
     pub fn is_empty(&self) -> bool {
         self.summary.is_empty() && self.remedy.is_empty()
     }
 
-    /// The whole with a full stop; a summary of several sentences has its own.
+    /// The message, with a full stop added unless it already ends in one or in an ellipsis.
     pub fn sentence(&self) -> String {
         let text = self.to_string();
         if text.ends_with(['.', '…']) { text } else { text + "." }
@@ -37,7 +37,7 @@ impl fmt::Display for Message {
     }
 }
 
-/// A text alone says what is right, as the details of Kubernetes' own field errors do.
+/// A plain string becomes the remedy, like the detail of a Kubernetes field error.
 impl From<String> for Message {
     fn from(remedy: String) -> Self {
         Self { summary: Cow::Borrowed(""), remedy: Cow::Owned(remedy) }

@@ -1,10 +1,7 @@
-//! What users write: the four kinds as types, their schemas and defaults, and every name that is part of the API.
+//! The API: the four kinds as types, their schemas and defaults, and all public names.
 //!
-//! No behaviour lives here but the `effective` views, which say what a written object means once its defaults are
-//! filled in. Judging an object is the work of `rules`.
-//!
-//! Each kind has a module with the same parts: the typed `…Spec` and `…Status` that the schema is made of, and
-//! `effective`, the lenient view of a raw object that rules and controllers read.
+//! Validation is in `rules`. Each kind has a module with the typed `…Spec` and `…Status` from which the schema is
+//! generated, and `effective`, a lenient view of a raw object with defaults applied, which rules and controllers read.
 
 pub mod cel;
 pub mod conditions;

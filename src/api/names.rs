@@ -16,11 +16,14 @@ pub const WEBHOOK: &str = "covenant-webhook";
 /// Namespace that Covenant is installed in unless a flag says otherwise.
 pub const NAMESPACE: &str = "covenant-system";
 
-/// Finalizer on a `PostgreSQLTenant`: its delivery is removed and its database released before it goes.
+/// Covenant sets it on a `PostgreSQLTenant`. It delays deletion until the delivered Secret is removed and the database
+/// is released.
 pub const TENANT_FINALIZER: &str = "database.ayatori.ddupan.top/tenant-release";
-/// Finalizer on a `PostgreSQLDatabase`: a database in use is not forgotten, and Delete is carried out.
+/// Covenant sets it on a `PostgreSQLDatabase`. It delays deletion while the database is in use and, with reclaimPolicy
+/// Delete, until the database is dropped.
 pub const DATABASE_FINALIZER: &str = "database.ayatori.ddupan.top/database-protection";
-/// Finalizer on a `PostgreSQLInstance`: it stays while a database or an unbound tenant refers to it.
+/// Covenant sets it on a `PostgreSQLInstance`. It delays deletion while a Database or an unbound Tenant refers to the
+/// Instance.
 pub const INSTANCE_FINALIZER: &str = "database.ayatori.ddupan.top/instance-protection";
 
 /// Lease that elects the controller's leader.
@@ -28,52 +31,54 @@ pub const ELECTION_LEASE: &str = CONTROLLER;
 /// Start of the name of a Lease that claims a physical database or role. The first 40 hexadecimal digits of the
 /// SHA-256 of `v1\0<database|role>\0<Instance UID>\0<name>` follow.
 pub const CLAIM_LEASE_PREFIX: &str = "covenant-claim-";
-/// Label on a claim Lease: [`CLAIM_DATABASE`] or [`CLAIM_ROLE`].
+/// Covenant sets it on the Leases that reserve a database or role name on an Instance. The value is [`CLAIM_DATABASE`]
+/// or [`CLAIM_ROLE`].
 pub const CLAIM_LABEL: &str = "database.ayatori.ddupan.top/claim";
 /// Value of [`CLAIM_LABEL`] on the claim of a database.
 pub const CLAIM_DATABASE: &str = "database";
 /// Value of [`CLAIM_LABEL`] on the claim of a role.
 pub const CLAIM_ROLE: &str = "role";
-/// Annotation on a claim Lease and on a credential: the name of the `PostgreSQLDatabase` that it is for. A name only
-/// locates; the Database is identified by its UID.
+/// Covenant sets it on claim Leases and stored credentials: the name of the `PostgreSQLDatabase` that they belong to.
+/// It is used for lookup only; ownership is decided by UID.
 pub const DATABASE_NAME_ANNOTATION: &str = "database.ayatori.ddupan.top/database-name";
 
-/// Annotation on a `PostgreSQLInstance` by which an administrator confirms that another server than the one on record may be
-/// trusted: that server's system identifier.
+/// An administrator sets it on a `PostgreSQLInstance` to accept a different server at the endpoint (reason
+/// InstanceIdentityChanged). The value is the new server's system identifier.
 pub const CONFIRMED_SERVER_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-system-identifier";
 
-/// Annotation on a `PostgreSQLDatabase` by which an administrator confirms that a `PostgreSQLInstance` that was deleted and
-/// created again stands for the server that the database is on: that Instance's UID.
+/// An administrator sets it on a `PostgreSQLDatabase` after its `PostgreSQLInstance` was deleted and recreated, to confirm
+/// that the new Instance is the database's server. The value is the new Instance's UID.
 pub const CONFIRMED_INSTANCE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-instance-uid";
 
-/// Annotation that asks for a new password, by any value that it did not have before. On a `PostgreSQLDatabase` the old one stops
-/// working at once. On a `PostgreSQLTenant` with `spec.rotation` it works as long as it is needed.
+/// You set it to request a new password; each new value is one request. On a `PostgreSQLTenant` it needs `spec.rotation`, and the
+/// old login keeps working during the overlap. On a `PostgreSQLDatabase` the old password stops working at once.
 pub const ROTATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotate";
 
-/// Annotation on a `PostgreSQLTenant` or a `PostgreSQLDatabase` for a leaked password: any new value ends all sessions, and
-/// replaces the password at once.
+/// You set it on a `PostgreSQLTenant` or `PostgreSQLDatabase` when a password has leaked. Each new value replaces the
+/// password at once and ends all sessions.
 pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 
-/// Annotation on a `PostgreSQLDatabase` by which an administrator says which database on the server it stands for, after the
-/// cluster was restored from a backup or the database was: the UID that the comment on the role has.
+/// An administrator sets it on a recreated `PostgreSQLDatabase`, for example after a restore from backup, to take over the
+/// database and role of an earlier one. The value is the earlier Database's UID, which is in the comment on the role and in
+/// the Conflict message.
 pub const FORMER_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/former-uid";
 
-/// Annotation on a `PostgreSQLDatabase` that is to be dropped on a server that will not come back: the database is left where it
-/// is. Any value counts, so that a mistyped one never costs data.
+/// An administrator sets it on a `PostgreSQLDatabase` whose server is gone for good, so that deletion can finish without
+/// dropping the database. Any value counts, so a typo cannot cause a drop.
 pub const ABANDON_ANNOTATION: &str = "database.ayatori.ddupan.top/abandon";
 
-/// Annotation on a Released `PostgreSQLDatabase` that gives it to the waiting Tenant with the namespace and name of its former
-/// one. Any value counts. The controller removes it.
+/// An administrator sets it on a Released `PostgreSQLDatabase` to bind it to a waiting Tenant that has the same namespace and
+/// name as the former Tenant. Any value counts. Covenant removes the annotation.
 pub const HAND_BACK_ANNOTATION: &str = "database.ayatori.ddupan.top/hand-back";
 
-/// Annotation on an imported `PostgreSQLDatabase` whose database was created again, as when a dump is restored: the OID of the
-/// new database.
+/// An administrator sets it on an imported `PostgreSQLDatabase` to accept a database that was recreated on the server, for
+/// example from a dump. The value is the new database's OID.
 pub const CONFIRMED_DATABASE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirm-database";
 
 /// The namespace that keeps the credentials of all databases.
 pub const CREDENTIALS_NAMESPACE: &str = "covenant-credentials";
 
-/// Label on every object that Covenant creates.
+/// Covenant sets it to [`MANAGED_BY`] on objects that it creates, such as Secrets, Leases and Databases.
 pub const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
 /// Value of [`MANAGED_BY_LABEL`].
 pub const MANAGED_BY: &str = "covenant";
@@ -82,29 +87,36 @@ pub(crate) const NO_PRUNE_ANNOTATIONS: [(&str, &str); 2] = [
     ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
     ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
-/// Label on a database made for a tenant, and on what is delivered to it: the tenant's UID.
+/// Covenant sets it on a Database that it creates for a Tenant, and on the delivered Secret or ExternalSecret: the
+/// Tenant's UID.
 pub const TENANT_UID_LABEL: &str = "database.ayatori.ddupan.top/tenant-uid";
-/// Label on what is delivered to a tenant: the UID of its `PostgreSQLDatabase`.
+/// Covenant sets it on delivered Secrets and stored credentials: the UID of the `PostgreSQLDatabase`.
 pub const DATABASE_UID_LABEL: &str = "database.ayatori.ddupan.top/database-uid";
-/// On a delivered Secret: the labels and annotations that came from `spec.delivery`, so that they can be removed again.
+/// Covenant sets it on a delivered Secret. It lists the labels and annotations that came from `spec.delivery`, so that
+/// Covenant can remove them later.
 pub const DELIVERED_METADATA_ANNOTATION: &str = "database.ayatori.ddupan.top/delivered-metadata";
 
-/// Start of the name of a `PostgreSQLDatabase` that is made for a tenant; the tenant's UID follows.
+/// Name prefix of a `PostgreSQLDatabase` created for a Tenant; the Tenant's UID follows.
 pub const TENANT_DATABASE_PREFIX: &str = "tenant-";
 /// End of the name of the `ExternalSecret` delivered to a tenant: `<instance>-<tenant>-postgresql`.
 pub const DELIVERY_SUFFIX: &str = "postgresql";
 
-/// Annotation on a Secret that says when its content was last rotated, where a contract names no other.
+/// You or your rotation tool set it on a Secret: the RFC 3339 time of the last rotation. A contract's `rotation.maxAge`
+/// counts from it, unless the contract names another annotation. Covenant sets it on the Secrets that it delivers.
 pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
-/// Annotation on a delivered Secret whose password replaced one that stopped working at once: when that was.
+/// Covenant sets it on a delivered Secret when the previous password stopped working at once, as after a revocation.
+/// The value is the time of that change. Restarts for such a change are not delayed.
 pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
-/// Annotation on a pod template by which the controller restarts a workload: when the Secret changed.
+/// Covenant sets it on a pod template to restart the workload (`rotation.restartOnChange`). The value is the time when
+/// the Secret changed.
 pub const SECRET_CHANGED_ANNOTATION: &str = "secrets.codepop.tech/secret-changed-at";
-/// Label on a pod template that turns injection on: `"true"`.
+/// You set it to `"true"` on a pod template to inject the variables of the contracts in [`CONTRACTS_ANNOTATION`].
+/// `"false"` turns injection off; with any other value the Pods are rejected.
 pub const INJECT_LABEL: &str = "secrets.codepop.tech/inject";
-/// Annotation on a pod template: the contracts whose variables are injected, separated by commas.
+/// You set it on a pod template, together with the label [`INJECT_LABEL`]: a comma-separated list of the contracts
+/// whose variables are injected.
 pub const CONTRACTS_ANNOTATION: &str = "secrets.codepop.tech/contracts";
-/// Secret that holds the key of the fingerprints in the status of contracts.
+/// Secret with the HMAC key for the fingerprints in contracts' status.
 pub const FINGERPRINT_SECRET: &str = "covenant-fingerprint";
 
 /// Virtual verb on `postgresqldatabases`: may write `spec.tenantRef` where there is none.
@@ -114,35 +126,35 @@ pub const BIND_VERB: &str = "bind";
 #[deprecated(note = "the admission policies check this verb; write \"reopen\"")]
 pub const REOPEN_VERB: &str = "reopen";
 
-/// Annotation on a database's credential: the system identifier of the server that the database is on.
+/// Covenant sets it on a stored credential: the system identifier of the database's server.
 pub const SYSTEM_IDENTIFIER_ANNOTATION: &str = "database.ayatori.ddupan.top/system-identifier";
-/// Annotation on a database's credential: the OID of the database.
+/// Covenant sets it on a stored credential: the OID of the database.
 pub const DATABASE_OID_ANNOTATION: &str = "database.ayatori.ddupan.top/database-oid";
-/// Annotation on a database's credential: the OID of the login role.
+/// Covenant sets it on a stored credential: the OID of the login role.
 pub const ROLE_OID_ANNOTATION: &str = "database.ayatori.ddupan.top/role-oid";
-/// Annotation on a database's credential: the request for a new password that was answered last, or is being answered.
+/// Covenant sets it on a stored credential: the latest request for a new password, whether complete or in progress.
 pub const ROTATION_REQUEST_ANNOTATION: &str = "database.ayatori.ddupan.top/rotation-request";
-/// Annotation on a database's credential: the rest of what is known about its rotations, as JSON.
+/// Covenant sets it on a stored credential: its internal rotation state, as JSON.
 pub const ROTATION_STATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotation-state";
 
-/// Secret that holds the authority of the webhook's certificate, where the controller is that authority.
+/// Secret with the CA that signs the webhook's certificate, if the controller manages that certificate.
 pub const AUTHORITY_SECRET: &str = "covenant-webhook-ca";
 /// Secret that holds the webhook's certificate and key.
 pub const WEBHOOK_SECRET: &str = "covenant-webhook-tls";
 /// Name of the `ValidatingWebhookConfiguration`, and of the `MutatingWebhookConfiguration` for injection.
 pub const WEBHOOK_CONFIGURATION: &str = "covenant";
-/// Entry of the configuration: creation and change of contracts.
+/// Webhook entry that validates creates and updates of contracts.
 pub const CONTRACT_ENTRY: &str = "contract.secrets.codepop.tech";
-/// Entry of the configuration: creation and change of the PostgreSQL kinds.
+/// Webhook entry that validates creates and updates of the PostgreSQL kinds.
 pub const CLAIM_ENTRY: &str = "claim.database.ayatori.ddupan.top";
-/// Entry of the configuration: deletion of Instances and Databases.
+/// Webhook entry that validates deletions of Instances and Databases.
 pub const PROTECT_ENTRY: &str = "protect.database.ayatori.ddupan.top";
-/// Every entry of the webhook configuration that leads to the webhook, in the order of shipping.
+/// All entries of the validating webhook configuration, in manifest order.
 pub const WEBHOOK_ENTRIES: [&str; 3] = [CONTRACT_ENTRY, CLAIM_ENTRY, PROTECT_ENTRY];
 /// The one entry of the `MutatingWebhookConfiguration`: creation of labelled Pods.
 pub const INJECT_ENTRY: &str = "inject.secrets.codepop.tech";
 
-/// The name that API servers ask for when they call the webhook's Service in `namespace`. Its certificate must cover it.
+/// The DNS name of the webhook's Service in `namespace`. The serving certificate must cover it.
 pub fn webhook_host(namespace: &str) -> String {
     format!("{WEBHOOK}.{namespace}.svc")
 }

@@ -43,7 +43,7 @@ closed_words! {
     pub enum TenantPhase {
         /// Binding has not begun: the spec can still be edited.
         Pending,
-        /// Binding has begun: only spec.extensions can be changed.
+        /// Binding has begun: only spec.extensions, spec.delivery and spec.rotation can be changed.
         Binding,
         /// Tenant and Database have recorded each other.
         Bound,

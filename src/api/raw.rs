@@ -1,13 +1,13 @@
-//! Lenient reading of raw JSON: what has the wrong type reads as absent, and `null` is the same as omitted.
+//! Lenient accessors for raw JSON: `null` and values of the wrong type are treated as absent.
 //!
-//! The effective views stand on these few functions. Reporting a wrong type is the work of the rules.
+//! The effective views are built on these. The rules report wrong types.
 
 use serde_json::Value;
 
-/// An item of a list together with its place in the written list, so that a finding can name its field path.
+/// A list item with its original index, so that a finding can name its field path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Indexed<T> {
-    /// Place in the written list, counted from 0; items of the wrong type are left out but still counted.
+    /// Zero-based index in the original list, counting skipped items of the wrong type.
     pub index: usize,
     /// The item itself.
     pub value: T,
@@ -41,7 +41,7 @@ pub fn integer(parent: Option<&Value>, name: &str) -> Option<i64> {
 
 /// The number, if it is a whole one.
 pub(super) fn whole(number: f64) -> Option<i64> {
-    // Beyond 2^53 a floating-point number no longer names one whole number.
+    // Above 2^53, an f64 cannot represent every integer.
     const EXACT: f64 = 9_007_199_254_740_992.0;
     #[expect(clippy::cast_possible_truncation, reason = "whole and within ±2^53")]
     (number.fract() == 0.0 && number.abs() <= EXACT).then_some(number as i64)

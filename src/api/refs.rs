@@ -1,6 +1,6 @@
 //! References from one object to another, as they appear in `spec` and `status`.
 //!
-//! A name locates, a UID identifies: only a reference with a UID is unambiguous over time.
+//! Names can be reused, so only a reference with a UID is unambiguous over time.
 
 use kube::KubeSchema;
 use schemars::JsonSchema;

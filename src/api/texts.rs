@@ -3,11 +3,11 @@
 
 use super::Message;
 
-/// What names of databases and roles on the server look like.
+/// The pattern for database and role names.
 pub const IDENTIFIER: &str = "^[a-z][a-z0-9_]{0,62}$";
-/// Databases that every server has for itself.
+/// The built-in databases of every server.
 pub const RESERVED_DATABASES: &[&str] = &["postgres", "template0", "template1"];
-/// Role names that PostgreSQL keeps for itself, besides all that begin with `pg_`.
+/// Reserved role names, in addition to all that begin with `pg_`.
 pub const RESERVED_ROLES: &[&str] = &["none", "public"];
 
 /// Both sources of a Tenant are set.
@@ -27,23 +27,23 @@ pub const IMPORT_FORBIDS_SETTINGS: Message = Message::new(
     "may not be set with source Import, because Covenant does not change an imported database",
     "remove it",
 );
-/// A text is no name of an extension.
+/// An extension name is invalid.
 pub const EXTENSION_NAME: &str = "must be the name of an extension: letters, digits and '_', with single '-' between them (e.g. 'pg_trgm', 'uuid-ossp')";
 /// An import has no credential.
 pub const IMPORT_NEEDS_A_CREDENTIAL: &str =
     "source Import needs the location of the existing credential: set mount and path";
-/// A database that Covenant makes has a credential of its own.
+/// `credentialRef` is set with source Provision.
 pub const PROVISION_FORBIDS_A_CREDENTIAL: Message = Message::new(
     "may not be set with source Provision, which creates its own credential",
     "remove it, or use source Import for a database that exists",
 );
-/// A mount or path has segments that are empty or climb.
+/// A mount or path has an empty, `.` or `..` segment.
 pub const PLAIN_SEGMENTS: &str = "must not begin or end with '/', nor hold an empty segment, '.' or '..'";
 /// A mount or path holds characters that mean something in a URL.
 pub const PLAIN_CHARACTERS: &str = "must not hold '%', '?', '#', a backslash or a control character: it is written as it is, without escapes";
 /// A path begins with the store's own prefix.
 pub const LOGICAL_PATH: &str = "must be the path inside the mount as people write it, without the store's own 'data/' or 'metadata/' in front";
-/// A host is no DNS name.
+/// `host` is not a DNS name.
 pub const HOST_IS_A_DNS_NAME: &str = "must be a DNS name in lower case: labels of at most 63 letters, digits and '-', joined by '.', without a dot at the end (e.g. 'db.example.com')";
 /// A host is an address.
 pub const HOST_IS_NOT_AN_ADDRESS: &str = "must be a DNS name whose last label is not all digits; an address belongs in hostaddr, or needs addressPolicy Resolve";
@@ -53,14 +53,14 @@ pub const PINNED_NEEDS_HOSTADDR: &str =
 /// An endpoint with the policy Resolve has an address.
 pub const RESOLVE_FORBIDS_HOSTADDR: Message =
     Message::new("may not be set with addressPolicy Resolve, which looks up host", "remove one of them");
-/// An address is none.
+/// `hostaddr` is not an IP address.
 pub const HOSTADDR_IS_AN_ADDRESS: &str =
     "must be one IPv4 or IPv6 address, without brackets, port or zone (e.g. '192.0.2.10' or '2001:db8::10')";
-/// A database's name is longer than a server holds.
+/// A database name is too long for PostgreSQL, or contains a NUL.
 pub const FITS_THE_SERVER: &str = "must have at most 63 bytes, none of them zero";
-/// A name is no namespace's.
+/// A namespace name is invalid.
 pub const NAMESPACE_NAME: &str = "must be the name of a namespace: lower-case letters, digits and '-', beginning and ending with a letter or digit";
-/// A text is no key of a Secret.
+/// A Secret key is invalid.
 pub const SECRET_KEY: &str =
     "must be a key of a Secret: letters, digits, '-', '_' and '.', neither '.' nor beginning with '..'";
 
@@ -69,7 +69,7 @@ pub const FROZEN_TARGET: Message = Message::new(
     "cannot be changed once binding has begun: a Tenant never moves to another database",
     "create a new Tenant instead",
 );
-/// An update would move what is delivered to a Tenant.
+/// An update would rename a Tenant's Secret.
 pub const FROZEN_SECRET_NAME: Message = Message::new(
     "cannot be changed once binding has begun: workloads would lose the Secret",
     "create a new Tenant instead",
@@ -82,12 +82,12 @@ pub const INSTANCE_IS_IMMUTABLE: Message =
 /// An update changes a binding.
 pub const TENANT_COMES_AND_GOES_WHOLE: &str =
     "may be set where there is none and removed as a whole, but never changed";
-/// An update would let a Database mean another database.
+/// An update would point a Database at another database.
 pub const FROZEN_DATABASE: Message = Message::new(
     "cannot be changed once the database was observed on its server or bound",
     "create a new PostgreSQLDatabase for another database",
 );
-/// An update changes what is fixed for a database that is known.
+/// An update changes an immutable field of an observed or bound Database.
 pub const FROZEN_FIELD: Message =
     Message::new("cannot be changed once the database was observed on its server or bound", "");
 /// An update would move the credential.
@@ -121,7 +121,7 @@ pub const CREDENTIAL_IS_TAKEN: Message =
 /// A Secret is delivered to another Tenant.
 pub const SECRET_IS_TAKEN: Message =
     Message::new("is delivered to another Tenant in this namespace", "set another secretName");
-/// Instance and Tenant give a name that two others already give.
+/// Another Instance and Tenant pair produces the same `<instance>-<tenant>-postgresql` name.
 pub const DELIVERY_IS_TAKEN: Message =
     Message::new("is taken in this namespace by another Tenant", "rename this one");
 /// The database that an Instance is to connect to belongs to a claim.
@@ -135,19 +135,19 @@ pub const INSTANCE_OWN_DATABASE: &str =
 pub const CANNOT_BE_BOUND: Message =
     Message::new("cannot be bound now: it does not exist, is not verified, or is not free", "");
 
-/// A name on the server does not fit; a proposal may follow.
+/// A database or role name is invalid; a suggestion may follow.
 pub fn identifier() -> String {
     format!("must match {IDENTIFIER}")
 }
 
-/// The name of the Tenant cannot stand in for a name on the server; a proposal may follow.
+/// The Tenant's name is not valid as the default database or role name; a suggestion may follow.
 pub fn default_name() -> String {
     format!(
         "the default, the name of the Tenant, cannot be used; set a name that matches {IDENTIFIER} and is not reserved"
     )
 }
 
-/// A text is no name of an object of `kind`.
+/// The name of a referenced object of `kind` is invalid.
 pub fn dns_subdomain(kind: &str) -> String {
     format!(
         "must be the name of a {kind}: lower-case letters, digits, '-' and '.', beginning and ending with a letter or \
@@ -168,7 +168,7 @@ pub fn role_not_reserved() -> String {
     )
 }
 
-/// The words as a person reads them.
+/// Quotes the words and joins them with commas.
 fn quoted(words: &[&str]) -> String {
     format!("'{}'", words.join("', '"))
 }

@@ -1,7 +1,6 @@
-//! How the sets of words of the API are written down: closed ones for what we write, open ones for what we read.
+//! Macros for the API's string enums: closed ones for values that Covenant writes, open ones for values that it reads.
 
-/// Makes a closed list of words: an enum whose variants are the words, with their descriptions at run time. After `=>` stands
-/// what a person does about the word.
+/// Defines a closed string enum whose doc comments are available at run time. The text after `=>` is the remedy.
 macro_rules! closed_words {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[doc = $doc:literal])+ $variant:ident $(= $word:literal)? $(=> $next_step:literal)?,)+
@@ -16,21 +15,21 @@ macro_rules! closed_words {
             /// Every word of the list, in the order of the documentation.
             pub const ALL: &'static [Self] = &[$(Self::$variant),+];
 
-            /// The word as it stands in the object.
+            /// The serialized value.
             pub const fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$variant => $crate::api::words::spelling!($variant $(, $word)?),)+
                 }
             }
 
-            /// What the word means, as a person reads it; lines are broken as in the source.
+            /// The variant's doc comment, with the source's line breaks.
             pub const fn explain(self) -> &'static str {
                 match self {
                     $(Self::$variant => concat!($($doc, "\n"),+),)+
                 }
             }
 
-            /// What a person does about it, without a full stop; empty where there is nothing to do.
+            /// The remedy, without a full stop; empty if no action is needed.
             pub const fn next_step(self) -> &'static str {
                 match self {
                     $(Self::$variant => concat!($($next_step)?),)+
@@ -61,7 +60,7 @@ macro_rules! spelling {
     };
 }
 
-/// Makes a set of words that stays open for those of later versions: a word that is not known is kept, not refused.
+/// Defines an open string enum: unknown values, as from a later version, are kept instead of rejected.
 macro_rules! open_words {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[$doc:meta])+ $variant:ident = $word:literal,)+

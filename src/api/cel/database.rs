@@ -1,4 +1,4 @@
-//! The rules of a `PostgreSQLDatabase` that stand on more than one field or on the stored object.
+//! The CEL rules of a `PostgreSQLDatabase` that involve several fields or the stored object.
 
 use kube::core::{Reason, Rule};
 
@@ -6,7 +6,7 @@ use crate::api::texts;
 
 use super::{frozen_unless, rule};
 
-/// The stored object was neither observed on its Instance nor is bound.
+/// The stored Database is unbound and has not been observed on its Instance.
 const NEITHER_OBSERVED_NOR_BOUND: &str =
     "oldSelf.?status.?instanceUID.orValue('') == '' && !oldSelf.?spec.?tenantRef.hasValue()";
 
@@ -41,7 +41,7 @@ pub fn provision_forbids_a_credential() -> Rule {
     .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.tenantRef` comes whole and goes whole.
+/// `spec.tenantRef` can be set or removed, but not modified.
 pub fn tenant_is_set_or_removed_whole() -> Rule {
     rule(
         "!has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef == oldSelf.tenantRef",
@@ -87,23 +87,23 @@ pub fn import_forbids(name: &str) -> Rule {
         .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.reclaimPolicy` is fixed from the release on. For a database that is being deleted an admission policy says the
-/// same: CEL cannot see a deletion.
+/// `spec.reclaimPolicy` is immutable once the release begins. CEL cannot see a deletion, so an admission policy
+/// enforces the same for a terminating Database.
 pub fn policy_is_frozen() -> Rule {
     frozen_unless("!oldSelf.?status.?release.hasValue()", "reclaimPolicy", texts::FROZEN_POLICY)
 }
 
-/// A mount or path has no empty segment and none that would climb.
+/// A mount or path has no empty, `.` or `..` segment.
 pub fn segments_are_plain() -> Rule {
     rule("self.split('/').all(segment, !(segment in ['', '.', '..']))", texts::PLAIN_SEGMENTS)
 }
 
-/// A mount or path means the same inside a URL.
+/// A mount or path has no character that needs escaping in a URL.
 pub fn characters_are_plain() -> Rule {
     rule(r"!self.matches('[%?#\\\\\\x00-\\x1f\\x7f]')", texts::PLAIN_CHARACTERS)
 }
 
-/// `spec.credentialRef.path` is the logical path.
+/// `spec.credentialRef.path` does not start with the KV engine's `data/` or `metadata/`.
 pub fn path_is_logical() -> Rule {
     rule("!self.matches('^(data|metadata)(/|$)')", texts::LOGICAL_PATH)
 }

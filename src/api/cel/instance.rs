@@ -14,7 +14,7 @@ pub fn host_is_a_dns_name() -> Rule {
     rule(format!("self.matches('^{LABEL}([.]{LABEL})*$') || isIP(self)"), texts::HOST_IS_A_DNS_NAME)
 }
 
-/// `spec.endpoint.host` looks like an address only if it is one and is resolved. A rule for `spec.endpoint`.
+/// `spec.endpoint.host` may be an IP address only with the policy Resolve. Goes on `spec.endpoint`.
 pub fn host_is_not_an_address() -> Rule {
     rule(
         format!("!has(self.host) || (isIP(self.host) ? {RESOLVES} : !self.host.matches('(^|[.])[0-9]+$'))"),
@@ -37,13 +37,13 @@ pub fn resolve_forbids_hostaddr() -> Rule {
         .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.endpoint.hostaddr` is an IP address. `isIP` refuses IPv4-mapped IPv6, which is legal here; the exact parse is
-/// the webhook's.
+/// `spec.endpoint.hostaddr` is an IP address. `isIP` rejects IPv4-mapped IPv6, which is legal here, so that form is
+/// matched loosely and the webhook parses it exactly.
 pub fn hostaddr_is_an_address() -> Rule {
     rule("isIP(self) || self.lowerAscii().matches('^[0:]*:ffff:[0-9a-f:.]+$')", texts::HOSTADDR_IS_AN_ADDRESS)
 }
 
-/// `spec.endpoint.database` is a name that the server can have: it cuts longer ones silently.
+/// `spec.endpoint.database` has at most 63 bytes and no NUL. PostgreSQL silently truncates longer names.
 pub fn database_fits_the_server() -> Rule {
     rule("size(bytes(self)) <= 63 && !self.contains('\\u0000')", texts::FITS_THE_SERVER)
 }

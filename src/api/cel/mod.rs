@@ -1,15 +1,17 @@
 //! The CEL rules of the database kinds, as they appear in the CRDs.
 //!
-//! Three demands hold for each of them, because the API server applies rules to every write, also of labels, status
-//! and finalizers, and also to objects that were stored before the rule:
+//! The API server runs these rules on every write, including writes to labels, status and finalizers, and on objects
+//! that were stored before the rule existed. So every rule must meet three requirements.
 //!
-//! - It never raises an error. An error is not forgiven on an unchanged object, and would keep it from losing its last
-//!   finalizer. So fields are read with `.?`, and nothing is converted, indexed or parsed.
-//! - It sits on the field that it validates, or compares old and new, or spares what was already stored
-//!   (`optionalOldSelf`).
-//! - Its message says what to write instead, and never needs a number made into text, which costs too much.
+//! It never raises an evaluation error. Ratcheting does not cover those, so an error would block removing the last
+//! finalizer. Fields are read with `.?`, and nothing is converted, indexed or parsed.
 //!
-//! `SecretContract` has no rules here: all that its schema cannot say comes from the webhook in one answer.
+//! It is attached to the field that it validates, or compares old and new, or exempts stored values
+//! (`optionalOldSelf`).
+//!
+//! Its message says what to write instead, and never formats a number, which exceeds the cost limit.
+//!
+//! `SecretContract` has no CEL rules: the webhook reports everything beyond its schema in one response.
 
 pub mod database;
 pub mod instance;
@@ -34,18 +36,18 @@ fn list(words: &[&str]) -> String {
     format!("['{}']", words.join("', '"))
 }
 
-/// The name `name` cut and with `_` for what an identifier may not hold, as an expression.
+/// CEL that truncates `name` and replaces `-` and `.` with `_`.
 ///
-/// The proposals are written out case by case, and as short as that allows: the API server takes any list of new texts for
-/// too costly, and that of Kubernetes 1.34 every text that is made once more than needed.
+/// The suggestions are spelled out case by case and kept short, because the API server's cost estimate rejects any list of
+/// computed strings, and in Kubernetes 1.34 even one redundant string operation.
 fn cut(name: &str, fold: &str) -> String {
     format!(
         "(size({name}) > 58 ? {name}.substring(0, 58) : {name}){fold}.replace('-', '_').replace('.', '_')"
     )
 }
 
-/// An expression that gives the end of a message, `, for example 'orders_db'`: the written text turned into a name that
-/// fits [`IDENTIFIER`], with `prefix` in front where it takes that. Empty where nothing helps.
+/// CEL for a message suffix such as `, for example 'orders_db'`: the value rewritten to match [`IDENTIFIER`], with
+/// `prefix` if needed. Empty if no such rewrite matches.
 fn proposal(prefix: &str) -> String {
     let cut = cut("self", ".lowerAscii()");
     let prefixed = format!("'{prefix}' + {cut}");
@@ -54,8 +56,8 @@ fn proposal(prefix: &str) -> String {
     format!("({} ? {} : {} ? {} : '')", fits(&cut), say(&cut), fits(&prefixed), say(&prefixed))
 }
 
-/// As [`proposal`], from the name of an object, `name`. It is a DNS subdomain, so that nothing but a first digit or a
-/// reserved word keeps the cut name from being an identifier, and with `prefix` every name is one.
+/// Like [`proposal`], for an object's name. That is a DNS subdomain, so only a leading digit or a reserved word can
+/// make the result invalid, and `prefix` fixes both.
 fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -> String) -> String {
     let cut = cut(name, "");
     format!(
@@ -107,14 +109,15 @@ pub fn database_not_reserved() -> Rule {
     rule(format!("!({})", reserved_database("self")), texts::database_not_reserved())
 }
 
-/// The field does not hold a role name that PostgreSQL keeps for itself.
+/// The field does not hold a role name that PostgreSQL reserves.
 pub fn role_not_reserved() -> Rule {
     rule(format!("!({})", reserved_role("self")), texts::role_not_reserved())
 }
 
-/// The field `name` of `spec` changes only while `free` holds of the stored object. A rule for the root.
+/// A root-level rule: `spec.<name>` may change only while the CEL expression `free` is true of the stored object.
 ///
-/// Absent fields are told by `has`: what `.?` gives has no known size, and to compare it counts as too costly.
+/// It tests for absent fields with `has`, because the result of `.?` has no known size and comparing it exceeds the
+/// cost limit.
 fn frozen_unless(free: &str, name: &str, message: impl Into<String>) -> Rule {
     let (new, old) = (format!("self.spec.{name}"), format!("oldSelf.spec.{name}"));
     rule(

@@ -1,4 +1,4 @@
-//! The rules of a `PostgreSQLTenant` that stand on more than one field or on the stored object.
+//! The CEL rules of a `PostgreSQLTenant` that involve several fields or the stored object.
 
 use kube::core::{Reason, Rule, validate};
 use schemars::Schema;
@@ -7,10 +7,10 @@ use crate::api::texts::{self, IDENTIFIER};
 
 use super::{frozen_unless, proposal_from_object_name, reserved_database, reserved_role, rule, rule_saying};
 
-/// Binding has not begun; from then on the target stays as it was written. A phase of a later version counts as begun.
+/// True until binding begins, which makes the target immutable. An unknown phase counts as begun.
 const NOT_BEGUN: &str = "oldSelf.?status.?phase.orValue('') in ['', 'Pending']";
 
-/// Not both sources.
+/// `provision` and `databaseRef` are mutually exclusive.
 pub fn not_both_sources() -> Rule {
     rule(
         "!has(self.provision) || !has(self.databaseRef) \
@@ -22,7 +22,7 @@ pub fn not_both_sources() -> Rule {
     .reason(Reason::FieldValueForbidden)
 }
 
-/// One source at least.
+/// One of `provision` and `databaseRef` is required.
 pub fn one_source() -> Rule {
     rule(
         "has(self.provision) || has(self.databaseRef) \
@@ -33,12 +33,12 @@ pub fn one_source() -> Rule {
     .reason(Reason::FieldValueRequired)
 }
 
-/// Without `spec.provision.database` the Tenant's own name must fit.
+/// Without `spec.provision.database`, the Tenant's name must be a valid database name.
 pub fn default_database_fits() -> Rule {
     default_fits("database", "db_", reserved_database)
 }
 
-/// Without `spec.provision.loginRole` the Tenant's own name must fit.
+/// Without `spec.provision.loginRole`, the Tenant's name must be a valid role name.
 pub fn default_login_role_fits() -> Rule {
     default_fits("loginRole", "role_", reserved_role)
 }
@@ -62,7 +62,7 @@ fn default_fits(field: &str, prefix: &str, reserved: fn(&str) -> String) -> Rule
     .reason(Reason::FieldValueRequired)
 }
 
-/// The delivered object gets a name that Kubernetes accepts. A stored fault is spared while it grows no worse.
+/// The name of the delivered object is short enough for Kubernetes. A stored violation is allowed unless it grows.
 pub fn delivery_name_fits() -> Rule {
     let instance = |object: &str| format!("size({object}.?spec.?provision.?instanceRef.?name.orValue(''))");
     rule(
@@ -93,8 +93,8 @@ pub fn secret_name_is_frozen() -> Rule {
     frozen_unless(NOT_BEGUN, "secretName", texts::FROZEN_SECRET_NAME)
 }
 
-/// An extension that was installed stays in `spec.extensions`. One that was removed before it was installed, and is in
-/// `status` since, must not block the object: so only what the stored `spec` still holds is validated.
+/// An installed extension cannot be removed from `spec.extensions`. Only names in the stored `spec` are checked: an
+/// extension that was removed just before its installation finished appears in `status`, and must not block updates.
 pub fn installed_extensions_stay() -> Rule {
     const INSTALLED: &str = "e in oldSelf.status.installedExtensions";
     const WANTED: &str = "has(self.spec) && has(self.spec.extensions) && e in self.spec.extensions";
@@ -113,11 +113,11 @@ pub fn installed_extensions_stay() -> Rule {
     .reason(Reason::FieldValueForbidden)
 }
 
-/// Puts a rule on the items of the list `spec.extensions`: each is a name as PostgreSQL has them.
+/// Adds a rule to the items of `spec.extensions`: each must be a valid extension name.
 pub fn extensions_are_names(list: &mut Schema) {
     let items = list.get_mut("items").and_then(|items| <&mut Schema>::try_from(items).ok());
     let Some(items) = items else { return };
     let is_name = rule("self.matches('^[A-Za-z0-9_]+(-[A-Za-z0-9_]+)*$')", texts::EXTENSION_NAME);
-    // A rule is always valid JSON; were it lost, the test that makes every rule refuse would miss it.
+    // A rule always serializes. If it were dropped, the test that triggers every rule would fail.
     drop(validate(items, is_name));
 }

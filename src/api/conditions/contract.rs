@@ -1,10 +1,10 @@
-//! The words in the status of a `SecretContract`: condition types, their reasons, and the reasons of single findings.
+//! The condition types and reasons in the status of a `SecretContract`.
 
 use super::health::ready_reasons;
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// The six conditions of a contract, in the order in which Ready looks for its reason.
+    /// The six conditions of a contract. Ready takes its reason from the first failing one, in this order.
     pub enum ContractCondition {
         /// True: the Secret named by `spec.secretRef` was read. False: it does not exist.
         /// Unknown: it could not be read, or was not evaluated yet. Always counts in Ready.
@@ -34,7 +34,7 @@ closed_words! {
 }
 
 impl ContractCondition {
-    /// The five conditions that Ready is made of, in the order in which it looks for its reason.
+    /// The five conditions that Ready aggregates, in order of precedence.
     pub const CHECKS: &'static [Self] = &[
         Self::SecretExists,
         Self::KeysValid,
@@ -47,8 +47,8 @@ impl ContractCondition {
 ready_reasons! {
     /// The reasons of a contract's conditions: a closed list.
     pub enum ContractReason {
-        /// Unknown: the check is configured but has not been evaluated for this generation yet; or the ExternalSecret
-        /// does not say yet whether it is ready.
+        /// Unknown: the check has not been evaluated for this generation yet, or the ExternalSecret has not reported
+        /// whether it is ready.
         Pending: Progressing => "wait a moment; if this stays, check that the controller is running",
         /// True: the contract does not configure this optional check, so it cannot fail.
         NotConfigured: Healthy,
@@ -56,16 +56,16 @@ ready_reasons! {
         /// checked until the spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
-        /// Unknown: the spec asks for something that this version does not know, for example a newer format.
+        /// Unknown: the spec uses a value that this version of Covenant does not support, for example a newer format.
         NotSupported: Degraded => "use values that this version supports, or update Covenant",
-        /// Unknown: the API server does not let Covenant read the object that is declared. This says nothing about the
-        /// object; bind the role that allows the read.
+        /// Unknown: Covenant has no permission to read an object that the contract names. The object itself may be
+        /// fine.
         AccessDenied: Degraded
             => "an administrator can bind the ClusterRole covenant-controller-secrets in this namespace",
         /// Unknown: the API server could not be reached, or returned an error. The request is retried.
         APIError: Progressing => "it is retried; if this persists, see the controller's log",
-        /// Unknown, and only in the answer of `covenant check`, never in a cluster: what the contract declares is not
-        /// among the files that were given, so nothing is known of it; or it lacks what only a cluster writes.
+        /// Unknown, reported only by `covenant check`: an object that the contract names is not in the input files, or
+        /// lacks fields that only a cluster sets.
         NotInInput: Progressing => "give it to covenant check too, or let --server look it up in your cluster",
         /// SecretExists True: the Secret was read.
         SecretFound: Healthy,
@@ -74,16 +74,15 @@ ready_reasons! {
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
         SecretNotFound: Progressing => "check spec.secretRef.name and what makes the Secret; if nothing does, create it",
-        /// KeysValid True: every declared key rule holds for the Secret that was read.
+        /// KeysValid True: the Secret satisfies every key rule.
         RulesSatisfied: Healthy,
         /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
         NoRules: Healthy,
         /// KeysValid False: required keys are missing, or present keys break a rule. `status.missingKeys` and
         /// `status.violations` name them.
         KeysInvalid: Degraded => "correct the Secret where it is made, or the rules",
-        /// KeysValid Unknown: a pattern or format had to read more than the limits allow, and nothing else of the
-        /// contract is definitely broken. WorkloadsConfigured Unknown: a pod template has so many entries that evaluating it
-        /// would delay other contracts.
+        /// KeysValid Unknown: a value is too large or a pattern too expensive to evaluate, and no other rule fails.
+        /// WorkloadsConfigured Unknown: a pod template has so many entries that evaluating it would delay other contracts.
         EvaluationLimitExceeded: Degraded => "simplify the patterns or shorten the values",
         /// KeysValid Unknown: the Secret has a type that this installation does not evaluate, for example a service
         /// account token.
@@ -108,7 +107,7 @@ ready_reasons! {
             => "correct its spec.target, or the names in spec.secretRef and spec.externalSecretRef of the contract",
         /// ExternalSecretReady False: the ExternalSecret reports success, but the Secret is not there.
         TargetMissing: Progressing => "its own conditions and Events say why",
-        /// ExternalSecretReady False: the Secret is not owned by the ExternalSecret that claims to have made it.
+        /// ExternalSecretReady False: the ExternalSecret has creationPolicy Owner, but is not an owner of the Secret.
         NotOwned: Degraded => "let the ExternalSecret produce it, or set its creationPolicy to Merge or Orphan",
         /// ExternalSecretReady Unknown: the API server does not serve the ExternalSecret kind. It is found without a
         /// restart once it does.
@@ -138,38 +137,38 @@ ready_reasons! {
         /// installation allows.
         RotationTimeInFuture: Degraded
             => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
-        /// Ready True: everything that counts is satisfied.
+        /// Ready True: every condition that counts in Ready is True.
         ContractSatisfied: Healthy,
     }
 }
 
 closed_words! {
-    /// What a present key breaks: the field of its rule, `representation` or `plausibility`.
+    /// The rule that a key's value violates: a field of `requiredKeys`, `representation` or `plausibility`.
     pub enum ViolationRule {
         /// The rule `forbiddenPattern`: the value matches.
         ForbiddenPattern = "forbiddenPattern",
-        /// The rule `format`: the value is not what the format asks for.
+        /// The rule `format`: the value is not valid in that format.
         Format = "format",
-        /// The rule `maxLength`: the decoded value has more bytes.
+        /// The rule `maxLength`: the decoded value is too long.
         MaxLength = "maxLength",
-        /// The rule `minLength`: the decoded value has fewer bytes.
+        /// The rule `minLength`: the decoded value is too short.
         MinLength = "minLength",
         /// The rule `minValidity`: a certificate in the value expires sooner, or the value has no readable certificate.
         MinValidity = "minValidity",
-        /// The rule `nonEmpty`: the decoded value has no bytes. No other rule of the key is reported beside it.
+        /// The rule `nonEmpty`: the decoded value is empty. The key's other rules are then skipped.
         NonEmpty = "nonEmpty",
         /// The rule `pattern`: the value does not match.
         Pattern = "pattern",
         /// `policy.requirePlausibleValues`: the value is almost certainly a mistake, such as a placeholder.
         Plausibility = "plausibility",
-        /// No field: the value cannot be given to a container as an environment variable, though a declared workload
-        /// takes it as one, because it holds a zero byte or has more than 128 KiB with the name of the variable.
+        /// A declared workload uses the key as an environment variable, but the value contains a zero byte or exceeds
+        /// 128 KiB together with the variable's name. This check is always on.
         Representation = "representation",
     }
 }
 
 closed_words! {
-    /// The reason of an entry of `status.violations`, one to each rule.
+    /// The reason of an entry of `status.violations`. Each rule has one.
     pub enum ViolationReason {
         /// The value is not valid in the declared format.
         FormatInvalid,
@@ -185,7 +184,7 @@ closed_words! {
         NotRepresentable => "consume it as a file of a volume",
         /// The value matches `forbiddenPattern`.
         PatternForbidden,
-        /// A certificate in the value is not valid for another `minValidity`, or the value has no readable certificate.
+        /// A certificate in the value expires within `minValidity`, or the value has no readable certificate.
         ValidityTooShort => "renew the certificate",
         /// The value is SOPS ciphertext, a placeholder, a single line that ends in a line break, a URL whose password is
         /// not percent-encoded, or an expired or mismatched certificate, and `policy.requirePlausibleValues` is true.
@@ -221,25 +220,27 @@ closed_words! {
         /// A container needs a key that the Secret does not have, by `secretKeyRef` or by the `items` of a volume, and cannot
         /// start without it.
         KeyNotInSecret => "add the key to the Secret, correct the reference, or mark it as optional",
-        /// An optional key is referenced in a way that keeps the pod from starting when the key is absent.
+        /// The contract marks a key as optional, but the pod template requires it, so the Pod cannot start without the
+        /// key.
         MandatoryReference => "mark the reference as optional, or require the key",
-        /// The volumes and mounts of a container contradict each other or its variables, so it cannot start.
+        /// A container cannot start because its mounts or volume paths conflict, or a `subPathExpr` uses an undefined
+        /// variable.
         MountFails => "correct the volumes and volumeMounts of the pod template",
         /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
         NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson; an ExternalSecret sets that in spec.target.template.type",
-        /// The workload's Pods do not get the variables of a contract with `injection.mode: EnvVars`: they are refused, or the
-        /// webhook is not asked about them. The message says why, and what to change.
+        /// The workload's Pods do not get the variables of a contract with `injection.mode: EnvVars`: the webhook rejects
+        /// them, or is not called for them. The message says why, and what to change.
         NotInjected,
         /// A required key is referenced only in ways that are marked optional, so the container would start without it.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",
-        /// No reference of the container brings the required key to it. With `consumption: ImagePull`: the pod template
-        /// does not list the Secret in `imagePullSecrets`.
+        /// The container does not receive a required key. With `consumption: ImagePull`: the pod template does not list
+        /// the Secret in `imagePullSecrets`.
         ReferenceMissing
             => "bring it there with secretKeyRef, envFrom or a volume, or list only the containers that need the \
                 Secret in spec.workloadRefs[].containers",
-        /// A reference brings the key, but a later source overwrites its variable.
+        /// The container references the key, but a later `env` or `envFrom` entry overwrites the variable.
         Shadowed
             => "remove the later entry, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",

@@ -12,8 +12,8 @@ closed_words! {
         Ready,
         /// Tenant: False while the server of the database is unreachable. Ready then keeps its last verified value.
         ServerReachable,
-        /// Tenant with `spec.rotation`: True when only the delivered login is open, and no rotation is due. False: the reason
-        /// says what the rotation waits for. It never counts in Ready.
+        /// Tenant with `spec.rotation`: True when only the delivered login is enabled and no rotation is due. False: the
+        /// reason says what the rotation is waiting for. Does not affect Ready.
         RotationComplete,
     }
 }
@@ -21,17 +21,18 @@ closed_words! {
 closed_words! {
     /// The reasons of a Tenant's RotationComplete: a closed list.
     pub enum RotationReason {
-        /// True: only the delivered login is open, and no rotation is due.
+        /// True: only the delivered login is enabled, and no rotation is due.
         Complete,
-        /// False: the rotation cannot begin or go on. The delivered login is not affected.
+        /// False: the rotation cannot start or continue. The delivered login is not affected.
         RotationBlocked => "do what the message says; the controller tries again by itself",
-        /// False: the new login is not in the Secret yet. The old one stays open, whatever `maxOverlap` says.
+        /// False: the new login is not in the Secret yet. The old login keeps working, even past `maxOverlap`.
         DeliveryPending => "wait a moment; if this stays, the Tenant's Ready says why",
-        /// False: Pods that take the Secret were created before the new login was delivered. The old one stays open.
+        /// False: Pods that use the Secret were created before the new login was delivered. The old login keeps
+        /// working.
         PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
-        /// False: the new login is delivered, and the old one stays open at least until `minOverlap` is over.
+        /// False: the new login is delivered, and the old login keeps working at least until `minOverlap` has passed.
         OverlapRunning => "wait for the end of minOverlap",
-        /// False: the old login has sessions on the server, and stays open.
+        /// False: the old login still has sessions on the server, so it keeps working.
         SessionsOpen
             => "give the new login to the clients at the addresses in the message, or set spec.rotation.maxOverlap",
     }
@@ -67,7 +68,7 @@ ready_reasons! {
         /// administrator confirms it; the message prints the command.
         InstanceIdentityChanged: Degraded
             => "find out which server answers at the endpoint; if it is the right one, run the command in the message",
-        /// False: the Instance is being deleted but is still in use; the message lists by what.
+        /// False: the Instance is being deleted but is still in use; the message lists what uses it.
         DeletionBlocked: Degraded => "delete what the message lists first",
         /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
         /// fixed.
@@ -89,8 +90,8 @@ ready_reasons! {
         Provisioning: Progressing => "wait a moment; provisioning continues automatically",
         /// False: the server cannot be used now; the Instance says why. The controller retries automatically.
         ServerUnreachable: Progressing => "check its Instance, which says what is wrong with the server",
-        /// False: the database or its role, which existed before, is gone from the server, or the database has another owner
-        /// now. Covenant does not undo that.
+        /// False: the database or its role has disappeared from the server, or the database has a different owner now.
+        /// Covenant does not recreate it or change the owner back.
         DatabaseLost: Degraded => "restore the database on the server, or give it up as the message says",
         /// False: the stored credential of the role is gone. It is never replaced automatically; the message prints the
         /// command.
@@ -113,8 +114,8 @@ ready_reasons! {
         Released: Degraded
             => "hand it back or re-open it with the command in the message (needs the verb reopen), or delete it; with \
                 reclaimPolicy Retain, its data and names stay on the server",
-        /// False: another owner has the same database or role, or the binding was changed while bypassing admission. An
-        /// administrator must decide; the message says what is known.
+        /// False: another owner has the same database or role, or the binding was changed while admission checks were
+        /// bypassed. An administrator must resolve this; the message has the details.
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
         /// False: the Database is being deleted, but the server does not match the recorded identity. Nothing more is dropped.
@@ -126,12 +127,12 @@ ready_reasons! {
         /// False: the drop waits for sessions of other roles in the database, which Covenant may not end.
         DropBlockedBySessions: Degraded
             => "disconnect the sessions that the message names, or run its statement; the drop then continues automatically",
-        /// False: the Database is being deleted but is in use; the message says by what.
+        /// False: the Database is being deleted but is still in use; the message says what uses it.
         DeletionBlocked: Degraded => "delete what the message names first",
         /// False: the Instance that `spec.instanceRef` names does not exist.
         InstanceNotFound: Progressing => "create the Instance that spec.instanceRef names, or correct the name",
-        /// False: the Instance of that name is not the one that was observed before. Nothing is trusted until an
-        /// administrator confirms it.
+        /// False: the Instance was recreated, or points to a different server than before. Covenant does not use it
+        /// until an administrator confirms it.
         InstanceIdentityChanged: Degraded
             => "find out which server this is; the message, or that of the Instance, says how to confirm it",
         /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
@@ -144,22 +145,22 @@ ready_reasons! {
 ready_reasons! {
     /// The reasons of a Tenant's Ready: a closed list.
     pub enum TenantReason {
-        /// True: the credential was tried and is delivered in the Secret that `status.secretName` names.
+        /// True: the credential was verified and is delivered in the Secret that `status.secretName` names.
         Ready: Healthy,
-        /// False: both sides have recorded the binding; the database is being created or verified, and delivery is still to
-        /// come.
+        /// False: the Tenant and its Database are bound. The database is being created or verified, and the Secret is not
+        /// delivered yet.
         BindingComplete: Progressing
             => "wait a moment; if this stays, ask the platform team to check the Database",
-        /// False: the binding has begun and is not recorded on both sides yet.
+        /// False: binding has started, but the Tenant and the Database have not both recorded it yet.
         Binding: Progressing => "wait a moment; binding continues automatically",
         /// False: the Instance that the tenant asks for does not exist.
         InstanceNotFound: Progressing
             => "correct the name of the Instance in spec, or ask the platform team to create it",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
-        /// False: the Database that the tenant asks for is bound to another tenant; or the name of the database or role
-        /// that it asks for is taken, perhaps by a Database that was retained when its tenant was deleted; or the records
-        /// contradict each other.
+        /// False: the requested Database is bound to another Tenant, or the requested database or role name is taken
+        /// (possibly by a Database retained from a deleted Tenant), or the Tenant and the Database disagree about their
+        /// binding.
         Conflict: Degraded
             => "choose another database, or ask the platform team to settle it; the message says what is known",
         /// False: the Database that the tenant asks for cannot be bound now: it does not exist, is not verified, or is
@@ -175,7 +176,8 @@ ready_reasons! {
         /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",
-        /// False: the database does not accept the delivered login any more: it was changed or closed on the server.
+        /// False: the database no longer accepts the delivered login: its password was changed or the login was
+        /// disabled on the server.
         CredentialRefused: Degraded
             => "do what the message says; a new value of the annotation database.ayatori.ddupan.top/revoke on the Tenant sets a \
                 new password",
@@ -187,26 +189,26 @@ ready_reasons! {
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable: Degraded
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
-        /// False: a Secret of the name to deliver exists and was not created for this tenant. It is not modified.
+        /// False: a Secret with the target name already exists and was not created for this Tenant. Covenant does not
+        /// modify it.
         SecretNameTaken: Degraded => "delete or rename the Secret that is in the way, if nobody needs it",
         /// False: the External Secrets Operator has not written the current credential into the Secret yet.
         DeliveryPending: Progressing => "wait a moment; if this stays, ask the platform team whether the operator runs",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.
         DeliveryFailed: Degraded
             => "correct what the message names, such as a quota; the controller retries automatically",
-        /// False: the Instance behind the bound Database is not the one that was observed before.
+        /// False: the Instance of the bound Database was recreated, or points to a different server than before.
         InstanceIdentityChanged: Degraded => "ask the platform team to confirm the Instance",
-        /// False: a quota, a policy or the webhook definitely refused the binding. The tenant can be edited again.
+        /// False: a quota, a policy or the webhook denied the binding. The Tenant's spec can be edited again.
         AdmissionDenied: Degraded => "change what the message names; the spec can be edited again",
-        /// False: the binding could not be admitted for now, because an admission webhook did not answer. The controller
-        /// retries.
+        /// False: binding is delayed because an admission webhook did not respond. The controller retries.
         AdmissionUnavailable: Progressing
             => "the controller retries automatically; if this stays, ask the platform team to check the webhook",
         /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
         /// fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
-        /// False: the tenant is being deleted; its delivery is removed and its database released first.
+        /// False: the Tenant is being deleted. Covenant first removes its Secret and releases its database.
         Releasing: Progressing => "wait until its database is released; then it is gone",
     }
 }

@@ -5,10 +5,10 @@
 pub enum Health {
     /// The condition is True.
     Healthy,
-    /// It can resolve without a person: a controller is at work, a server may come back, or an object that it needs may be
+    /// May resolve without intervention: a controller is working on it, a server may come back, or a missing object may be
     /// applied later.
     Progressing,
-    /// It stays until a person changes something.
+    /// Needs a person to change something.
     Degraded,
 }
 

@@ -1,8 +1,7 @@
-//! Conditions: the one type for all four kinds, and the closed lists of condition types and reasons.
+//! The condition type shared by all four kinds, and the closed lists of condition types and reasons.
 //!
-//! Every type and reason is documented with what True, False and Unknown mean; the same words are available at run
-//! time through `explain`, so that the command line can answer for them. How conditions are merged and compared is
-//! the work of `status`.
+//! The doc comment of each type and reason says what True, False and Unknown mean. `explain` returns it at run time,
+//! for `covenant explain`. Merging and comparing conditions is in `rules::conditions`.
 
 mod contract;
 mod database;
@@ -28,7 +27,7 @@ pub const MAX_MESSAGE_BYTES: usize = 1024;
 /// Most conditions that the schema lets one object hold.
 pub const MAX_CONDITIONS: usize = 16;
 
-/// What a condition says. Anything but True and False reads as Unknown.
+/// The status of a condition. Any value other than True and False is read as Unknown.
 #[derive(
     Clone, Copy, Debug, Default, Deserialize, Eq, Hash, JsonSchema, Ord, PartialEq, PartialOrd, Serialize,
 )]
@@ -44,7 +43,7 @@ pub enum ConditionStatus {
 }
 
 impl ConditionStatus {
-    /// The word that stands in `status.conditions[].status`.
+    /// The value of `status.conditions[].status`.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::True => "True",
@@ -80,11 +79,11 @@ pub struct Condition {
     #[serde(default)]
     #[schemars(extend("format" = "date-time"))]
     pub last_transition_time: String,
-    /// One word from a closed list that says why, for tools. `covenant explain` describes each.
+    /// Machine-readable reason, from a closed list. `covenant explain` describes each.
     #[serde(default)]
     #[schemars(length(min = 1, max = 64))]
     pub reason: String,
-    /// What a person should know, with the next step where there is one. At most 1 KiB.
+    /// Human-readable details, with the next step if there is one. At most 1 KiB.
     #[serde(default)]
     #[schemars(length(min = 1, max = 1024))]
     pub message: String,

@@ -6,14 +6,15 @@ use crate::api::words::closed_words;
 closed_words! {
     /// The condition that a contract has if it names a workload that can be restarted.
     pub enum PodsCondition {
-        /// True: no Pod of the declared workloads runs with replaced content of the Secret. False: some do, or a restart
-        /// has not finished. Unknown: Covenant cannot tell. Never counts in Ready.
+        /// True: no Pod of the declared workloads runs with outdated Secret content. False: some do, or a restart has
+        /// not finished. Unknown: Covenant cannot tell. Does not affect Ready.
         PodsCurrent,
     }
 }
 
 closed_words! {
-    /// The reasons of `PodsCurrent` and of `status.workloads`. The condition has the first one that any workload has.
+    /// The reasons of `PodsCurrent` and of `status.workloads`. The condition takes the first in this list that any
+    /// workload has.
     pub enum PodsReason {
         /// False: the rollout that Covenant started makes no progress. The contract's other workloads are not restarted
         /// until it finishes or the Secret changes again.
@@ -35,14 +36,14 @@ closed_words! {
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
             => "if this stays, check that the ClusterRole covenant-controller-secrets is up to date and bound in this namespace",
-        /// Unknown: the controller cannot read or store the key with which it recognises a change of a Secret.
+        /// Unknown: the controller cannot read or store the HMAC key that it uses to detect changes to Secrets.
         FingerprintKeyUnavailable
             => "an administrator can apply Covenant's manifests again, which have the Secret covenant-fingerprint",
         /// Unknown: Pods are older than the last write to the Secret, and Covenant has no record of what it held before.
         NoRecord => "the next rollout settles this; to be sure now, restart the workload",
         /// Unknown: the spec is invalid, or the Secret or a workload is missing or cannot be evaluated.
         NotEvaluated => "see the other conditions",
-        /// True: no Pod runs with replaced content.
+        /// True: no Pod runs with outdated Secret content.
         AllPodsCurrent,
     }
 }

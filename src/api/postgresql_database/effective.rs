@@ -1,4 +1,4 @@
-//! What a written `PostgreSQLDatabase` means: a borrowed view of the raw object with its defaults filled in.
+//! A borrowed view of a raw `PostgreSQLDatabase` with defaults applied.
 
 use serde_json::Value;
 
@@ -62,15 +62,15 @@ impl EffectiveTenantRef<'_> {
 open_words! {
     /// Where the database comes from.
     pub enum Source {
-        /// Covenant makes it.
+        /// Covenant creates the database.
         Provision = "Provision",
-        /// An administrator registers one that exists.
+        /// An administrator registers an existing database.
         Import = "Import",
     }
 }
 
 open_words! {
-    /// What becomes of the database when its tenant goes.
+    /// What happens to the database when its Tenant is deleted.
     pub enum ReclaimPolicy {
         /// It is kept.
         Retain = "Retain",
@@ -112,8 +112,8 @@ impl<'a> EffectiveDatabase<'a> {
     }
 }
 
-/// Whether a new password is asked for and not set yet. `requested` is the annotation, `answered` the last request that was
-/// carried out.
+/// Whether a requested password has not been set yet. `requested` is the annotation's value, `answered` the last completed
+/// request.
 pub fn is_rotation_pending(requested: Option<&str>, answered: Option<&str>) -> bool {
     requested.is_some_and(|request| !request.is_empty()) && requested != answered
 }

@@ -212,16 +212,16 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
-    /// The last value of the annotation `database.ayatori.ddupan.top/revoke` that was carried out.
+    /// The last value of the annotation `database.ayatori.ddupan.top/revoke` whose revocation is complete.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revocation: Option<String>,
-    /// The requests for a new password that are not answered yet. They are carried out even if the annotation is changed or
+    /// Requests for a new password that are not complete yet. Covenant completes them even if the annotation is changed or
     /// removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
-    /// True from when a revocation finds an open login while the credential store fails, until the new password is verified.
-    /// Covenant closes the logins meanwhile, and opens the owner again only if this is set.
+    /// True if a revocation disabled a working login while the credential store was failing, until the new password is
+    /// verified. Covenant re-enables the owner's login only if this is set.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub login_was_open: bool,
     /// The second login role, once a rotation with overlap has created it.
@@ -295,7 +295,7 @@ pub struct Release {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub released_at: Option<String>,
-    /// Whether the binding had been recorded on both sides. An incomplete binding leaves nothing behind.
+    /// Whether both the Tenant and the Database had recorded the binding. An incomplete binding leaves nothing behind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
 }

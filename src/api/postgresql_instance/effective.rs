@@ -1,4 +1,4 @@
-//! What a written `PostgreSQLInstance` means: a borrowed view of the raw object with its defaults filled in.
+//! A borrowed view of a raw `PostgreSQLInstance` with defaults applied.
 
 use serde_json::Value;
 
@@ -46,7 +46,7 @@ pub struct EffectiveInstance<'a> {
 open_words! {
     /// How the server's address is found.
     pub enum AddressPolicy {
-        /// It is `hostaddr`.
+        /// Connect to `hostaddr`.
         Pinned = "Pinned",
         /// `host` is resolved at each connection.
         Resolve = "Resolve",
@@ -60,9 +60,9 @@ open_words! {
         Disable = "disable",
         /// TLS without any check of the certificate.
         Require = "require",
-        /// TLS; the certificate must be signed by a known authority.
+        /// TLS; the certificate must be signed by a trusted CA.
         VerifyCa = "verify-ca",
-        /// TLS; the certificate must be signed by a known authority and cover host and address.
+        /// TLS; the certificate must be signed by a trusted CA and cover host and address.
         VerifyFull = "verify-full",
     }
 }
@@ -94,7 +94,7 @@ impl<'a> EffectiveInstance<'a> {
         }
     }
 
-    /// The key of the credential's Secret that holds the authority's certificate.
+    /// The key of the admin Secret that holds the CA certificate.
     pub fn ca_key(&self) -> &'a str {
         self.declared_ca_key.unwrap_or(DEFAULT_CA_KEY)
     }

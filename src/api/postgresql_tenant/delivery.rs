@@ -31,7 +31,7 @@ pub const ENCODED_PASSWORD: &str = "password-encoded";
 /// The placeholder for the role that owns the database. Unlike `username`, it does not change in a rotation.
 pub const OWNER: &str = "owner";
 
-/// The shape of the delivered Secret.
+/// Customises the delivered Secret.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DeliverySpec {
@@ -65,7 +65,7 @@ pub enum Segment<'a> {
     Text(&'a str),
     /// The name in `${name}`.
     Placeholder(&'a str),
-    /// A `${` that no `}` follows.
+    /// A `${` without a closing `}`.
     Unclosed,
 }
 

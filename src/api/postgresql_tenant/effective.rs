@@ -1,4 +1,4 @@
-//! What a written `PostgreSQLTenant` means: a borrowed view of the raw object with its defaults filled in.
+//! A borrowed view of a raw `PostgreSQLTenant` with defaults applied.
 
 use serde_json::Value;
 
@@ -10,13 +10,13 @@ use crate::api::raw::{self, Indexed};
 /// A Tenant's `spec` with every default filled in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EffectiveTenant<'a> {
-    /// `metadata.name`, if the object has one; the default of database, role and Secret stands on it.
+    /// `metadata.name`, if set. The default names of the database, role and Secret derive from it.
     pub name: Option<&'a str>,
     /// `metadata.namespace`, if the object has one.
     pub namespace: Option<&'a str>,
     /// Where the database comes from.
     pub source: TenantSource<'a>,
-    /// `extensions` in written order, as many as there may be.
+    /// `extensions` in order, up to the schema's limit.
     pub extensions: Vec<Indexed<&'a str>>,
     /// `secretName` as written; [`EffectiveTenant::secret_name`] fills in the default.
     pub declared_secret_name: Option<&'a str>,
@@ -75,7 +75,7 @@ impl<'a> TenantSource<'a> {
     }
 }
 
-/// The name of what is delivered from `instance` to `tenant`, where the Tenant gives no other.
+/// The default name of the Secret that `tenant` gets from `instance`.
 pub fn delivery_name(instance: &str, tenant: &str) -> String {
     format!("{instance}-{tenant}-{DELIVERY_SUFFIX}")
 }
@@ -119,19 +119,18 @@ impl<'a> EffectiveTenant<'a> {
         }
     }
 
-    /// The name on the server of the database to be made: as written, else the Tenant's own name. None for a Tenant
-    /// that asks for an existing Database, or that has no name.
+    /// The name of the database to create, by default the Tenant's name. `None` with `databaseRef`, or without any
+    /// name.
     pub fn database(&self) -> Option<&'a str> {
         self.source.provision()?.database.or(self.name)
     }
 
-    /// The name on the server of the role to be made: as written, else the Tenant's own name. None for a Tenant that
-    /// asks for an existing Database, or that has no name.
+    /// The name of the role to create, by default the Tenant's name. `None` with `databaseRef`, or without any name.
     pub fn login_role(&self) -> Option<&'a str> {
         self.source.provision()?.login_role.or(self.name)
     }
 
-    /// The Instance that the Tenant names itself; one that asks for an existing Database learns it from there.
+    /// `provision.instanceRef.name`. With `databaseRef`, the Instance comes from the Database instead.
     pub fn instance(&self) -> Option<&'a str> {
         self.source.provision()?.instance
     }
@@ -141,7 +140,7 @@ impl<'a> EffectiveTenant<'a> {
         self.name.map(|name| delivery_name(instance, name))
     }
 
-    /// The name of the delivered Secret: as written, else that of the ExternalSecret.
+    /// The name of the delivered Secret: `secretName`, or by default the ExternalSecret's name.
     pub fn secret_name(&self, instance: &str) -> Option<String> {
         self.declared_secret_name.map(str::to_owned).or_else(|| self.delivery_name(instance))
     }

@@ -171,8 +171,8 @@ pub struct PostgreSQLTenantStatus {
     /// The delivered login and its rotation. Present with `spec.rotation`, and after the Tenant has asked for a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginStatus>,
-    /// The requests of the Tenant's annotations that the Secret does not answer yet. They are carried out even if the
-    /// annotation is changed or removed.
+    /// Requests from the Tenant's annotations whose new password is not in the Secret yet. Covenant completes them even
+    /// if the annotation is changed or removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
     /// The extensions that were installed for the Tenant; at most 256, each once.

@@ -1,4 +1,5 @@
-//! Requests for a new password, from the annotation to the status field that answers it. Tenants and Databases share this.
+//! Tracks requests for a new password, from the annotation to the status field that acknowledges them. Shared by Tenants
+//! and Databases.
 
 use serde_json::Value;
 
@@ -24,7 +25,7 @@ impl Request {
         }
     }
 
-    /// The shell command that makes this request on a Tenant, and waits for the answer.
+    /// The shell command that makes this request on a Tenant and waits until it is complete.
     pub(crate) fn on_tenant(self, namespace: &str, name: &str) -> String {
         let answer = match self {
             Self::Rotate => "login.request",
@@ -57,7 +58,7 @@ impl Requests {
         self.rotate.is_none() && self.revoke.is_none()
     }
 
-    /// The values that differ from the answered ones.
+    /// The values that differ from the completed requests in `answered`.
     pub(crate) fn unanswered(&self, answered: &Self) -> Self {
         Self {
             rotate: self.rotate.clone().filter(|_| self.wants_rotation(answered)),
@@ -65,8 +66,8 @@ impl Requests {
         }
     }
 
-    /// The requests that are in force on an object. A new value of an annotation replaces the recorded one, because one new
-    /// password answers both. A recorded request outlives an annotation that is removed, or set back to the answered value.
+    /// The object's effective requests. A new annotation value replaces the recorded one, because one new password
+    /// satisfies both. A recorded request survives if its annotation is removed or reset to the completed value.
     pub(crate) fn in_force(object: &Value, recorded: &Self, answered: &Self) -> Self {
         let annotated = Self::of_object(object);
         annotated.unanswered(answered).or(&recorded.unanswered(answered)).or(&annotated)
@@ -74,7 +75,7 @@ impl Requests {
 }
 
 impl super::PostgreSQLTenantStatus {
-    /// The requests that are in force on the Tenant with this status. A recorded `rotate` lapses with `spec.rotation`.
+    /// The Tenant's effective requests. A recorded `rotate` is dropped if `spec.rotation` is removed.
     pub(crate) fn requests(&self, tenant: &Value) -> Requests {
         let mut recorded = self.pending_requests.clone();
         recorded.rotate.take_if(|_| tenant.pointer("/spec/rotation").is_none());
@@ -83,7 +84,7 @@ impl super::PostgreSQLTenantStatus {
 }
 
 impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
-    /// The requests that are in force on the Database with this status.
+    /// The Database's effective requests.
     pub(crate) fn requests(&self, database: &Value) -> Requests {
         Requests::in_force(database, &self.pending_requests, &self.answered())
     }

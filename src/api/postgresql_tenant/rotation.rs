@@ -13,7 +13,7 @@ use crate::go::duration;
 pub const SHORTEST_PERIOD: SignedDuration = SignedDuration::from_hours(1);
 /// The default of `minOverlap`.
 pub const DEFAULT_MIN_OVERLAP: SignedDuration = SignedDuration::from_hours(1);
-/// How many characters of a request count. A status has room for no more.
+/// Requests are truncated to this length, the limit of the status fields.
 const REQUEST_CHARACTERS: usize = 256;
 
 /// Rotation with two logins that take turns. The old login works until no Pod and no session needs it.
@@ -25,30 +25,31 @@ pub struct RotationSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub every: Option<String>,
-    /// How long the old login works at least after the new one was delivered, for clients that Covenant cannot see: a Go
-    /// duration from 0s to 87600h. Omitted: 1h.
+    /// Minimum time that the old login keeps working after the new one is delivered, for clients that Covenant cannot
+    /// see: a Go duration from 0s to 87600h. Omitted: 1h.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub min_overlap: Option<String>,
-    /// How long the old login works at most after the new one was delivered. Then it is closed and its sessions are ended,
-    /// even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
+    /// Maximum time that the old login keeps working after the new one is delivered. After that it is disabled and its
+    /// sessions are ended, even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub max_overlap: Option<String>,
 }
 
-/// The login in the delivered Secret, and how far its rotation is.
+/// The login in the delivered Secret, and the progress of its rotation.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct LoginStatus {
-    /// The user name in the Secret: the owner of the database, or its twin, whose name begins with `_`.
+    /// The user name in the Secret: the database's owner, or the second login role, whose name begins with `_`.
     #[schemars(length(max = 63))]
     pub username: String,
-    /// The login before it, as long as that one still works.
+    /// The previous user name. Present while that login still works.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub previous_username: Option<String>,
-    /// When the Secret got the login, as long as the previous one works. Pods from before then count as its users.
+    /// When the current login was written to the Secret. Present while the previous login still works; older Pods are
+    /// assumed to use that one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub delivered_time: Option<String>,
@@ -56,11 +57,13 @@ pub struct LoginStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub next_rotation_time: Option<String>,
-    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` that the Secret answers.
+    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` whose new password is in the
+    /// Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub request: Option<String>,
-    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke` that the Secret answers.
+    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke` whose new password is in the
+    /// Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revoked: Option<String>,
@@ -81,7 +84,7 @@ impl Default for OverlapLimits {
     }
 }
 
-/// `spec.rotation` with its defaults. An invalid value reads as omitted, which never closes a login sooner.
+/// `spec.rotation` with defaults applied. An invalid value is treated as omitted.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RotationPolicy {
     /// `every`.
@@ -102,7 +105,7 @@ impl RotationPolicy {
         })
     }
 
-    /// When the schedule makes a password due that came into use at `changed_at`.
+    /// When a password that came into use at `changed_at` is due for rotation.
     pub fn due_time(self, changed_at: Timestamp) -> Option<Timestamp> {
         changed_at.checked_add(self.every?).ok()
     }
@@ -114,8 +117,7 @@ pub fn duration_in(spec: &Value, name: &str) -> Option<SignedDuration> {
     Some(SignedDuration::from_nanos(parsed.nanoseconds()))
 }
 
-/// The values of the annotations `rotate` and `revoke` of a Database or a Tenant: those that it has, or those that were
-/// answered last. Each new value is a request.
+/// Values of the annotations `rotate` and `revoke` on a Database or Tenant. Each new value is a request.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default)]
 pub struct Requests {
@@ -123,7 +125,7 @@ pub struct Requests {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotate: Option<String>,
-    /// Asks for a new password, and for the end of all sessions.
+    /// Asks for a new password and ends all sessions.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revoke: Option<String>,
@@ -139,23 +141,23 @@ impl Requests {
         Self { rotate: value(names::ROTATE_ANNOTATION), revoke: value(names::REVOKE_ANNOTATION) }
     }
 
-    /// Whether `rotate` has a value that was not answered.
+    /// Whether `rotate` differs from the last completed request.
     pub fn wants_rotation(&self, answered: &Self) -> bool {
         is_rotation_pending(self.rotate.as_deref(), answered.rotate.as_deref())
     }
 
-    /// Whether `revoke` has a value that was not answered.
+    /// Whether `revoke` differs from the last completed request.
     pub fn wants_revocation(&self, answered: &Self) -> bool {
         is_rotation_pending(self.revoke.as_deref(), answered.revoke.as_deref())
     }
 
-    /// Whether either has.
+    /// Whether a rotation or a revocation is pending.
     pub fn is_pending(&self, answered: &Self) -> bool {
         self.wants_rotation(answered) || self.wants_revocation(answered)
     }
 
-    /// These values, and the `earlier` ones in place of those that are absent. So an annotation that is removed and comes back,
-    /// as in a revert in Git, is no new request.
+    /// Fills absent values from `earlier`, so that removing and restoring an annotation, as a Git revert does, is not a new
+    /// request.
     #[must_use]
     pub fn or(&self, earlier: &Self) -> Self {
         Self {
@@ -166,20 +168,20 @@ impl Requests {
 }
 
 impl super::PostgreSQLTenantStatus {
-    /// The Tenant's requests that its Secret answers.
+    /// The Tenant's last requests whose password is in its Secret.
     pub fn answered(&self) -> Requests {
         let login = self.login.clone().unwrap_or_default();
         Requests { rotate: login.request, revoke: login.revoked }
     }
 
-    /// The Database's requests that the Tenant's Secret answers.
+    /// The Database's last requests whose password is in the Tenant's Secret.
     pub fn answered_of_database(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }
 }
 
 impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
-    /// The Database's requests that its verified password answers.
+    /// The Database's last requests whose password was verified.
     pub fn answered(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }

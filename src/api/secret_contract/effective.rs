@@ -1,8 +1,7 @@
-//! What a written `SecretContract` means: a borrowed view of the raw object with its defaults filled in.
+//! A borrowed view of a raw `SecretContract` with defaults applied.
 //!
-//! Webhook, controller and CLI read contracts through this view alone, so that an omitted field means the same
-//! everywhere. What has the wrong type reads as absent, and so do the items of a list beyond the most that it may have;
-//! saying so is the work of the rules.
+//! The webhook, controller and CLI all read contracts through this view, so they agree on defaults. Values of the wrong
+//! type and list items beyond the limit are treated as absent; the rules report them.
 
 use serde_json::Value;
 
@@ -44,7 +43,7 @@ pub struct EffectiveContract<'a> {
 /// One entry of `requiredKeys`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveKey<'a> {
-    /// Place in the written list.
+    /// Index in `requiredKeys`.
     pub index: usize,
     /// The Secret key; absent only in an invalid contract.
     pub name: Option<&'a str>,
@@ -80,7 +79,7 @@ pub struct EffectiveExternalSecret<'a> {
 /// One entry of `workloadRefs`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveWorkload<'a> {
-    /// Place in the written list.
+    /// Index in `workloadRefs`.
     pub index: usize,
     /// `apps/v1` or `batch/v1`; absent only in an invalid contract.
     pub api_version: Option<&'a str>,
@@ -263,7 +262,8 @@ impl<'a> EffectiveKey<'a> {
 }
 
 impl<'a> EffectiveWorkload<'a> {
-    /// Whether its Pods can run on with replaced content: only such a workload counts in PodsCurrent and is restarted.
+    /// Whether its Pods can keep running with outdated content. Only such workloads count in PodsCurrent and are
+    /// restarted.
     pub fn is_restartable(&self) -> bool {
         !self.kind.is_some_and(WorkloadKind::is_batch) && self.consumption != Consumption::ImagePull
     }

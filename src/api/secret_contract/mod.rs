@@ -1,9 +1,8 @@
 //! `SecretContract`: what a Secret must hold, who must consume it, and how old it may be.
 //!
-//! The types here are what the schema is made of and what `status` is written with. Fields with a closed set of words
-//! are plain strings, so that an object of a later version still parses. The schema holds types, required fields,
-//! words, bounds and list keys; it has no CEL, no patterns and no defaults, so that everything else comes from the
-//! webhook in one answer. What an omitted field means is said by [`effective`].
+//! The schema is generated from these types. Enum fields are plain strings, so that objects from a later version still
+//! parse. The schema has types, required fields, enums, bounds and list keys, but no CEL, patterns or defaults, so that
+//! the webhook can report all other errors in one response. [`effective`] applies the defaults.
 
 pub mod effective;
 mod pods;
@@ -19,7 +18,7 @@ pub use status::{ObservedSecret, SecretContractStatus, Violation, WorkloadFindin
 
 use self::effective::{Consumption, Format, WorkloadKind};
 
-/// Limits that decide a verdict. They are constants of the API version, the same in webhook, controller and CLI.
+/// Validation and evaluation limits. They are fixed for the API version and shared by the webhook, controller and CLI.
 pub mod limits {
     /// Most rules in `spec.requiredKeys`.
     pub const KEYS: usize = 256;
@@ -37,7 +36,7 @@ pub mod limits {
     pub const CONTAINERS: usize = 32;
     /// Most contracts that one Pod may name for injection.
     pub const CONTRACTS_PER_POD: usize = 16;
-    /// Most entries of each list of findings in `status`; the counts beside them are not cut.
+    /// Most entries in each list of findings in `status`. The count fields still give the totals.
     pub const STATUS_FINDINGS: usize = 64;
 }
 

@@ -1,5 +1,5 @@
-//! The part of a contract's status that follows a changed Secret to its Pods. It is also all that the controller needs to
-//! go on after a crash.
+//! The status fields that track a Secret change until it reaches the Pods. The controller resumes from them after a
+//! crash.
 
 use std::fmt;
 
@@ -18,18 +18,18 @@ pub struct Content {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub keys: Vec<String>,
-    /// An HMAC under a key of the controller. Without that key it says nothing about the values, not even whether two
-    /// contracts or two changes have the same.
+    /// An HMAC of the content, with a key that the controller holds. Without that key it reveals nothing about the
+    /// values, not even whether they are equal across contracts or changes.
     #[schemars(length(max = 128))]
     pub fingerprint: String,
-    /// Since when the content is known to be what it is now.
+    /// The time since which the content is known to be unchanged.
     #[schemars(with = "String", extend("format" = "date-time"))]
     pub known_since: Timestamp,
     /// When the content last changed. Absent until the controller sees a change.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub changed_time: Option<Timestamp>,
-    /// Whether that change restarts workloads: `rotation.restartOnChange` has been true ever since.
+    /// Whether the last change triggers restarts: `rotation.restartOnChange` has been true since that change.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
     /// Whether the Secret is immutable.
@@ -111,7 +111,7 @@ pub enum RestartState {
     Stuck,
     /// The annotation was removed before the rollout finished.
     Reverted,
-    /// All Pods are new and available. A word of a later version reads as this, which causes no action.
+    /// All Pods are new and available. Unknown states are also read as Done, which triggers no action.
     #[default]
     #[serde(other)]
     Done,

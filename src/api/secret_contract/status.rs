@@ -1,4 +1,4 @@
-//! What the controller writes into `status` of a `SecretContract`. Everything in it may be missing when it is read.
+//! The `status` of a `SecretContract`. Readers must allow for any field to be missing.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
