@@ -1,4 +1,4 @@
-//! The definitions that we ship: the committed files are what the code prints, and what they hold is what they promise.
+//! Checks that the committed CRDs match the generated ones, and that their schemas follow our conventions.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -197,7 +197,7 @@ fn can_fail(expression: &str) -> bool {
     call || index
 }
 
-/// A rule must not be able to raise an error, and one on the root or on a whole `spec` must spare what is stored.
+/// A CEL rule must never raise an error, and one on the root or on `spec` must exempt stored values.
 #[test]
 fn no_rule_can_hold_an_object_fast() {
     assert!(can_fail("duration(self) > duration('0s')") && can_fail("self.list[0] == 1"));

@@ -1,4 +1,4 @@
-//! What a finding says is what Kubernetes' own field errors say.
+//! Checks that findings have the same text as Kubernetes' field errors.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

@@ -45,7 +45,7 @@ fn patterns() {
             }
         }
     }
-    // Generated input that is nearly all refused, or nearly all fine, would show little.
+    // The comparison is only meaningful with plenty of both valid and invalid input.
     assert!(compared > 20_000 && refused > 1_500, "{compared} compared, {refused} refused");
 }
 
@@ -100,7 +100,7 @@ fn json_syntax() {
 #[ignore = "needs Go"]
 fn times() {
     let oracle = Oracle::get();
-    // Go takes more than RFC 3339: an hour of one digit, a comma before the fraction.
+    // Go accepts more than RFC 3339: a one-digit hour, or a comma before the fraction.
     let grammar = r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$";
     let grammar = regex::bytes::RegexBuilder::new(grammar).unicode(false).build().unwrap();
     let texts = generate::times(5_000);

@@ -1,7 +1,7 @@
-//! Holds the direction of the layers, the purity of the pure ones, and the size of files.
+//! Enforces the dependency direction between layers, the purity of the pure modules, and the limit on file size.
 //!
-//! It reads the source as text, so it also sees what a feature would hide from the compiler. Each failure is a sentence
-//! that says which edge is banned and why.
+//! It reads the source as text, so it also sees code behind disabled features. Each failure says which dependency is
+//! banned and why.
 
 #![allow(
     clippy::unwrap_used,
@@ -44,7 +44,7 @@ const PURE: &[&str] = &[
     "controller/database/provision",
     "controller/database/rotation",
 ];
-/// What carries out a plan, inside the planner's folder.
+/// The I/O modules inside the planners' folders, which are exempt from purity.
 const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
 
 /// What a pure module must not name, and why.
@@ -66,13 +66,13 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("static mut", "a rule has no memory"),
 ];
 
-/// Lines of a file, its unit tests apart, and all of them.
+/// The most lines per file, without and with its unit tests.
 const LINES: usize = 400;
 const LINES_WITH_TESTS: usize = 600;
 
 struct Source {
     path: PathBuf,
-    /// The top-level module; `lib` and `bin` stand for themselves.
+    /// The top-level module, or `lib` or `bin`.
     module: String,
     text: String,
 }

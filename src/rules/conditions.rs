@@ -1,17 +1,17 @@
-//! Conditions as a map by type: merged, compared ignoring time. Whoever makes a status uses these.
+//! Merges and compares conditions by type. Shared by all code that computes a status.
 
 use jiff::Timestamp;
 
 use super::text;
 use crate::api::conditions::{Condition, ConditionStatus, MAX_CONDITIONS, MAX_MESSAGE_BYTES};
 
-/// A time as a status holds it: RFC 3339 in UTC, whole seconds.
+/// Formats a status timestamp: RFC 3339 in UTC, whole seconds.
 pub fn time(now: Timestamp) -> String {
-    // Every time of day has a whole second before it, so the fallback is never taken.
+    // Truncating a valid timestamp cannot fail, so the fallback is never used.
     Timestamp::from_second(now.as_second()).unwrap_or(now).to_string()
 }
 
-/// What a condition shall say.
+/// The desired state of a condition.
 pub struct Wanted<'a> {
     /// Its type.
     pub type_: &'a str,
@@ -19,14 +19,14 @@ pub struct Wanted<'a> {
     pub status: ConditionStatus,
     /// Why, in one word.
     pub reason: &'a str,
-    /// What a person should know; cut to what a condition may hold.
+    /// The message; truncated to the limit for conditions.
     pub message: String,
 }
 
-/// The conditions of an object: those wanted, in their order, then those of `stored` that are not ours.
+/// Returns the wanted conditions in order, followed by the stored conditions of other types.
 ///
-/// `lastTransitionTime` moves only when the status does. Of foreign conditions only as many stay as the status has room
-/// for: otherwise whoever adds many would keep ours from ever being written again.
+/// `lastTransitionTime` changes only with the status. Foreign conditions are kept only up to the schema's limit;
+/// otherwise a client that adds many could block our status writes for good.
 pub fn merged<'a>(
     stored: &[Condition],
     wanted: impl IntoIterator<Item = Wanted<'a>>,
@@ -60,7 +60,7 @@ pub fn merged<'a>(
     conditions
 }
 
-/// Whether two sets of conditions say the same, whatever their order and times.
+/// Whether two sets of conditions are equal, ignoring order and transition times.
 pub fn same_ignoring_time(left: &[Condition], right: &[Condition]) -> bool {
     let timeless = |conditions: &[Condition]| {
         let mut conditions: Vec<Condition> = conditions

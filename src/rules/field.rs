@@ -5,8 +5,7 @@
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
 
-/// How much of the text that identifies an item is kept, in bytes: more than the longest that an item may have. Every finding
-/// below the item has a copy.
+/// Limit on a list item's key, in bytes; longer than any valid key. Every finding under the item copies the key.
 const KEY: usize = 1024;
 
 /// One step of a [`FieldPath`].
@@ -18,11 +17,11 @@ enum Segment {
     Item { index: usize, key: Option<String> },
     /// An entry of a map, printed as `[key]` without quotes, as the API server does.
     Entry(String),
-    /// The same where the API server names only the map: it is looked up, and not printed.
+    /// A map entry for which the API server prints only the map's path. Used for lookup, but not printed.
     Unsaid(String),
 }
 
-/// One step of a [`FieldPath`], for whoever looks up what stands there.
+/// One step of a [`FieldPath`], for looking up the value at that path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldStep<'a> {
     /// The field or the map's entry of that name.
@@ -33,8 +32,8 @@ pub enum FieldStep<'a> {
 
 /// The path from the root of an object to one of its fields.
 ///
-/// `Display` gives the form of apimachinery's `field.Path`: fields joined by dots, list items as `[2]`, map keys as
-/// `[key]`. A path is never empty: admission answers about the whole object name its first wrong field.
+/// `Display` prints it like apimachinery's `field.Path`: fields joined by dots, list items as `[2]`, map keys as
+/// `[key]`. A path is never empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FieldPath(Vec<Segment>);
 
@@ -61,8 +60,8 @@ impl FieldPath {
         self.with(Segment::Item { index, key: None })
     }
 
-    /// The path of the list item at `index` whose identity is `key` (the list-map key's value): the item stays the
-    /// same item for [`identity`](Self::identity) when it moves in the list.
+    /// The path of the list item at `index`, with its list-map `key`. Its [`identity`](Self::identity) does not change
+    /// when the item moves.
     #[must_use]
     pub fn keyed_item(&self, index: usize, key: &str) -> Self {
         let key = key.get(..key.floor_char_boundary(KEY)).unwrap_or(key).to_owned();
@@ -88,7 +87,8 @@ impl FieldPath {
         Self(segments)
     }
 
-    /// The steps from the root. They cannot be had from the printed path, for a name may itself hold dots and brackets.
+    /// The steps from the root. The printed path cannot be parsed into these, because names may contain dots and
+    /// brackets.
     pub fn steps(&self) -> impl Iterator<Item = FieldStep<'_>> {
         self.0.iter().map(|segment| match segment {
             Segment::Field(name) => FieldStep::Name(name),
@@ -97,8 +97,8 @@ impl FieldPath {
         })
     }
 
-    /// The path with every keyed list item named by its key instead of its index. Two findings about the same item of
-    /// an old and a new object have the same identity, wherever the item stands.
+    /// The path with keyed list items named by key instead of index. Used to match findings between the old and the new
+    /// object, even if the item has moved.
     pub fn identity(&self) -> String {
         let mut text = String::new();
         for (position, segment) in self.0.iter().enumerate() {
@@ -148,7 +148,7 @@ impl FieldPath {
 pub struct DocumentOrder<'a>(Vec<&'a str>);
 
 impl<'a> DocumentOrder<'a> {
-    /// Of dotted paths without indices, in order.
+    /// Takes dotted paths without indices, in order.
     pub fn of(fields: &[&'a str]) -> Self {
         Self(fields.to_vec())
     }

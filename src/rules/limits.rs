@@ -1,4 +1,4 @@
-//! The limits that decide a verdict. They belong to the API version: webhook, controller and command line share them.
+//! Validation limits. They are fixed for the API version and shared by the webhook, controller and CLI.
 
 pub use crate::api::secret_contract::limits::{KEYS, PATTERN_BYTES, VALUE_BYTES};
 
@@ -17,5 +17,5 @@ pub const ANNOTATION_CHARACTERS: usize = 317;
 /// The longest name of a container, in characters.
 pub const LABEL_CHARACTERS: usize = 63;
 
-/// How many characters the names of Instance and Tenant may have together: what is delivered is named after both.
+/// The maximum combined length of the Instance's and the Tenant's names. The delivered object is named after both.
 pub const DELIVERED_NAMES_CHARACTERS: usize = 241;

@@ -1,7 +1,7 @@
-//! What the API server itself holds of `metadata`: names, labels, annotations, and no field that it does not know.
+//! The API server's own validation of `metadata`: names, labels, annotations and unknown fields.
 //!
-//! In a cluster no object that breaks these rules gets as far as Covenant, so webhook and controller do not ask here.
-//! Whoever judges files does, because there nobody else has.
+//! In a cluster the API server rejects such objects first, so the webhook and controller skip these rules. They are for
+//! validating files.
 
 use serde_json::{Map, Value};
 
@@ -33,7 +33,7 @@ const FIELDS: [&str; 15] = [
 
 /// The most bytes that all annotations of an object may have together, keys and values.
 const MAX_ANNOTATION_BYTES: u64 = 256 << 10;
-/// Judges the `metadata` of an object of `kind`.
+/// Validates the `metadata` of an object of `kind`.
 pub fn check(kind: Kind, object: &Value) -> Findings {
     let mut findings = Findings::new();
     let path = FieldPath::root("metadata");
@@ -106,7 +106,7 @@ fn annotations(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut F
     }
 }
 
-/// The entries of a map of texts; what is none is refused.
+/// The entries of a string map. Values of other types are reported.
 fn texts<'a>(value: Option<&'a Value>, path: &FieldPath, findings: &mut Findings) -> Vec<(&'a str, &'a str)> {
     let entries = match value {
         None | Some(Value::Null) => return Vec::new(),
@@ -134,7 +134,7 @@ fn refuse_all(path: &FieldPath, text: &str, messages: Vec<String>, findings: &mu
 }
 
 fn unknown(path: &FieldPath, field: &str) -> Finding {
-    // No name of a field is long; what stands here may be anything.
+    // An unknown field's name can be arbitrarily long, so truncate it.
     let shown: String = field.chars().take(MAX_NAME_BYTES).collect();
     Finding::unknown_field(path.child(shown), suggestion::nearest(field, FIELDS.into_iter()))
 }

@@ -1,8 +1,8 @@
 //! Pure rules: facts in, findings out. No clock, no I/O, no log.
 //!
-//! Three chains: SHAPE judges an object alone, TRANSITION the old and the new object (every fault that the stored
-//! object already has is let through with a warning), STATE an object and the facts around it. Webhook, controller and
-//! command line run the same ones; a rule is not told where it runs.
+//! There are three chains. SHAPE validates an object alone. TRANSITION validates an update against the stored object,
+//! whose existing errors become warnings. STATE evaluates an object against facts about other objects. The webhook,
+//! controller and CLI run the same rules, and a rule does not know where it runs.
 
 pub mod conditions;
 mod duration;
@@ -33,26 +33,27 @@ use id::RuleId;
 pub use postgresql::{protection, reserved_by};
 use world::World;
 
-/// What an installation decides by its flags and what no object says.
+/// Installation-wide settings, from command-line flags.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Installation {
     /// The API versions in which ExternalSecrets are read.
     pub external_secret_api_versions: Vec<String>,
-    /// Where an import's credential may lie: `MOUNT/PREFIX`. Empty: everywhere.
+    /// Allowed locations for an import's credential, as `MOUNT/PREFIX`. Empty: no restriction.
     pub credential_paths: Vec<String>,
     /// How many findings about one object are kept; errors beyond them are only counted.
     pub findings: usize,
 }
 
 impl Installation {
-    /// How many findings a process keeps that judges for others: more than an answer shows, and so few that no object fills the
-    /// memory with its faults.
+    /// The default limit on findings per object: more than a response shows, but few enough that one object cannot exhaust
+    /// memory.
     pub const FINDINGS: usize = 512;
 
-    /// Reads an entry of [`Installation::credential_paths`]: a mount and a path prefix, joined by `/`, as plain segments.
+    /// Parses an entry of [`Installation::credential_paths`]: a mount and a path prefix, joined by `/`.
     ///
     /// # Errors
-    /// A sentence that says what is right.
+    ///
+    /// A message that describes the valid form.
     pub fn credential_path(text: &str) -> Result<String, String> {
         let segments = text.split('/').collect::<Vec<_>>();
         let plain = segments
@@ -78,8 +79,7 @@ impl Default for Installation {
     }
 }
 
-/// SHAPE: judges a whole object of `kind` as raw JSON, by the schema of its kind and by every rule beyond it. The
-/// findings come in the order of the kind's fields.
+/// SHAPE: validates a raw object against its kind's schema and all further rules. Findings are in field order.
 pub fn shape(kind: Kind, object: &Value, installation: &Installation) -> Findings {
     if !object.is_object() {
         let detail = "must be an object";
@@ -97,7 +97,7 @@ pub fn shape(kind: Kind, object: &Value, installation: &Installation) -> Finding
     findings.in_document_order(order(kind))
 }
 
-/// The object as its author wrote it, with its name: what SHAPE judges. A status is never a fault of the spec.
+/// The object without its status, and with only name and namespace as metadata. This is the input for SHAPE.
 pub fn spec_of(object: &Value) -> Value {
     let mut value = object.clone();
     if let Value::Object(fields) = &mut value {
@@ -109,14 +109,16 @@ pub fn spec_of(object: &Value) -> Value {
     value
 }
 
-/// Whether objects of the kind are judged beside others too.
+/// Whether objects of the kind are also validated against other objects.
 pub const fn stands_beside_others(kind: Kind) -> bool {
     !matches!(kind, Kind::SecretContract)
 }
 
-/// What is wrong with an object beside the other objects of `world`, and what an update may not do to `old`. Faults that
-/// the stored object already has beside them are warnings; of names that are fixed nothing is said, for whoever asks for
-/// them now came later and no edit could change them. In the order of the kind's fields.
+/// Validates an object against the other objects in `world` and, for an update, against `old`. Findings are in field
+/// order.
+///
+/// Errors that the stored object already has become warnings. Duplicates of immutable names are not reported: the other
+/// claimant came later, and no edit of this object could fix them.
 pub fn beside(kind: Kind, object: &Value, old: Option<&Value>, world: &dyn World) -> Findings {
     let mut findings = postgresql::among(kind, object, world);
     if let Some(old) = old {
@@ -129,7 +131,7 @@ pub fn beside(kind: Kind, object: &Value, old: Option<&Value>, world: &dyn World
     findings.in_document_order(order(kind))
 }
 
-/// The fields of `kind`, in the order of its table.
+/// The fields of `kind`, in the order in which findings are reported.
 pub const fn order(kind: Kind) -> &'static [&'static str] {
     match kind {
         Kind::SecretContract => secret_contract::ORDER,
@@ -139,8 +141,7 @@ pub const fn order(kind: Kind) -> &'static [&'static str] {
     }
 }
 
-/// What a grammar says against a name. A text that is empty or longer than the schema allows is the schema's to refuse,
-/// and is not judged twice.
+/// Runs a name's syntax check. Skips empty and overlong names, which the schema already rejects.
 fn grammar(text: &str, longest: usize, check: fn(&str) -> Vec<String>) -> Vec<String> {
     if text.is_empty() || text::is_longer(text, longest as u64) { Vec::new() } else { check(text) }
 }

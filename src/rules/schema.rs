@@ -1,8 +1,7 @@
-//! Judges a raw JSON object by the schema of its own custom resource definition, in the API server's words.
+//! Validates raw JSON against its CRD's schema, with the API server's messages.
 //!
-//! The schema is the one place that holds types, required fields, enumerations, bounds and uniqueness; this module only
-//! reads it, so that the command line and the controller say what the API server would have said. CEL rules are not
-//! run here: the rules of each kind repeat them.
+//! Types, required fields, enums, bounds and uniqueness are defined only in the schema. This module reads it so that
+//! the CLI and controller report what the API server would. CEL is not run here; each kind's rules repeat it.
 
 use std::cell::OnceCell;
 use std::collections::HashSet;
@@ -19,12 +18,11 @@ use super::suggestion;
 use super::text::is_longer;
 use crate::api::{Kind, raw};
 
-/// In objects with more faults than this no known name is looked for to an unknown one.
+/// Stop suggesting names for unknown fields once an object has this many findings.
 const SUGGESTED: usize = 100;
 
-/// Judges `object` by the schema of its kind. `metadata` is the API server's own and is left out.
-/// A value of the wrong type ends the walk below it; everything beside it is still judged. An object can have as many faults
-/// as it has bytes, of which `most` are kept.
+/// Validates `object` against its kind's schema, except for `metadata`. A value of the wrong type is not descended into, but
+/// its siblings are still checked. Keeps at most `most` findings, since hostile input can have very many.
 pub fn check(kind: Kind, object: &Value, most: usize) -> Findings {
     let mut findings = Findings::at_most(most);
     if let Value::Object(fields) = object {
@@ -33,7 +31,7 @@ pub fn check(kind: Kind, object: &Value, most: usize) -> Findings {
     findings
 }
 
-/// Where the walk stands. Most of what it passes is right, so a path is made only where something is found.
+/// The current position in the walk. Most values are valid, so the field path is built only for a finding.
 #[derive(Clone, Copy)]
 struct Place<'a> {
     above: Option<&'a Place<'a>>,
@@ -51,12 +49,12 @@ struct Item<'a> {
     list: &'a JSONSchemaProps,
     index: usize,
     value: &'a Value,
-    /// The identity as text. It may be long, so it is made once for all faults of the item.
+    /// The identity as text, cached because it may be long and each finding needs it.
     key: OnceCell<Option<String>>,
 }
 
 impl<'a> Item<'a> {
-    /// What tells an item of a set or a list-map from the others: the text itself, or the values of its keys.
+    /// The identity of an item in a set or list-map: the string itself, or the values of its keys.
     fn identity(&self) -> Option<Vec<&'a Value>> {
         match self.list.x_kubernetes_list_type.as_deref()? {
             "set" => self.value.is_string().then(|| vec![self.value]),
@@ -82,7 +80,7 @@ impl Place<'_> {
             (Some(above), Step::Field(name)) => above.child(name.to_owned()),
             (None, Step::Field(name)) => FieldPath::root(name.to_owned()),
             (above, Step::Item(item)) => {
-                // A walk begins at a field.
+                // Not reached: the root is always a field.
                 let above = above.unwrap_or_else(|| FieldPath::root(""));
                 match item.key.get_or_init(|| Some(item.shown()?.to_string())) {
                     Some(key) => above.keyed_item(item.index, key),
@@ -106,7 +104,7 @@ fn value_of(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings:
         }
         (Some("boolean"), Value::Bool(_)) => {}
         (wanted, _) => {
-            // Of a fraction newer API servers speak in Go's words, where the schema names the size of the integer.
+            // If the integer has a format, newer API servers report a fraction with Go's type names.
             let (wanted, found) = match (wanted, &schema.format, value) {
                 (Some("integer"), Some(format), Value::Number(_)) => (format.as_str(), "float64"),
                 _ => (wanted.unwrap_or_default(), type_name(value)),
@@ -117,7 +115,7 @@ fn value_of(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings:
 }
 
 fn is_integer(number: &Number) -> bool {
-    // 3.0 is an integer to the API server; 3.5 is not, nor is what a floating-point number no longer holds exactly.
+    // The API server accepts 3.0 as an integer, but not 3.5 or a float too large to be exact.
     const EXACT: f64 = 9_007_199_254_740_991.0;
     number.is_i64() || number.as_f64().is_some_and(|float| float.fract() == 0.0 && float.abs() <= EXACT)
 }
@@ -134,7 +132,7 @@ pub(super) fn type_name(value: &Value) -> &'static str {
     }
 }
 
-/// Judges the fields of an object; no place is that of the whole one, some of whose fields are the API server's own.
+/// Validates an object's fields. `place` is `None` at the root, where apiVersion, kind and metadata are skipped.
 fn fields_of(
     schema: &JSONSchemaProps,
     object: &Map<String, Value>,
@@ -163,7 +161,7 @@ fn fields_of(
     }
     let is_known = |name: &str| schema.properties.as_ref().is_some_and(|fields| fields.contains_key(name));
     for name in object.keys().filter(|name| is_judged(name) && !is_known(name)) {
-        // Nobody mistypes a hundred names, and to compare each costs more than all else.
+        // Suggestions are the most expensive step, and a hundred errors are not typos.
         let names = known.clone().map(|(name, _)| name.as_str());
         let nearest = if findings.len() < SUGGESTED { suggestion::nearest(name, names) } else { None };
         findings.push(Finding::unknown_field(below(name).path(), nearest));
@@ -194,7 +192,7 @@ fn array_of(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, fi
         && items.len() as u64 > limit
     {
         findings.push(Finding::too_many(RuleId::FieldBounds, place.path(), items.len(), limit));
-        // Those beyond the limit are one fault together; there may be very many.
+        // Skip items beyond the limit. There may be very many, and "too many" covers them.
         items = usize::try_from(limit).ok().and_then(|limit| items.get(..limit)).unwrap_or(items);
     }
     if let Some(limit) = limit(schema.min_items)

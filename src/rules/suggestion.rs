@@ -1,8 +1,8 @@
-//! The nearest known word to a mistyped one.
+//! Suggests the closest known word for a typo.
 
 use strsim::osa_distance;
 
-/// How far a word may be from a known one to be taken for a typing error of it.
+/// The largest edit distance that counts as a typo.
 const FARTHEST: usize = 2;
 
 /// Longer words are not compared: a field's name is never that long, and the comparison is quadratic.

@@ -1,4 +1,4 @@
-//! Objects made of nothing but faults: each is refused, its faults are counted, and few of them are kept.
+//! Tests with objects that have huge numbers of errors: all are counted, but only a few are kept.
 
 use serde_json::{Map, Value, json};
 
@@ -7,7 +7,7 @@ use super::*;
 /// More than any object needs, and few enough for a test.
 const MANY: usize = 5_000;
 
-/// What the findings about one object may hold, in characters of everything that stands in them.
+/// The limit on the total size of one object's findings, in characters.
 const HELD: usize = 1 << 20;
 
 fn judge(kind: Kind, spec: &Value) -> Findings {
@@ -71,7 +71,7 @@ fn errors_that_are_not_kept_are_counted_and_refuse() {
 #[test]
 fn of_a_list_that_is_too_long_the_rest_is_one_fault() {
     let (kind, keys) = contract("requiredKeys", json!(vec![json!({"name": "a/b"}); 300]));
-    // Each name is wrong, and all but the first stand there twice.
+    // Every name is invalid, and all but the first are duplicates.
     assert_eq!(judge(kind, &keys).error_count(), 1 + 256 + 255);
     let workload =
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "w", "containers": vec!["A"; 300]});

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-/// What stands at the end of a text that was cut.
+/// The suffix of a truncated text.
 const ELLIPSIS: &str = "…";
 
 /// `text`, cut to at most `limit` bytes at the end of a character; a cut text ends in `…`.

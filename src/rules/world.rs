@@ -1,4 +1,4 @@
-//! What rules may know of other objects: a look into memory, never a call. Webhook and command line bring their own.
+//! The rules' view of other objects: in-memory lookups, never API calls. The webhook and the CLI each supply one.
 
 mod key;
 
@@ -15,15 +15,15 @@ pub trait World {
     /// The object of `kind` with this name; `namespace` is empty for a kind without namespaces.
     fn find(&self, kind: Kind, namespace: &str, name: &str) -> Option<&Value>;
 
-    /// The objects of `kind` that are known and have this key, by namespace and name. There is no way to go through all
-    /// objects: what a rule looks at must not grow with the cluster.
+    /// The known objects of `kind` with this key, sorted by namespace and name. There is deliberately no way to list
+    /// all objects: a rule's cost must not grow with the cluster.
     fn having<'a>(&'a self, kind: Kind, key: &Key) -> Box<dyn Iterator<Item = &'a Value> + 'a>;
 
-    /// Whether an object that is not known does not exist, for all that can be told.
+    /// Whether this view is complete, so that a failed lookup means that the object does not exist.
     fn knows_absence(&self) -> bool;
 }
 
-/// Objects in memory, each found by its name and by its keys.
+/// An in-memory store, indexed by name and by [`Key`].
 #[derive(Clone, Debug, Default)]
 pub struct Objects {
     kinds: HashMap<Kind, Indexed>,
@@ -63,31 +63,31 @@ impl Indexed {
 }
 
 impl Objects {
-    /// None, and nothing is said of what is not there.
+    /// An empty store that is not marked complete.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// From now on what is not held counts as absent, or no longer does.
+    /// Sets whether objects that are not in the store count as nonexistent.
     pub fn set_complete(&mut self, complete: bool) {
         self.complete = complete;
     }
 
-    /// Takes an object, in place of one with the same name. One without a name is not held.
+    /// Inserts or replaces an object. Objects without a name are ignored.
     pub fn insert(&mut self, kind: Kind, object: Value) {
         if let Some(name) = name(&object) {
             self.kinds.entry(kind).or_default().insert(kind, name, object);
         }
     }
 
-    /// Forgets the object with the name of `object`.
+    /// Removes the object with the name of `object`.
     pub fn remove(&mut self, kind: Kind, object: &Value) {
         if let (Some(indexed), Some(name)) = (self.kinds.get_mut(&kind), name(object)) {
             indexed.remove(kind, &name);
         }
     }
 
-    /// Holds `objects` in place of all others of `kind`.
+    /// Replaces all objects of `kind`.
     pub fn replace(&mut self, kind: Kind, objects: Vec<Value>) {
         self.kinds.insert(kind, Indexed::default());
         for object in objects {

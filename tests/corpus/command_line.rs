@@ -85,7 +85,7 @@ fn check(case: &Case, folder: &Path) -> Vec<String> {
     differ("verdict", &[text(entry, "verdict")], &[verdict(refused)], &mut differences);
     let ready = &expected.conditions["Ready"].is;
     differ("ready", &[text(entry, "ready")], &[status(ready)], &mut differences);
-    // An old fault that is let through ends nothing, though the contract is not ready for it.
+    // A ratcheted error does not fail the command, although it keeps the contract from being Ready.
     let code = i32::from(refused || (ready.starts_with("False ") && !ready.ends_with(" InvalidSpec")));
     differ("exit code", &[output.status.code()], &[Some(code)], &mut differences);
     differences.extend(Outcome::of_status(entry).differences(&expected));

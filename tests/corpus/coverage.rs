@@ -1,4 +1,4 @@
-//! Whether the corpus shows everything that can be said of a contract.
+//! Checks that the corpus covers every rule, reason and status of a contract.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::case::{Case, Place};
 const UNBREAKABLE: [(RuleId, &str); 1] =
     [(RuleId::FieldPattern, "the schema of a contract has no patterns: texts are the webhook's to judge")];
 
-/// Every rule that can judge a contract.
+/// Every rule that applies to contracts.
 fn rules() -> BTreeSet<String> {
     let of_contracts = RuleId::ALL.iter().filter(|rule| {
         let id = rule.as_str();
@@ -26,7 +26,7 @@ fn words<T: ToString>(all: &[T]) -> BTreeSet<String> {
     all.iter().map(ToString::to_string).collect()
 }
 
-/// What a case shows broken: rules, fields of key rules, reasons of workload findings.
+/// The rules that a case violates: rule identifiers, fields of key rules and reasons of workload findings.
 fn broken(case: &Case) -> BTreeSet<String> {
     let expect = &case.expect;
     let faults = expect.faults.iter().map(|fault| fault.rule.clone());

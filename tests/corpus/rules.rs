@@ -1,4 +1,4 @@
-//! The rules alone, as the library gives them.
+//! Runs the corpus through the library's rules.
 
 use std::collections::BTreeMap;
 
@@ -51,7 +51,7 @@ fn the_rules_say_what_every_case_expects() {
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 
-/// What admission would say, and what the object's own SHAPE is.
+/// Returns the admission findings after ratcheting, and the object's own SHAPE findings.
 fn faults(case: &Case) -> (Vec<Fault>, Findings) {
     let installation = Installation::default();
     let judge = |object: &Value| -> Findings {

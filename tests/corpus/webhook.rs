@@ -1,4 +1,4 @@
-//! The webhook's own process, asked over HTTPS as the API server asks it.
+//! Runs the corpus through a webhook process, over HTTPS like the API server.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -20,7 +20,7 @@ const SERVICE: &str = "covenant-webhook.covenant-system.svc";
 
 #[test]
 fn the_webhook_says_what_every_case_expects() {
-    // Before there is a connection: one that asks nothing for long is ended.
+    // Load the cases before connecting: the webhook closes idle connections.
     let cases = Case::all(None);
     let webhook = Webhook::start();
     let mut connection = webhook.connect();
@@ -113,7 +113,7 @@ impl Webhook {
         std::fs::write(&certificate, &pair.cert_pem).unwrap();
         std::fs::write(&key, pair.key_pem.pem()).unwrap();
 
-        // Its stores stay empty: nobody answers there. What a contract may say needs none of them.
+        // No API server listens there, so the caches stay empty. Validating contracts does not need them.
         let kubeconfig = folder.join("kubeconfig");
         let nowhere = "{apiVersion: v1, kind: Config, current-context: c, \
             clusters: [{name: c, cluster: {server: \"https://127.0.0.1:1\"}}], users: [{name: c, user: {}}], \
@@ -171,7 +171,7 @@ impl Drop for Webhook {
 struct Connection(rustls::StreamOwned<rustls::ClientConnection, TcpStream>);
 
 impl Connection {
-    /// Asks for one review and gives the response in the answer.
+    /// Sends one review and returns its `response`.
     fn ask(&mut self, review: &Value) -> Value {
         let body = review.to_string();
         let head = format!(
@@ -195,7 +195,7 @@ impl Connection {
     }
 }
 
-/// The body of an answer that is there as a whole.
+/// The body of an HTTP response, once all of it has arrived.
 fn complete(answer: &[u8]) -> Option<&[u8]> {
     let end = answer.windows(4).position(|window| window == b"\r\n\r\n")?;
     let head = std::str::from_utf8(&answer[..end]).unwrap().to_lowercase();

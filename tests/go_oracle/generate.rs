@@ -1,12 +1,11 @@
-//! Generated input for the comparison with Go: always the same for the same count, so that a difference can be found
-//! again.
+//! Generates input for the comparison with Go. It is deterministic, so that differences can be reproduced.
 
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
-/// So many samples of a strategy.
+/// Draws `count` samples from a strategy.
 fn samples<T: std::fmt::Debug>(count: usize, strategy: &BoxedStrategy<T>) -> Vec<T> {
     let mut runner = TestRunner::deterministic();
     (0..count).map(|_| strategy.new_tree(&mut runner).unwrap().current()).collect()
@@ -119,7 +118,7 @@ const PIECES: &[&str] = &[
     "{",
 ];
 
-/// Operators to set behind a piece.
+/// Repetition operators to append to a piece.
 const REPEATS: &[&str] =
     &["*", "+", "?", "*?", "+?", "??", "{2}", "{0,2}", "{1,}", "{0}", "{2}?", "{0,0}", "{01}", "{1,3}"];
 
@@ -204,7 +203,7 @@ const SHARDS: &[&str] = &[
     "\n",
 ];
 
-/// Names that Go takes since 1.27 only.
+/// Script names that Go accepts only since 1.27.
 const LONG_NAMES: &[&str] = &[
     r"\p{Old_Italic}",
     r"\p{old italic}",
@@ -353,8 +352,7 @@ pub fn json(count: usize) -> Vec<String> {
     samples(count, &text.boxed())
 }
 
-/// Texts that are or look like times. The end of the year 9999 is left out: what lies beyond our greatest time reads as
-/// that.
+/// Valid and nearly valid times. The year 9999 is left out, because we clamp times beyond our maximum timestamp.
 pub fn times(count: usize) -> Vec<String> {
     let two = prop_oneof![8 => (0_u8..=31).prop_map(|n| format!("{n:02}")), 1 => (0_u8..=99).prop_map(|n| format!("{n:02}")), 1 => "[0-9]{0,3}"];
     let year = prop_oneof![8 => (0_u16..=9998).prop_map(|n| format!("{n:04}")), 1 => "[0-9]{0,5}"]

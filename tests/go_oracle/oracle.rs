@@ -1,4 +1,4 @@
-//! The Go program under `tests/go-oracle`, built and asked.
+//! Builds and queries the Go program in `tests/go-oracle`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -22,7 +22,7 @@ impl Question {
     }
 }
 
-/// Go's answer; what does not belong to the kind of question is empty.
+/// Go's answer. Fields that do not apply to the kind of question are empty.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Answer {
@@ -43,7 +43,7 @@ struct Version {
 /// A real Go.
 pub struct Oracle {
     program: PathBuf,
-    /// The second number of Go's version.
+    /// Go's minor version.
     minor: u32,
 }
 
@@ -101,7 +101,7 @@ impl Oracle {
         let mut input = child.stdin.take().unwrap();
         let output = BufReader::new(child.stdout.take().unwrap());
         let (version, answers) = std::thread::scope(|scope| {
-            // Written beside the reading, or both sides would wait for the other with their pipes full.
+            // Write from another thread, or both sides would deadlock on full pipes.
             scope.spawn(move || {
                 for question in questions {
                     writeln!(input, "{}", question.0).unwrap();

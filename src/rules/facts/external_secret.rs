@@ -1,6 +1,6 @@
-//! One ExternalSecret as one read gave it: what it is set to produce, and what its operator reports.
+//! A snapshot of an ExternalSecret: its target and the status that its operator reports.
 //!
-//! The fields are those of the External Secrets Operator, as written; what they amount to is the rules' to say.
+//! Fields are copied as written; the rules interpret them.
 
 use std::collections::BTreeSet;
 
@@ -8,11 +8,10 @@ use serde_json::Value;
 
 use crate::api::raw;
 
-/// An ExternalSecret of the External Secrets Operator, of any version that this installation lists. A name or word that
-/// is empty is absent.
+/// An ExternalSecret in any API version that the installation allows. Empty names and enum values count as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExternalSecretFacts {
-    /// `metadata.uid`; absent where the source has none, as a file has not.
+    /// `metadata.uid`; usually absent in files.
     pub uid: Option<String>,
     /// `metadata.generation`; likewise.
     pub generation: Option<i64>,
@@ -52,7 +51,7 @@ pub struct ReadyCondition {
 }
 
 impl ExternalSecretFacts {
-    /// The facts in a raw object. What has the wrong type reads as absent.
+    /// Extracts the facts from a raw object. Values of the wrong type count as absent.
     pub fn of_object(object: &Value) -> Self {
         let part = |name| raw::object(Some(object), name);
         let (metadata, spec, status) = (part("metadata"), part("spec"), part("status"));
@@ -67,7 +66,7 @@ impl ExternalSecretFacts {
             creation_policy: word(target, "creationPolicy"),
             target_manifest: is_of_another_kind(raw::object(target, "manifest")),
             refresh_policy: word(spec, "refreshPolicy"),
-            // An empty text is no duration, and so not the same as none.
+            // Keep an empty string: it is an invalid duration, not an omitted one.
             refresh_interval: raw::text(spec, "refreshInterval").map(str::to_owned),
             sync_windows: raw::items(raw::object(spec, "syncWindows"), "windows").next().is_some(),
             bound_name: word(raw::object(status, "binding"), "name"),
@@ -87,8 +86,8 @@ fn is_of_another_kind(manifest: Option<&Value>) -> bool {
     manifest.is_some() && !is_secret
 }
 
-/// The keys that an ExternalSecret will give the Secret `secret`: those of its template, or of `spec.data` where it has none.
-/// None where it makes another Secret, or where what is in the store or in the Secret already has a say.
+/// The keys that an ExternalSecret will write to `secret`, from its template or else from `spec.data`. `None` if it targets
+/// another Secret, or if the keys depend on the store or on the existing Secret.
 pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let spec = raw::object(Some(object), "spec");
     let target = raw::object(spec, "target");
@@ -111,7 +110,7 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
     let has_template = !keys.is_empty() || has(template, "templateFrom");
     let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
-    // The operator renders the names of keys too.
+    // Key names are templates too.
     let is_open = has(template, "templateFrom")
         || keys.iter().any(|key| key.contains("{{"))
         || if has_template { merges } else { has(spec, "dataFrom") };

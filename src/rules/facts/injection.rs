@@ -1,4 +1,4 @@
-//! What decides the variables that are injected into a contract's workloads, besides the contract itself.
+//! The inputs to injection other than the contract itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 

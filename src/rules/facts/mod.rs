@@ -1,7 +1,7 @@
-//! What rules may know of the world around an object. Built by `cluster` from the API server, by the command line from
-//! files, by tests from text; a rule never learns which.
+//! The facts that rules may know about other objects. `cluster` builds them from the API server, the CLI from files and
+//! tests from text; rules cannot tell which.
 //!
-//! Only data lives here: no client, no clock, no judgement. What is read from a Secret stays in [`SecretBytes`].
+//! This module has only data: no client, clock or evaluation. Secret values stay in [`SecretBytes`].
 
 mod external_secret;
 mod injection;
@@ -23,15 +23,15 @@ pub(crate) use workload::{Part, Taken, Via, components, same_path};
 
 use std::collections::BTreeSet;
 
-/// What came of looking for one object.
+/// The result of looking up one object.
 ///
-/// Only [`Found`](Self::Found) and [`Absent`](Self::Absent) say something about the object; every other outcome means
-/// that it is not known whether it exists.
+/// With any result other than [`Found`](Self::Found) and [`Absent`](Self::Absent), it is unknown whether the object
+/// exists.
 #[derive(Debug)]
 pub enum Lookup<T> {
     /// It was read.
     Found(T),
-    /// The answer was: there is no such object.
+    /// It does not exist.
     Absent,
     /// The reader may not read it (HTTP 403).
     Forbidden,
@@ -44,12 +44,12 @@ pub enum Lookup<T> {
 }
 
 impl<T> Lookup<T> {
-    /// The same outcome with something else made of what was found.
+    /// Maps the found value and passes other results through.
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Lookup<U> {
         self.and_then(|found| Lookup::Found(change(found)))
     }
 
-    /// The same outcome, or what `next` makes of what was found.
+    /// Calls `next` with the found value and passes other results through.
     pub fn and_then<U>(self, next: impl FnOnce(T) -> Lookup<U>) -> Lookup<U> {
         match self {
             Self::Found(found) => next(found),
@@ -62,7 +62,7 @@ impl<T> Lookup<T> {
     }
 }
 
-/// Why an object could not be read, without a word of what the server or a parser said.
+/// Why an object could not be read. Carries no text from the server or a parser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadFailure {
     /// No connection, or it broke.
@@ -71,9 +71,9 @@ pub enum ReadFailure {
     Timeout,
     /// An answer with this HTTP status.
     Status(u16),
-    /// An answer that is not the object.
+    /// The response could not be parsed as the object.
     Malformed,
-    /// The program's own fault while it judged; it is reported with the place in the code in its log.
+    /// A bug in Covenant stopped the evaluation; the log has the source location.
     Internal,
 }
 
@@ -89,29 +89,29 @@ impl std::fmt::Display for ReadFailure {
     }
 }
 
-/// Everything that the STATE chain of a contract looks at.
+/// All inputs of a contract's STATE rules.
 #[derive(Debug)]
 pub struct ContractFacts {
     /// The Secret that `spec.secretRef` names.
     pub secret: Lookup<SecretFacts>,
-    /// The last write to that Secret that the API server noted.
+    /// The time of the last write to that Secret, as recorded by the API server.
     pub secret_written: Option<jiff::Timestamp>,
     /// The ExternalSecret that `spec.externalSecretRef` names; none when the contract declares none.
     pub external_secret: Option<Lookup<ExternalSecretFacts>>,
-    /// The workloads of `spec.workloadRefs`, one to each reference, in the same order.
+    /// The workloads of `spec.workloadRefs`, one per reference, in the same order.
     pub workloads: Vec<Lookup<WorkloadFacts>>,
-    /// The keys that the Secret will have, where files hold it only sealed: what is not among them will be missing, and
-    /// nothing else is known. None in a cluster, and where the Secret itself was looked up.
+    /// The keys that the Secret will have, if the input has it only in sealed form. `None` in a cluster, and if the
+    /// Secret itself was looked up.
     pub sealed_keys: Option<BTreeSet<String>>,
-    /// The object of the files that will make the Secret, as messages name it: `Certificate "web"`.
+    /// The input object that will create the Secret, as shown in messages: `Certificate "web"`.
     pub made_by: Option<String>,
-    /// The keys that this object will give the Secret, where it tells them.
+    /// The keys that this object will write to the Secret, if known.
     pub produced_keys: Option<BTreeSet<String>>,
-    /// The type that the Secret will have, where files hold only what it is made from and that tells the type.
+    /// The type that the Secret will have, if it follows from the object that creates it.
     pub future_type: Option<String>,
-    /// The name that kustomize has generated for the Secret, where the contract does not follow it.
+    /// The name that kustomize generated for the Secret, if the contract does not use that name.
     pub generated_name: Option<String>,
-    /// What else decides which variables are injected into the workloads.
+    /// The other inputs to injection for the workloads.
     pub injection: InjectionFacts,
 }
 

@@ -1,15 +1,15 @@
-//! One Secret as one read gave it.
+//! A snapshot of a Secret.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use super::SecretBytes;
 
-/// A Secret: identity and content from one and the same read.
+/// A Secret's identity and content, both from the same read.
 pub struct SecretFacts {
     /// `metadata.name`.
     pub name: String,
-    /// `metadata.uid`; empty where the source has none, as a file has not.
+    /// `metadata.uid`; usually empty in files.
     pub uid: String,
     /// `metadata.resourceVersion` of this read; empty where the source has none.
     pub resource_version: String,
@@ -44,11 +44,10 @@ pub struct OwnerReference {
 }
 
 impl SecretFacts {
-    /// The annotation that `kubectl apply` writes: a copy of the applied object, values and all. No source of facts
-    /// keeps it.
+    /// The annotation in which `kubectl apply` copies the whole object, including its values. Facts never include it.
     pub const LAST_APPLIED_ANNOTATION: &'static str = "kubectl.kubernetes.io/last-applied-configuration";
 
-    /// The type of a Secret that names none.
+    /// The default type of a Secret.
     pub const DEFAULT_TYPE: &'static str = "Opaque";
 
     /// The types that the kubelet pulls images with. It ignores a pull Secret of any other type.

@@ -1,18 +1,18 @@
-//! Bytes that are somebody's secret.
+//! A wrapper that keeps Secret values out of all output.
 
 use zeroize::Zeroizing;
 
-/// Bytes read from a Secret. They are overwritten when dropped, and there is no way to print, compare, copy or
-/// serialise them: whoever must look asks for [`expose`](Self::expose) and keeps what it sees to itself.
+/// Bytes read from a Secret. They are zeroed on drop and cannot be printed, compared, cloned or serialised. Callers of
+/// [`expose`](Self::expose) must not leak what they read.
 pub struct SecretBytes(Zeroizing<Vec<u8>>);
 
 impl SecretBytes {
-    /// Takes the bytes over.
+    /// Takes ownership of the bytes.
     pub fn new(bytes: Vec<u8>) -> Self {
         Self(Zeroizing::new(bytes))
     }
 
-    /// The bytes, for a rule that must read them. Nothing made from them may leave the rule but a yes or no.
+    /// The bytes, for a rule that must read them. The rule may output only a yes or no derived from them.
     pub fn expose(&self) -> &[u8] {
         &self.0
     }

@@ -1,4 +1,4 @@
-//! All that a chain found: order, ratcheting, counts.
+//! A list of findings, with sorting, ratcheting and counts.
 
 use std::collections::{HashMap, HashSet};
 
@@ -9,9 +9,9 @@ use crate::rules::field::DocumentOrder;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Findings {
     kept: Vec<Finding>,
-    /// How many are kept at most.
+    /// The maximum number of findings kept.
     most: usize,
-    /// How many errors there were beyond those.
+    /// The number of errors dropped beyond that maximum.
     more: usize,
 }
 
@@ -22,17 +22,17 @@ impl Default for Findings {
 }
 
 impl Findings {
-    /// None yet.
+    /// An empty list without a limit.
     pub const fn new() -> Self {
         Self::at_most(usize::MAX)
     }
 
-    /// None yet, and so many at most: errors beyond them are only counted.
+    /// An empty list that keeps at most `most` findings. Further errors are only counted.
     pub const fn at_most(most: usize) -> Self {
         Self { kept: Vec::new(), most, more: 0 }
     }
 
-    /// Adds one.
+    /// Adds a finding.
     pub fn push(&mut self, finding: Finding) {
         if self.kept.len() < self.most {
             self.kept.push(finding);
@@ -61,7 +61,7 @@ impl Findings {
             self.kept.into_iter().map(|finding| (finding.field.document_position(&order), finding)).collect();
         keyed.sort_by(|(left, _), (right, _)| left.cmp(right));
         let mut kept: Vec<Finding> = Vec::with_capacity(keyed.len());
-        // A text is made only of what stands at a field where something stands already: most fields have one fault.
+        // Most fields have one finding, so render the text only when a second one has the same position.
         let (mut place, mut lines) = (None, HashSet::new());
         for (position, finding) in keyed {
             if place.as_ref() == Some(&position) {
@@ -80,17 +80,17 @@ impl Findings {
         Self { kept, ..self }
     }
 
-    /// Turns every error that `old` (the findings of the stored object) already has, no better, into a warning:
-    /// admission must not stand between an object and an edit that did not make it worse.
+    /// Downgrades each error to a warning if the stored object (`old`) has the same error or a worse one. Admission
+    /// must not block an edit that does not make the object worse.
     #[must_use]
     pub fn ratcheted(self, old: &Self) -> Self {
         let mut stored: HashMap<_, Vec<&Finding>> = HashMap::new();
         for finding in &old.kept {
             stored.entry(finding.identity()).or_default().push(finding);
         }
-        // Of the stored faults that were not kept only the number is known: so many others are let through.
+        // Of the stored errors that were dropped we know only the count, so allow that many unmatched errors.
         let mut unknown = old.more;
-        // One stored fault excuses one: a third copy of an item of which two are stored is new.
+        // Each stored error excuses one new error: if two copies of an item are stored, a third is rejected.
         let mut is_old = |finding: &Finding| {
             let before = stored.get_mut(&finding.identity());
             let known = before.and_then(|before| {
@@ -107,37 +107,37 @@ impl Findings {
         Self { kept, more: self.more.saturating_sub(unknown), ..self }
     }
 
-    /// Those that are kept, in order.
+    /// The kept findings, in order.
     pub fn iter(&self) -> std::slice::Iter<'_, Finding> {
         self.kept.iter()
     }
 
-    /// Those of severity error that are kept.
+    /// The kept errors.
     pub fn errors(&self) -> impl Iterator<Item = &Finding> {
         self.kept.iter().filter(|finding| finding.severity == Severity::Error)
     }
 
-    /// Those of severity warning.
+    /// The kept warnings.
     pub fn warnings(&self) -> impl Iterator<Item = &Finding> {
         self.kept.iter().filter(|finding| finding.severity == Severity::Warning)
     }
 
-    /// How many errors there are, with those that are not kept.
+    /// The number of errors, including dropped ones.
     pub fn error_count(&self) -> usize {
         self.errors().count() + self.more
     }
 
-    /// Whether an error is among them.
+    /// Whether there is any error.
     pub fn has_errors(&self) -> bool {
         self.more > 0 || self.errors().next().is_some()
     }
 
-    /// Whether there is none.
+    /// Whether there are no findings.
     pub fn is_empty(&self) -> bool {
         self.kept.is_empty() && self.more == 0
     }
 
-    /// How many are kept.
+    /// The number of kept findings.
     pub fn len(&self) -> usize {
         self.kept.len()
     }

@@ -1,7 +1,7 @@
-//! What a rule finds: one type for every chain, with the body text that Kubernetes' own validation would print.
+//! The finding type that all rules return.
 //!
-//! The texts follow apimachinery's `field.Error` word for word, so that a refusal by Covenant reads like one of a
-//! built-in kind. Renderers (refusal, condition, command line) live elsewhere; they never change the words.
+//! Its texts match apimachinery's `field.Error` word for word, so that Covenant's denials read like those for built-in
+//! kinds. Renderers (admission, conditions, CLI) live elsewhere and never change the wording.
 
 use serde_json::Value;
 
@@ -20,12 +20,12 @@ use crate::api::Message;
 use crate::api::words::closed_words;
 use crate::go::quote;
 
-/// How much a finding weighs.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Severity {
     /// The object is refused, or its contract is not satisfied.
     Error,
-    /// Legal, but suspicious; or an old fault that ratcheting lets through.
+    /// Valid but suspicious, or an existing error that ratcheting allows.
     Warning,
     /// Worth knowing.
     Note,
@@ -43,8 +43,7 @@ impl Severity {
 }
 
 closed_words! {
-    /// The type of a fault, as `field.ErrorType` names it. Its word is the `reason` of a status cause
-    /// (`metav1.CauseType`).
+    /// The error type, as in `field.ErrorType`. Its string is the `reason` of a status cause (`metav1.CauseType`).
     pub enum Fault {
         /// A required field is absent.
         Required = "FieldValueRequired",
@@ -54,9 +53,9 @@ closed_words! {
         TypeInvalid = "FieldValueTypeInvalid",
         /// The field may not be set here.
         Forbidden = "FieldValueForbidden",
-        /// The value stands twice where it must be unique.
+        /// The value must be unique but appears more than once.
         Duplicate = "FieldValueDuplicate",
-        /// The value is none of an enumeration.
+        /// The value is not one of the allowed values.
         NotSupported = "FieldValueNotSupported",
         /// The value names something that does not exist.
         NotFound = "FieldValueNotFound",
@@ -94,35 +93,35 @@ impl Fault {
     }
 }
 
-/// One thing that a rule found.
+/// An error, warning or note from one rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The rule that found it.
     pub rule: RuleId,
-    /// How much it weighs.
+    /// Its severity.
     pub severity: Severity,
-    /// The type of the fault.
+    /// The error type.
     pub fault: Fault,
-    /// Where.
+    /// The field that it is about.
     pub field: FieldPath,
     /// The value, as the message shows it.
     pub shown: Shown,
     /// What is wrong with the value and what is right, in lower case. May be empty.
     pub detail: Message,
-    /// What a parser said of the value, or its JSON type in quotes. May be empty.
+    /// A parser's error for the value, or the value's JSON type in quotes. May be empty.
     pub found: String,
-    /// Whether the text names the field once more, as the API server does where its schema speaks.
+    /// Whether the text repeats the field as `FIELD in body`, like the API server's schema errors.
     pub in_body: bool,
-    /// By how much a count or a length is over its limit: an old fault stays the same one while this does not grow.
+    /// How far a count or length exceeds its limit. Ratcheting allows the error as long as this does not grow.
     pub excess: Option<u64>,
-    /// What tells the value from any other, where the message shows only its type: another value is another fault. The value
-    /// itself may be as large as the object.
+    /// A hash of the value, if the message shows only its type, so that ratcheting notices a changed value. The value itself
+    /// could be as large as the object.
     pub value: Option<u64>,
-    /// Who has the value already, where it is another object. Admission never tells: one team is not told of another.
+    /// The other object that already uses the value. Admission never reveals it, because it may belong to another team.
     pub holder: Option<Holder>,
 }
 
-/// An object by its name.
+/// Identifies an object by kind, namespace and name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
     /// Its kind; empty where the object does not say.
@@ -235,21 +234,21 @@ impl Finding {
         Self::forbidden(RuleId::FieldUnknown, field, detail)
     }
 
-    /// The same finding in the words of the schema.
+    /// Words the finding like a schema error of the API server.
     #[must_use]
     pub(super) fn in_body(mut self) -> Self {
         self.in_body = true;
         self
     }
 
-    /// The same finding with what was found at the value, such as the error of a parser.
+    /// Attaches detail about the value, such as a parser's error.
     #[must_use]
     pub(super) fn found(mut self, found: impl ToString) -> Self {
         self.found = found.to_string();
         self
     }
 
-    /// The same finding about this very value, which its message does not show.
+    /// Attaches a hash of a value that the message does not show.
     #[must_use]
     pub fn about(mut self, value: &Value) -> Self {
         let mut hasher = DefaultHasher::new();
@@ -272,7 +271,7 @@ impl Finding {
 
     /// The text without the field: what a status cause holds in `message`.
     pub fn body(&self) -> String {
-        // Room for most: to grow step by step costs more than to write the text.
+        // Preallocate: growing the string would cost more than formatting it.
         let mut body = String::with_capacity(256);
         body.push_str(&self.opening());
         if !self.detail.is_empty() {
@@ -288,13 +287,13 @@ impl Finding {
         body
     }
 
-    /// What is wrong, without what is right: that stands in `detail.remedy`.
+    /// The problem without the remedy, which is in `detail.remedy`.
     pub fn problem(&self) -> String {
         let parts = [self.opening(), self.detail.summary.to_string(), self.found.clone()];
         parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ")
     }
 
-    /// The type of the fault, and the value.
+    /// The error type and the value.
     fn opening(&self) -> String {
         let words = self.fault.words();
         self.shown.render().map_or_else(|| words.to_owned(), |value| [words, ": ", &value].concat())
@@ -305,12 +304,12 @@ impl Finding {
         format!("{}: {}", self.field, self.body())
     }
 
-    /// What makes two findings be about the same fault of the same item.
+    /// The key that matches findings between the old and the new object.
     fn identity(&self) -> (RuleId, Fault, String) {
         (self.rule, self.fault, self.field.identity())
     }
 
-    /// Whether `old`, with the same identity, is no better: the value is unchanged, or its excess has not grown.
+    /// Compares with an `old` finding of the same identity: true if the value is unchanged or its excess has not grown.
     fn is_no_worse_than(&self, old: &Self) -> bool {
         match (self.excess, old.excess) {
             (Some(new), Some(old)) => new <= old,
@@ -324,7 +323,7 @@ impl Finding {
     }
 }
 
-/// What is right where a value has the wrong JSON type.
+/// The remedy for a value of the wrong JSON type.
 pub fn of_type(wanted: &str) -> Message {
     format!("must be of type {wanted}").into()
 }

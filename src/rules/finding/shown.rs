@@ -27,7 +27,7 @@ impl Shown {
         Self::Text(value.to_owned())
     }
 
-    /// A number or another word that stands without quotes.
+    /// A number or other value that is printed without quotes.
     pub fn plain(value: impl ToString) -> Self {
         Self::Plain(value.to_string())
     }
@@ -44,7 +44,7 @@ impl Shown {
         }
     }
 
-    /// What the message holds, cut.
+    /// The value as printed in the message, truncated.
     pub(super) fn render(&self) -> Option<String> {
         match self {
             Self::Omitted => None,

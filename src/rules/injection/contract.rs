@@ -21,7 +21,7 @@ pub struct Contract {
 /// One entry of `env` with a `secretKeyRef`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Variable {
-    /// The variable.
+    /// The variable's name.
     pub name: String,
     /// The Secret.
     pub secret: String,

@@ -6,7 +6,7 @@ use crate::api::names::{CONTRACTS_ANNOTATION, INJECT_LABEL};
 use crate::api::secret_contract::limits;
 use crate::go::quote::{quote_bounded, visible};
 
-/// One reason. A field without a name is the name of a contract.
+/// An injection error. Unnamed fields hold a contract's name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Error {
     /// The cluster has no webhook configuration for injection.
@@ -118,7 +118,7 @@ impl Error {
         }
     }
 
-    /// The text as it follows a workload, with what becomes of its Pods.
+    /// The text to append to a workload's name, including the effect on its Pods.
     pub fn of_workload(&self) -> String {
         let consequence = match self {
             Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) => "get no injected variables",

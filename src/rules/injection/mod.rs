@@ -44,7 +44,7 @@ pub enum Coverage {
 }
 
 impl Coverage {
-    /// What holds for a namespace if the component is installed as it is shipped.
+    /// The coverage of a namespace under the shipped webhook configuration.
     pub fn as_shipped(namespace: &str) -> Self {
         if ["kube-system", names::NAMESPACE].contains(&namespace) { Self::Excluded } else { Self::Covered }
     }
@@ -59,8 +59,8 @@ impl Coverage {
     }
 }
 
-/// The variables of a Pod of `owner`, or all reasons to refuse it. A Pod without the label gets none, and so does one that
-/// has them already.
+/// The variables to inject into a Pod of `owner`, or all reasons to reject it. Empty if the Pod lacks the label or already
+/// has the variables.
 pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Contracts) -> Plan<'a> {
     let mut plan = Plan::default();
     match pod.injection.label {

@@ -1,7 +1,7 @@
-//! The workload of a Pod, from the Pod alone: a review never waits for the API server.
+//! Finds a Pod's workload from the Pod alone, so that admission never calls the API server.
 //!
-//! Owner references are not verified. That is harmless, because a person who may create a Pod may reference every Secret of its
-//! namespace anyway.
+//! Owner references are not verified. That is harmless: anyone who can create a Pod can already reference every Secret in its
+//! namespace.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! The rule, from a Pod and contracts as people write them.
+//! Tests of the injection rule.
 
 use serde_json::{Value, json};
 
@@ -214,7 +214,7 @@ fn a_contract_without_keys_is_invalid() {
     assert!(errors[0].to_string().contains("spec.requiredKeys: Required value"), "{errors:?}");
 }
 
-/// Restarts ask these facts which containers hold the Secret's content.
+/// Restarts use these facts to find the containers that hold the Secret's content.
 #[test]
 fn the_facts_of_a_contract_get_its_variables() {
     let (contract, mut facts) = (payments(), ContractFacts::of_secret(Lookup::NotInInput));

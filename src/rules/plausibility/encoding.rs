@@ -7,10 +7,10 @@ use zeroize::Zeroizing;
 
 use crate::format::uri;
 
-/// Parts of the names of keys whose programs expect base64: a tunnel's token and a licence are JSON inside, for example.
+/// Substrings of key names whose consumers expect base64. Tunnel tokens and licences are often base64 of JSON.
 const ENCODED_ON_PURPOSE: [&str; 6] = ["base64", "b64", "encoded", "token", "licen", "1password-credentials"];
 
-/// What a value holds if it is base64, in one line or several.
+/// Decodes base64, ignoring line breaks.
 pub(crate) fn decode_base64(value: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     // Both are allocated once, so that no copy is left behind unwiped.
     let [mut letters, mut decoded] = [(); 2].map(|()| Zeroizing::new(Vec::with_capacity(value.len() + 3)));

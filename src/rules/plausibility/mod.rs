@@ -19,7 +19,7 @@ pub(crate) const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it
 pub(crate) const ENCODE_ONCE: &str =
     "encode it only once: data takes base64, stringData takes the text itself";
 
-/// How the names of files end that are read line by line or parsed, so that a final line break does no harm.
+/// Suffixes of files that are parsed or read line by line, so that a trailing newline is harmless.
 const TEXT_FILES: [&str; 18] = [
     ".cfg",
     ".cnf",
@@ -57,7 +57,7 @@ pub(crate) enum Implausible {
 }
 
 impl Implausible {
-    /// What is wrong, as it follows the name of the key.
+    /// The problem, worded to follow the key's name.
     pub(crate) const fn error(self) -> &'static str {
         match self {
             Self::Encrypted => "is still encrypted by SOPS",
@@ -126,7 +126,7 @@ pub(crate) fn inspect(key: &str, value: &[u8]) -> Option<Implausible> {
     }
 }
 
-/// A value that ends in a line break, without it.
+/// The value without its trailing line break; `None` if it has none.
 pub(crate) fn without_line_break(value: &[u8]) -> Option<&[u8]> {
     let line = value.strip_suffix(b"\n")?;
     Some(line.strip_suffix(b"\r").unwrap_or(line))
@@ -135,7 +135,7 @@ pub(crate) fn without_line_break(value: &[u8]) -> Option<&[u8]> {
 /// Whether a text is a value that SOPS encrypted, or a whole file with such values.
 pub fn is_sops_ciphertext(text: &str) -> bool {
     const OPENING: &str = "ENC[AES256_GCM,data:";
-    // A script that only mentions the opening has no complete value behind it.
+    // Require a complete value, so that a script that only mentions the marker does not match.
     let is_complete = |rest: &str| {
         let rest =
             rest.trim_start_matches(|letter: char| letter.is_ascii_alphanumeric() || "+/=".contains(letter));
@@ -144,7 +144,7 @@ pub fn is_sops_ciphertext(text: &str) -> bool {
     text.starts_with(OPENING) || text.split(OPENING).skip(1).any(is_complete)
 }
 
-/// Whether the whole text stands in for a value.
+/// Whether the whole text is a placeholder.
 fn is_placeholder(text: &str) -> bool {
     let inside = |opening: &str, closing: &str| text.strip_prefix(opening)?.strip_suffix(closing);
     // `${NAME:-default}` and `${NAME:=default}` name the variable first.

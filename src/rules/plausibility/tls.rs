@@ -1,5 +1,5 @@
-//! Certificates in a Secret: when they expire, and whether the key of a `kubernetes.io/tls` Secret belongs to its
-//! certificate. Kubernetes accepts any text for both, so only the server that loads them would tell.
+//! Checks when certificates expire, and whether the key of a `kubernetes.io/tls` Secret matches its certificate.
+//! Kubernetes validates neither, so a mistake would otherwise surface only when a server loads them.
 
 use std::iter::from_fn;
 
@@ -55,12 +55,12 @@ fn first_block(secret: &SecretFacts, key: &str, label: &str) -> Option<Zeroizing
     blocks(secret.value(key)?, label).next()?
 }
 
-/// When the first of the certificates in a PEM text expires. `None` if it has none, or one that cannot be parsed.
+/// The earliest expiry among the certificates in a PEM text. `None` if there are none, or any cannot be parsed.
 pub(crate) fn earliest_expiry(pem: &[u8]) -> Option<Timestamp> {
     expiries(pem)?.into_iter().min()
 }
 
-/// The same for the last of them.
+/// Like [`earliest_expiry`], for the latest.
 pub(crate) fn latest_expiry(pem: &[u8]) -> Option<Timestamp> {
     expiries(pem)?.into_iter().max()
 }

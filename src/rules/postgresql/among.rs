@@ -1,4 +1,4 @@
-//! Rules of the PostgreSQL kinds that need other objects: what two may not have at once, and what is not there.
+//! Rules of the PostgreSQL kinds that need other objects: uniqueness, and existence of referenced objects.
 
 use serde_json::Value;
 
@@ -16,7 +16,7 @@ use crate::rules::id::RuleId;
 use crate::rules::limits;
 use crate::rules::world::{Key, World};
 
-/// What is wrong with a Database beside the other objects.
+/// Validates a Database against the other objects.
 pub fn database(object: &Value, world: &dyn World) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();
@@ -40,14 +40,15 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
             findings.push(finding);
         }
     }
-    // What a backup restores is bound to somebody who is gone, and must come back before it can be released.
+    // Only warn for a bound Database: one restored from a backup names a Tenant that is gone, and must be admitted
+    // before it can be released.
     if database.tenant.is_some() {
         return findings.iter().cloned().map(Finding::as_warning).collect();
     }
     findings
 }
 
-/// What is wrong with a Tenant beside the other objects.
+/// Validates a Tenant against the other objects.
 pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
@@ -69,7 +70,7 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     findings
 }
 
-/// What is wrong with an Instance beside the other objects: the database that it connects to is nobody's.
+/// Checks that no Database or Tenant claims the database that the Instance connects to.
 pub fn instance(object: &Value, world: &dyn World) -> Findings {
     let own = EffectiveInstance::of_object(object).database;
     if own.is_empty() || texts::RESERVED_DATABASES.contains(&own) {
@@ -81,14 +82,14 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     duplicate(rule, field, own, texts::OWN_DATABASE_IS_TAKEN, holders).into_iter().collect()
 }
 
-/// The Tenants with this key that have no Database on record. For a bound Tenant its Database speaks.
+/// Unbound Tenants with this key. Bound ones are found through their Database.
 fn unbound_tenants<'a>(key: &Key, world: &'a dyn World) -> impl Iterator<Item = &'a Value> {
     world
         .having(Kind::PostgreSQLTenant, key)
         .filter(|tenant| stored::recorded_uid(tenant, "databaseRef").is_empty())
 }
 
-/// The names that an object takes on a server, each after its field, and which rules speak of them.
+/// The names that an object claims on a server, each with its field path, and the rule IDs to report.
 struct Claim<'a> {
     duplicate: RuleId,
     reserved: RuleId,
@@ -98,10 +99,10 @@ struct Claim<'a> {
     login_role: (&'static str, Option<&'a str>),
 }
 
-/// Makes a key of the names of an Instance and of something on it.
+/// Builds a key from an Instance's name and a database or role name.
 type MakeKey = fn(String, String) -> Key;
 
-/// Names on the server that somebody else has. `own` is the UID of the Tenant that stands on the same side.
+/// Reports database and role names that another object claims. `own` is the UID of this claim's Tenant.
 fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
@@ -133,7 +134,7 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
     }
 }
 
-/// A value that `holders` have: refused while one of them lives, a warning while the last of them is leaving.
+/// Reports a value that `holders` already use: an error, or a warning if all of them are being deleted or released.
 fn duplicate<'a>(
     rule: RuleId,
     field: &'static str,
@@ -152,7 +153,7 @@ fn duplicate<'a>(
     Some(if stored::is_leaving(holder) { finding.as_warning() } else { finding })
 }
 
-/// The Instance exists, and the claim is not for its own database.
+/// Checks that the Instance exists, and that the claim is not for its `endpoint.database`.
 fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     let (field, name) = claim.instance;
     if let Some(instance) = world.find(Kind::PostgreSQLInstance, "", name) {
@@ -167,14 +168,14 @@ fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     }
 }
 
-/// The fault of a name that is `own`, the database that the Instance itself connects to. Where it is reserved everywhere, SHAPE
-/// has said so.
+/// Reports `name` if it equals `own`, the Instance's `endpoint.database`. SHAPE already reports built-in databases.
 pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> Option<Finding> {
     let is_reserved = name == own && !texts::RESERVED_DATABASES.contains(&name);
     is_reserved.then(|| invalid(rule, field, name, texts::INSTANCE_OWN_DATABASE))
 }
 
-/// Warns, in one text for every reason, of a Database that cannot be bound now; judges the names where it is seen.
+/// Warns if the Database cannot be bound now, with the same text for every cause. If it is known, also validates the
+/// delivered name.
 fn database_ref(
     object: &Value,
     tenant: &EffectiveTenant<'_>,
@@ -217,13 +218,13 @@ fn secret_name(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Option<String
     tenant.declared_secret_name.map(str::to_owned).or_else(|| external_secret_name(tenant, world))
 }
 
-/// The Tenants of `namespace` that can have something delivered under `name`: those that write it out as their Secret,
-/// and those whose own name stands in it, since '<instance>-<tenant>-postgresql' can be taken apart at any '-'.
+/// The Tenants in `namespace` that might be delivered under `name`: those with that `secretName`, and those whose own
+/// name could be the `<tenant>` in `<instance>-<tenant>-postgresql`, which can be split at any `-`.
 fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a Value> {
     let key = Key::Secret(namespace.to_owned(), name.to_owned());
     let mut found: Vec<_> = world.having(Kind::PostgreSQLTenant, &key).collect();
     let stem = name.strip_suffix(DELIVERY_SUFFIX).and_then(|stem| stem.strip_suffix('-')).unwrap_or_default();
-    // No object has a longer name, and a text of nothing but '-' has as many ends as letters.
+    // Skip suffixes too long to be a name. Otherwise a string of dashes would cause one lookup per character.
     let names = stem
         .match_indices('-')
         .filter_map(|(place, _)| stem.get(place + 1..))
@@ -232,7 +233,7 @@ fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a 
     found
 }
 
-/// Secrets and ExternalSecrets of one namespace have one owner each.
+/// Checks that no other Tenant in the namespace has the same Secret or ExternalSecret name.
 fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn World) -> Findings {
     let taken = |name_of: fn(&EffectiveTenant<'_>, &dyn World) -> Option<String>, field, detail| {
         let name = name_of(tenant, world)?;
@@ -244,7 +245,7 @@ fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn Wor
     let source =
         if tenant.instance().is_some() { "spec.provision.instanceRef.name" } else { "spec.databaseRef.name" };
     let delivery = taken(external_secret_name, source, texts::DELIVERY_IS_TAKEN);
-    // By default the Secret has the same name, which is one fault and not two.
+    // By default the Secret is named like the ExternalSecret; report that clash once.
     let is_said = delivery.is_some() && tenant.declared_secret_name.is_none();
     let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN).filter(|_| !is_said);
     delivery.into_iter().chain(secret).collect()

@@ -12,7 +12,7 @@ use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 use crate::rules::{Installation, grammar, limits};
 
-/// The fields of the kind, in the order of its table.
+/// The kind's fields, in the order in which findings are reported.
 pub const ORDER: &[&str] = &[
     "metadata",
     "spec",
@@ -83,7 +83,7 @@ fn credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut F
     }
 }
 
-/// The texts of a mount or path that would not mean the same inside a URL, or would climb out of its place.
+/// Validates the credential's mount and path: no URL metacharacters, no path traversal, and an allowed location.
 fn credential_place(database: &EffectiveDatabase<'_>, installation: &Installation, findings: &mut Findings) {
     let Some(credential) = database.credential else { return };
     let rule = RuleId::DatabaseCredentialPath;
@@ -117,7 +117,7 @@ fn credential_place(database: &EffectiveDatabase<'_>, installation: &Installatio
     }
 }
 
-/// Whether a place lies below one of the permitted ones; segments are compared whole.
+/// Whether a path is under one of the permitted prefixes, comparing whole segments.
 fn is_permitted(place: &str, permitted: &[String]) -> bool {
     permitted.is_empty()
         || permitted.iter().any(|prefix| {

@@ -16,7 +16,7 @@ pub(super) enum Purpose {
 }
 
 impl Purpose {
-    /// Whether PostgreSQL, or every server, has the name for itself.
+    /// Whether the name is a built-in database or a reserved role.
     pub(super) fn is_reserved(self, name: &str) -> bool {
         match self {
             Self::Database => texts::RESERVED_DATABASES.contains(&name),
@@ -32,10 +32,10 @@ pub(super) fn fits(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
-/// The end of a message, `, for example 'orders_db'`: the name turned into one that fits and is not reserved, cut, with
-/// `prefix` in front where it takes that. Empty where nothing helps. The definitions' CEL proposes the same.
+/// A message suffix such as `, for example 'orders_db'`: the name rewritten to be valid and unreserved, with `prefix`
+/// if needed. Empty if that fails. The CRDs' CEL makes the same suggestion.
 fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> String {
-    // With a prefix of up to five characters the whole is not longer than a name may be.
+    // Leaves room for a prefix of five characters within the limit of 63.
     const CUT: usize = 58;
     let cut: String = name.to_ascii_lowercase().replace(['-', '.'], "_").chars().take(CUT).collect();
     let prefixed = format!("{prefix}{cut}");
@@ -46,7 +46,7 @@ fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> Str
     }
 }
 
-/// Judges a name that is written out.
+/// Validates an explicitly set name.
 pub(super) fn check(
     reserved_rule: RuleId,
     purpose: Purpose,
@@ -68,7 +68,7 @@ pub(super) fn check(
     }
 }
 
-/// Judges the name that a left-out field takes from `metadata.name`.
+/// Validates `metadata.name` as the default of an omitted field.
 pub(super) fn check_default(purpose: Purpose, name: &str, field: &'static str, findings: &mut Findings) {
     if fits(name) && !purpose.is_reserved(name) {
         return;

@@ -13,7 +13,7 @@ use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
-/// The fields of the kind, in the order of its table.
+/// The kind's fields, in the order in which findings are reported.
 pub const ORDER: &[&str] = &[
     "metadata",
     "spec",
@@ -97,7 +97,7 @@ fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     }
 }
 
-/// Legal, but suspicious: whoever stands between can read or change what is said.
+/// Warns about SSL modes that allow a man-in-the-middle attack.
 fn transport(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     let detail = match instance.ssl_mode {
         SslMode::Disable => {

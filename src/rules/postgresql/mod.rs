@@ -1,5 +1,5 @@
-//! The rules of the PostgreSQL kinds. They repeat what the definitions say in CEL, word for word, for stored objects and
-//! for the command line, and add what CEL cannot say.
+//! The rules of the PostgreSQL kinds. They repeat the CRDs' CEL rules with the same messages, for stored objects and the
+//! CLI, and add checks that CEL cannot express.
 
 mod among;
 pub mod database;
@@ -28,7 +28,7 @@ use super::{grammar, limits};
 use crate::api::{Kind, Message, texts};
 use crate::format::dns_subdomain;
 
-/// What is wrong with an object beside the others.
+/// Validates an object against the other objects.
 pub(super) fn among(kind: Kind, object: &Value, world: &dyn World) -> Findings {
     match kind {
         Kind::PostgreSQLDatabase => among::database(object, world),
@@ -38,7 +38,7 @@ pub(super) fn among(kind: Kind, object: &Value, world: &dyn World) -> Findings {
     }
 }
 
-/// Whether the names that the stored object takes can no longer be changed, by TRANSITION.
+/// Whether the stored object's claimed names have become immutable.
 pub(super) fn has_fixed_names(kind: Kind, old: &Value, world: &dyn World) -> bool {
     match kind {
         Kind::PostgreSQLDatabase => stored::is_fixed_database(old),
@@ -47,7 +47,7 @@ pub(super) fn has_fixed_names(kind: Kind, old: &Value, world: &dyn World) -> boo
     }
 }
 
-/// What an update may not do to the stored object.
+/// Validates an update against the stored object.
 pub(super) fn transition(kind: Kind, object: &Value, old: &Value, world: &dyn World) -> Findings {
     match kind {
         Kind::PostgreSQLDatabase => transition::database(object, old, world),
@@ -61,7 +61,7 @@ fn invalid(rule: RuleId, field: &'static str, value: &str, detail: impl Into<Mes
     Finding::invalid(rule, FieldPath::dotted(field), Shown::text(value), detail)
 }
 
-/// Judges the name of an object of `kind` that a field refers to.
+/// Validates the name in a reference to an object of `kind`.
 fn reference(rule: RuleId, name: Option<&str>, kind: &str, field: &'static str, findings: &mut Findings) {
     let Some(name) = name else { return };
     if !grammar(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {

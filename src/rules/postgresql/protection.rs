@@ -1,5 +1,5 @@
-//! Which deletions are refused: those of a Database in use and of an Instance that something refers to. The finalizers
-//! are the real guard; this tells the person before anything is marked for deletion.
+//! Denies deleting a Database or Instance that is in use. The finalizers are the real protection; this tells the user
+//! before the object is marked for deletion.
 
 use serde_json::Value;
 
@@ -13,7 +13,7 @@ use crate::rules::world::{Key, World};
 /// How many names a refusal shows.
 const SHOWN: usize = 3;
 
-/// The field by which the Tenants that have a Database on record are listed.
+/// The field selector that lists the Tenants bound to a Database.
 const RECORD: &str = "status.databaseRef.uid";
 
 /// A deletion that is refused.
@@ -25,7 +25,7 @@ pub struct Refusal {
     pub message: String,
 }
 
-/// Judges the deletion of the stored `object`. None: nothing is in the way.
+/// Validates deleting the stored `object`. `None` means that it is allowed.
 pub fn protect(kind: Kind, object: &Value, world: &dyn World) -> Option<Refusal> {
     if stored::is_deleting(object) {
         return None;
@@ -47,7 +47,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         .filter(|&tenant| !stored::is_deleting(tenant))
         .map(stored::uid)
         .collect();
-    // Another one has it on a record that spec.tenantRef does not agree with.
+    // If another Tenant's status names this Database, spec.tenantRef does not identify all its users.
     let is_named = users.iter().all(|user| *user == stored::tenant_uid(object));
     let whom = if is_named {
         "the PostgreSQLTenant that spec.tenantRef names".to_owned()
@@ -97,7 +97,7 @@ fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {
     Some(Refusal { rule: RuleId::InstanceDeletion, message })
 }
 
-/// Whether no Database stands yet for a Tenant that asks for one.
+/// Whether a Tenant is still waiting for its Database.
 fn is_waiting(tenant: &Value, world: &dyn World) -> bool {
     !stored::is_deleting(tenant)
         && stored::phase(tenant) != TenantPhase::Lost.as_str()

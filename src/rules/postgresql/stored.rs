@@ -1,4 +1,4 @@
-//! What a stored object says besides its spec: identity, deletion, and the parts of status that rules read.
+//! Accessors for the metadata and status fields of stored objects.
 
 use serde_json::Value;
 
@@ -68,13 +68,13 @@ pub(super) fn names_tenant(database: &Value, tenant: &Value) -> bool {
         && raw::text(reference, "name") == Some(name(tenant))
 }
 
-/// Whether what an object holds is on its way out, so that somebody else may already ask for it.
+/// Whether the object is being deleted or released, so that another object may already request its names.
 pub(super) fn is_leaving(object: &Value) -> bool {
     let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];
     is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))
 }
 
-/// Whether a Database was observed on its server or is bound: what it is there is fixed from then on.
+/// Whether a Database was observed on its server or is bound, which makes its identifying fields immutable.
 pub(super) fn is_fixed_database(database: &Value) -> bool {
     let was_observed = raw::text(status(database), "instanceUID").is_some_and(|uid| !uid.is_empty());
     was_observed || raw::object(spec(database), "tenantRef").is_some()

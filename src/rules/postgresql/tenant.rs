@@ -11,7 +11,7 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::limits;
 
-/// The fields of the kind, in the order of its table.
+/// The kind's fields, in the order in which findings are reported.
 pub const ORDER: &[&str] = &[
     "metadata",
     "spec",
@@ -57,7 +57,7 @@ pub fn shape(object: &Value) -> Findings {
     findings
 }
 
-/// Exactly one source. Where `spec` itself is absent or no object, the schema says so.
+/// Requires exactly one source. The schema reports a missing or mistyped `spec`.
 fn source(object: &Value, tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     match tenant.source {
         TenantSource::Both { .. } => {
@@ -91,7 +91,8 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
 }
 
-/// What is delivered is named after Instance and Tenant, so both must fit into one name. `field` leads to the Instance.
+/// Checks that the Instance's and the Tenant's names fit into one object name. `field` is the reference that determines
+/// the Instance.
 pub(super) fn delivered_name(
     instance: Option<&str>,
     tenant: &EffectiveTenant<'_>,

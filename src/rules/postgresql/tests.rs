@@ -1,4 +1,4 @@
-//! SHAPE of the PostgreSQL kinds, as tables: a spec, and how the lines that a person reads begin.
+//! Table tests of SHAPE for the PostgreSQL kinds: a spec, and the prefixes of the expected errors.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! TRANSITION of the PostgreSQL kinds: what an update may not do to what is stored.
+//! TRANSITION rules of the PostgreSQL kinds: validates updates against the stored object.
 
 use serde_json::Value;
 
@@ -22,12 +22,13 @@ fn forbidden(rule: RuleId, field: &'static str, detail: impl Into<Message>) -> F
     Finding::forbidden(rule, FieldPath::dotted(field), detail)
 }
 
-/// What an update of a Tenant breaks.
+/// Validates an update of a Tenant.
 pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
     let carrier = stored::database_of(old, world);
     if stored::has_begun(old) || carrier.is_some() {
-        // With its status lost, a Tenant may be put back to what its Database holds; the definition forbids it else.
+        // A Tenant that lost its status may be edited back to match its Database. Once it has a phase, the CRD forbids
+        // that.
         let is_put_back = carrier.is_some_and(|database| is_target(object, database));
         for path in ["spec.provision", "spec.databaseRef"] {
             if changes(object, old, path) && (stored::has_begun(old) || !is_put_back) {
@@ -46,7 +47,7 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     findings
 }
 
-/// Whether `tenant` asks for just what `database` is.
+/// Whether `tenant` requests exactly this Database.
 fn is_target(tenant: &Value, database: &Value) -> bool {
     let (tenant, effective) = (EffectiveTenant::of_object(tenant), EffectiveDatabase::of_object(database));
     if let Some(name) = tenant.source.database_ref() {
@@ -57,7 +58,7 @@ fn is_target(tenant: &Value, database: &Value) -> bool {
         && tenant.login_role() == effective.login_role
 }
 
-/// Only what the stored `spec` still holds is judged: a name removed before it was installed must not block the object.
+/// Checks only names in the stored `spec`: an extension removed before it was installed must not block updates.
 fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
     let is_wanted =
         |name: &str| raw::texts(stored::spec(object), "extensions").any(|item| item.value == name);
@@ -67,7 +68,7 @@ fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
     before.filter(|name| is_installed(name) && !is_wanted(name)).collect()
 }
 
-/// What an update of a Database breaks.
+/// Validates an update of a Database.
 pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let (before, after) = (EffectiveDatabase::of_object(old), EffectiveDatabase::of_object(object));
     let mut findings = Vec::new();
@@ -124,7 +125,7 @@ fn refused_binding(detail: impl Into<Message>) -> Finding {
     forbidden(RuleId::DatabaseBinding, "spec.tenantRef", detail)
 }
 
-/// The conditions of truth of a binding. They hold for everybody, whatever rights they have.
+/// Validates setting tenantRef. These checks apply to every user, whatever their permissions.
 fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dyn World) -> Option<Finding> {
     let is_in = |parent: Option<&Value>| {
         let record = raw::object(parent, "tenantRef");
@@ -140,7 +141,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
     if stored::is_deleting(old) {
         return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
     }
-    // One that was re-opened too early is put back as its records have it, also while that Tenant goes and once it is gone.
+    // Allow restoring the recorded tenantRef, even if that Tenant is terminating or deleted.
     if !world.knows_absence() || is_in(stored::release(old)) || is_in(stored::status(old)) {
         return None;
     }
@@ -192,8 +193,8 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     Some(refused_binding(text))
 }
 
-/// Warns that a re-opening leaves the former Tenant its password. The controller revokes it only where there is a twin, and a
-/// hand-back keeps it on purpose.
+/// Warns that the former Tenant's password still works after re-opening. The controller revokes it only if there is a second
+/// login role, and a hand-back keeps it on purpose.
 fn kept_access(old: &Value) -> Option<Finding> {
     let has = |field| raw::field(stored::status(old), field).is_some();
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
@@ -214,8 +215,9 @@ fn kept_access(old: &Value) -> Option<Finding> {
     (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
 }
 
-/// Whether `spec.tenantRef`, with this UID, was put there past the rules: another Tenant has the Database on a record, its own
-/// or the Database's, and the Tenant of the UID has not. Removing it gives the Database to nobody, for the other record stays.
+/// Whether `spec.tenantRef` was set to `uid` without admission: the Database's status or another Tenant's status records a
+/// different binding, and the Tenant with this UID does not record this one. Removing the reference is safe, because that
+/// other record remains.
 fn is_misplaced(old: &Value, uid: &str, world: &dyn World) -> bool {
     let own = stored::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;

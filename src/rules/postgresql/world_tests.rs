@@ -129,7 +129,7 @@ fn a_holder_that_is_leaving_only_warns_and_a_restored_binding_is_never_refused()
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
 }
 
-/// A bound Tenant and its Database keep their names; whoever wants them came later.
+/// A bound Tenant and its Database keep their names; any other claimant came later.
 #[test]
 fn an_edit_is_not_told_of_names_that_it_cannot_change() {
     let owned = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
@@ -246,7 +246,7 @@ fn the_target_is_frozen_once_binding_has_begun() {
             assert!(lines.iter().all(|line| *line == format!("error {field}: Forbidden")), "{lines:?}");
         }
     }
-    // Its status is lost, but a Database carries its UID: only the edit that puts it back passes.
+    // The Tenant lost its status, but a Database has its UID. Only an edit back to that Database is allowed.
     let carrier = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
     let objects = [instance("postgres"), carrier];
     let moved = with(dynamic("orders"), json!({"spec": {"provision": {"database": "other"}}}));
@@ -316,7 +316,7 @@ fn deletions_of_what_is_in_use_are_refused() {
         "{message}"
     );
     assert!(message.contains("the PostgreSQLTenant that spec.tenantRef names"), "{message}");
-    // Nobody is named there, or somebody else.
+    // spec.tenantRef is absent, or names another Tenant.
     for object in [database("legacy", "a", "a"), bound_to(database("legacy", "a", "a"), "other")] {
         let message = refused(DATABASE, &object, std::slice::from_ref(&user)).unwrap();
         assert!(message.contains("-A --field-selector status.databaseRef.uid=uid-legacy)"), "{message}");
@@ -340,7 +340,7 @@ fn deletions_of_what_is_in_use_are_refused() {
     assert_eq!(message(&[lost]), None);
 }
 
-/// A world without objects that counts what is looked for.
+/// An empty world that counts lookups.
 #[derive(Default)]
 struct Asked(Cell<usize>);
 

@@ -12,7 +12,7 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
-/// Judges every `envName`, and warns of keys that cannot be consumed as they are.
+/// Validates every `envName`, and warns about keys that are not portable variable names.
 pub(super) fn check(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     portable(contract, findings);
     unique(object, contract, findings);
@@ -29,8 +29,8 @@ fn portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     }
 }
 
-/// A variable has one source. A key without `envName` takes its own name, if that is a portable one; against such a name
-/// it is the explicit `envName` that is at fault, wherever it stands.
+/// Checks that no two keys map to one variable. A key without `envName` uses its own name, if portable. A clash with
+/// such a name is reported on the explicit `envName`, regardless of order.
 fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let written = written(object, &["requiredKeys"]).and_then(Value::as_array);
     let has_own = |key: &EffectiveKey<'_>| {
@@ -52,8 +52,7 @@ fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
     }
 }
 
-/// Legal, but suspicious: the kubelet would take the key's name as a variable that not every program can read. Where a file will
-/// do as well, nothing is suspicious.
+/// Warns about keys that would become non-portable variable names. Applies only with `consumption: EnvVars`.
 fn not_portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     // With injection it is an error.
     if contract.injects()

@@ -10,7 +10,7 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
-/// Where an entry stands; it is identified by its name.
+/// The entry's field path, keyed by its name.
 pub(super) fn path(key: &EffectiveKey<'_>) -> FieldPath {
     let keys = FieldPath::dotted("spec.requiredKeys");
     match key.name {
@@ -19,7 +19,7 @@ pub(super) fn path(key: &EffectiveKey<'_>) -> FieldPath {
     }
 }
 
-/// Judges one entry.
+/// Validates one entry.
 pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
     if let Some(name) = key.name {
         for detail in grammar(name, limits::NAME_CHARACTERS, secret_key) {
@@ -44,7 +44,7 @@ pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
     }
 }
 
-/// Bounds that contradict each other. Each bound alone is the schema's.
+/// Reports contradictory bounds. The schema checks each bound alone.
 fn bounds(key: &EffectiveKey<'_>, findings: &mut Findings) {
     let Some(maximum) = key.max_length else { return };
     let field = || path(key).child("maxLength");

@@ -13,7 +13,8 @@ mod tests;
 
 pub use shape::{ORDER, shape};
 
-/// What is written at this path below `spec`, whatever its type: what is there but broken has its own fault and is not absent.
+/// The value at this path under `spec`, of any type. A value of the wrong type has its own error, and must not also be
+/// reported as missing.
 fn written<'a>(object: &'a Value, path: &[&str]) -> Option<&'a Value> {
     path.iter().try_fold(object.get("spec")?, Value::get).filter(|value| !value.is_null())
 }

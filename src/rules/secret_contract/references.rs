@@ -13,7 +13,7 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::{Installation, grammar, limits};
 
-/// Judges every reference.
+/// Validates every reference.
 pub(super) fn check(
     object: &Value,
     contract: &EffectiveContract<'_>,
@@ -50,7 +50,7 @@ fn external_secret_version(version: &str, installation: &Installation, findings:
     }
 }
 
-/// Where a workload reference stands; it is identified by version, kind and name together.
+/// The reference's field path, keyed by version, kind and name.
 pub(super) fn path(workload: &EffectiveWorkload<'_>) -> FieldPath {
     let refs = FieldPath::dotted("spec.workloadRefs");
     match (workload.api_version, workload.kind, workload.name) {
@@ -101,7 +101,7 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
     }
 }
 
-/// Why a text is no annotation that a team may declare its rotation in.
+/// Validates the key in `rotatedAtAnnotation`.
 fn annotation_faults(annotation: &str) -> Vec<String> {
     let mut faults = qualified_name(annotation);
     match annotation.split_once('/') {

@@ -1,4 +1,4 @@
-//! SHAPE: what a contract must be, judged from the contract alone. Every fault is found in one pass.
+//! SHAPE: validates a contract on its own, and reports all errors at once.
 
 use serde_json::Value;
 
@@ -10,7 +10,7 @@ use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 
-/// The fields of the kind, in the order of its table: findings are told in this order.
+/// The kind's fields, in the order in which findings are reported.
 pub const ORDER: &[&str] = &[
     "metadata",
     "spec",
@@ -82,8 +82,8 @@ fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mu
     }
 }
 
-/// A policy that requires a check must find that check configured, and restarts need workloads. A block that is there but
-/// broken has its own fault, so only an absent one is reported here.
+/// Checks that each check that the policy requires is configured, and that restarts have workloads. A malformed block has
+/// its own error, so only absent ones are reported here.
 fn policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let workloads = written(object, &["workloadRefs"]);
     let has_workloads = workloads.is_some_and(|refs| refs.as_array().is_none_or(|refs| !refs.is_empty()));

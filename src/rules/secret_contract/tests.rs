@@ -1,4 +1,4 @@
-//! SHAPE of SecretContract, as a table: what stands in the object, and the lines a person reads.
+//! Table tests of SHAPE for SecretContract: a spec, and the expected errors.
 
 use serde_json::{Value, json};
 
@@ -104,7 +104,7 @@ fn a_wrong_type_hides_nothing_beside_it() {
 
 #[test]
 fn each_rule_refuses_and_accepts() {
-    // (spec, the faults' beginnings)
+    // (spec, prefixes of the expected errors)
     let table: Vec<(Value, &[&str])> = vec![
         (json!({}), &["spec.secretRef: Required value"]),
         (
@@ -233,7 +233,7 @@ fn a_key_that_is_no_variable_is_a_warning_where_variables_are_consumed() {
 fn an_old_fault_passes_with_a_warning_and_a_new_one_does_not() {
     let stored = judge(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "a", "envName": "9BAD"}, {"name": "b", "minLength": 5, "maxLength": 1}]}));
-    // The faulty items have moved, one is mended, the other has changed.
+    // The invalid items were reordered, and the values of one have changed.
     let edited = judge(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "new"}, {"name": "b", "minLength": 6, "maxLength": 1}, {"name": "a", "envName": "9BAD"}]}));
     let ratcheted = edited.ratcheted(&stored);
@@ -242,7 +242,7 @@ fn an_old_fault_passes_with_a_warning_and_a_new_one_does_not() {
     assert_eq!(ratcheted.warnings().count(), 1);
 }
 
-/// The schema's texts name the field, and with it the item's place.
+/// Schema errors include the field path, and so the item's index.
 #[test]
 fn an_old_fault_of_the_schema_passes_wherever_its_item_has_moved() {
     let bad = json!({"name": "a", "minLength": -1, "maxLength": "x", "pattern": ""});

@@ -1,4 +1,4 @@
-//! What objects are looked up by, besides their names.
+//! The index keys for looking up objects other than by name.
 
 use serde_json::Value;
 
@@ -6,7 +6,7 @@ use crate::api::postgresql_database::effective::EffectiveDatabase;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::{Kind, raw};
 
-/// Something that an object has and others may ask for. Names are the effective ones.
+/// An index key. Names have their defaults applied.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Key {
     /// The object's own UID.
@@ -17,13 +17,13 @@ pub enum Key {
     Database(String, String),
     /// A role on a server: the names of Instance and role.
     LoginRole(String, String),
-    /// A Database whose credential stands here: mount and path.
+    /// A Database with this credential mount and path.
     Credential(String, String),
     /// A Database whose `spec.tenantRef` has this UID.
     BoundTenant(String),
     /// A Tenant whose status names the Database with this UID.
     RecordedDatabase(String),
-    /// A Tenant that writes out its `secretName`: namespace and name.
+    /// A Tenant with an explicit `secretName`: namespace and Secret name.
     Secret(String, String),
 }
 

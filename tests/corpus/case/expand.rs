@@ -1,4 +1,4 @@
-//! Short forms of what would make a file long, or true at one time only.
+//! Macros in case files, for repetitive input and relative times.
 
 use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};

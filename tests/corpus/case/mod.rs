@@ -1,6 +1,6 @@
-//! A case: a contract, the facts around it, and what everything that judges it must say.
+//! A test case: a contract, its facts and the expected results.
 //!
-//! A file says what is so at `facts.now`. Whoever runs a case at another time gets all its times moved alike: see
+//! A case file describes the state at `facts.now`. Running it at another time shifts all its times equally; see
 //! [`expand`].
 
 mod expand;
@@ -15,10 +15,10 @@ use serde_json::Value;
 
 pub use outcome::{Fault, Finding, Outcome, Said, Violation, differ};
 
-/// The namespace in which contracts are judged where there is no cluster.
+/// The namespace of contracts that are evaluated without a cluster.
 pub const NAMESPACE: &str = "corpus";
 
-/// A place that judges contracts.
+/// A component that evaluates contracts.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
 #[serde(rename_all = "camelCase")]
 pub enum Place {
@@ -37,11 +37,11 @@ pub struct Case {
     /// The folder's name.
     #[serde(skip)]
     pub name: String,
-    /// Where the case is not run, each with the reason why it cannot be. The rules alone judge every case.
+    /// Components that skip this case, each with the reason. The library's rules run every case.
     #[serde(default)]
     pub except: BTreeMap<Place, String>,
-    /// Whether an API server with the definition alone, no webhook, stores the object. If not, it must refuse it with
-    /// the faults of the rules that the schema holds.
+    /// Whether an API server with only the CRD, and no webhook, accepts the object. If not, it must report the expected
+    /// schema errors.
     #[serde(default = "yes")]
     #[allow(dead_code, reason = "only an API server stores")]
     pub stored: bool,
@@ -49,13 +49,13 @@ pub struct Case {
     pub object: Value,
     /// The stored contract that it replaces.
     pub old: Option<Value>,
-    /// What is so around it.
+    /// The related objects and the current time.
     #[serde(default)]
     pub facts: Facts,
-    /// What must be said.
+    /// The expected results.
     pub expect: Expected,
-    /// Rules that this case shows kept: identifiers of rules, fields of key rules, reasons of workload findings. None of
-    /// them may be found broken.
+    /// Rules that this case shows passing: rule identifiers, fields of key rules, or reasons of workload findings. None
+    /// of them may be reported.
     #[serde(default)]
     pub keeps: Vec<String>,
 }
@@ -64,11 +64,11 @@ const fn yes() -> bool {
     true
 }
 
-/// What is so around a contract. Whatever is not given does not exist.
+/// The objects related to a contract. Any that are omitted do not exist.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Facts {
-    /// The time at which the contract is judged.
+    /// The time of the evaluation.
     pub now: Timestamp,
     /// The Secret as a manifest, or why it cannot be read.
     pub secret: Option<Given>,
@@ -109,7 +109,7 @@ impl Given {
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Unreadable {
-    /// The reader has no right to.
+    /// The reader lacks permission.
     Forbidden,
     /// The API server does not answer.
     Failed,
@@ -117,16 +117,16 @@ pub enum Unreadable {
     NotServed,
 }
 
-/// What must be said.
+/// The expected results.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expected {
-    /// The faults of the object, in order, after what the old object excuses.
+    /// The expected validation errors and warnings, in order, after ratcheting.
     #[serde(default)]
     pub faults: Vec<Fault>,
     /// The conditions.
     pub conditions: Conditions,
-    /// Conditions that files alone, in which what is absent may still exist elsewhere, must give otherwise.
+    /// Conditions that differ offline, where an object missing from the files may still exist in the cluster.
     #[serde(default)]
     pub offline: BTreeMap<String, Said>,
     #[serde(default)]
@@ -148,7 +148,7 @@ pub enum Conditions {
 }
 
 impl Case {
-    /// Every case, with its times moved to `now`; without one it is the time that the case says.
+    /// Loads every case, with its times shifted to `now` if given.
     pub fn all(now: Option<Timestamp>) -> Vec<Self> {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/corpus/secret-contract");
         let mut names: Vec<String> = std::fs::read_dir(&folder)
@@ -179,7 +179,7 @@ impl Case {
         !self.except.contains_key(&place)
     }
 
-    /// What must be said where what is not given does not exist, or, `offline`, where nothing is known of it.
+    /// The expected outcome. With `offline`, omitted objects are unknown instead of nonexistent.
     pub fn expected(&self, offline: bool) -> Outcome {
         let mut conditions = self.expect.conditions.all(&self.name);
         if offline {
@@ -194,7 +194,7 @@ impl Case {
         }
     }
 
-    /// Values of the Secret that are long enough to be recognised where they may not be.
+    /// The Secret's values that are long enough to be recognised if they leak into output.
     pub fn recognisable_values(&self) -> Vec<String> {
         let secret = self.facts.secret.as_ref().and_then(Given::manifest);
         let texts = secret.and_then(|secret| secret["stringData"].as_object());

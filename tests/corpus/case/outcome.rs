@@ -1,4 +1,4 @@
-//! What was said, or must be said, of a case, and how the two differ.
+//! The actual or expected outcome of a case, and their comparison.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -10,7 +10,7 @@ use serde_json::Value;
 /// The most entries of a list in a status.
 const LISTED: usize = 64;
 
-/// All that can be said of a contract.
+/// Everything that is reported about a contract.
 #[derive(Clone, Debug, Default)]
 pub struct Outcome {
     pub faults: Vec<Fault>,
@@ -20,15 +20,15 @@ pub struct Outcome {
     pub workload_findings: Vec<Finding>,
 }
 
-/// A fault of the object.
+/// A validation error or warning.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
 #[serde(deny_unknown_fields)]
 pub struct Fault {
-    /// The identifier of its rule; empty where a place does not tell it.
+    /// The rule's identifier; empty if the component does not report it.
     pub rule: String,
     pub field: String,
     pub message: String,
-    /// `error`, or `warning` for what is let through.
+    /// `error` or `warning`.
     #[serde(default = "error")]
     pub severity: String,
 }
@@ -37,7 +37,7 @@ fn error() -> String {
     "error".to_owned()
 }
 
-/// What a condition says.
+/// A condition's status, reason and message.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Written")]
 pub struct Said {
@@ -79,7 +79,7 @@ pub struct Finding {
     pub kind: String,
     pub name: String,
     pub container: String,
-    /// None where it is about the container as such.
+    /// `None` if the finding is about the container itself.
     #[serde(default)]
     pub key: Option<String>,
     pub reason: String,
@@ -96,7 +96,7 @@ impl Finding {
 }
 
 impl Outcome {
-    /// What a `status`, or an entry of the command line's report, says. Faults are not in it.
+    /// Reads a `status`, or an entry of the CLI's report. Leaves `faults` empty.
     pub fn of_status(status: &Value) -> Self {
         let items = |field: &str| status[field].as_array().cloned().unwrap_or_default();
         let text = |item: &Value, field: &str| item[field].as_str().unwrap_or_default().to_owned();
@@ -137,7 +137,7 @@ impl Outcome {
         }
     }
 
-    /// What the verdicts differ in from what is expected; the faults are left out.
+    /// The differences from the expected outcome, ignoring `faults`.
     pub fn differences(&self, expected: &Self) -> Vec<String> {
         let mut differences = Vec::new();
         for (type_, wanted) in &expected.conditions {
@@ -173,7 +173,7 @@ impl Outcome {
         differences
     }
 
-    /// The same as a status shows it: every list is cut.
+    /// Truncates every list as a status does.
     pub fn cut_as_in_a_status(mut self) -> Self {
         self.missing_keys.truncate(LISTED);
         self.violations.truncate(LISTED);
@@ -182,7 +182,7 @@ impl Outcome {
     }
 }
 
-/// Says that two lists differ, and in what.
+/// Records a difference if the two lists are not equal.
 pub fn differ<T: Debug + PartialEq>(what: &str, found: &[T], expected: &[T], differences: &mut Vec<String>) {
     if found != expected {
         differences.push(format!("{what}: found {found:#?}, expected {expected:#?}"));

@@ -19,7 +19,7 @@ pub struct Container {
     pub env_from: Vec<EnvFrom>,
     /// `volumeMounts`, in written order.
     pub volume_mounts: Vec<VolumeMount>,
-    /// Whether `securityContext`, its own or the pod's, says that it does not run as root. Without one the image decides.
+    /// Whether the container's or the Pod's `securityContext` makes it run as non-root. Otherwise the image decides.
     pub non_root: bool,
 }
 
@@ -30,8 +30,8 @@ pub struct EnvVar {
     pub name: String,
     /// What it is set from.
     pub source: EnvSource,
-    /// The variables that its literal value uses, of those that the container sets from keys of Secrets or may get by
-    /// injection. Nothing else of the value is kept.
+    /// The `$(NAME)` references in its literal value to variables that come from Secrets or may be injected. The rest
+    /// of the value is discarded.
     pub uses: Vec<Reference>,
 }
 
@@ -44,12 +44,12 @@ pub enum EnvSource {
         name: String,
         /// The key in it.
         key: String,
-        /// Whether the variable is left alone when Secret or key are absent.
+        /// Whether the entry is skipped if the Secret or key is missing.
         optional: bool,
     },
     /// Anything else: a literal, a field, a key of a ConfigMap.
     Other {
-        /// Whether the variable is left alone when what it is set from is absent.
+        /// Whether the entry is skipped if its source is missing.
         optional: bool,
     },
 }
@@ -59,7 +59,7 @@ pub enum EnvSource {
 pub struct EnvFrom {
     /// The object whose keys become variables.
     pub source: EnvFromSource,
-    /// What stands before each key in its variable; may be empty.
+    /// The prefix of each variable name; may be empty.
     pub prefix: String,
     /// Whether the object may be absent.
     pub optional: bool,
@@ -114,7 +114,7 @@ fn environment(container: Option<&Value>, is_labelled: bool) -> Vec<EnvVar> {
     env
 }
 
-/// The first context that says something decides.
+/// For each field, the container's `securityContext` overrides the Pod's.
 fn is_non_root(contexts: [Option<&Value>; 2]) -> bool {
     let user = contexts.into_iter().find_map(|context| raw::integer(context, "runAsUser"));
     let never_root = || contexts.into_iter().find_map(|context| raw::flag(context, "runAsNonRoot"));

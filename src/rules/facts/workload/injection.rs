@@ -8,12 +8,12 @@ use crate::api::{names, raw};
 /// The label that Velero adds to every object that it restores.
 const RESTORED_LABEL: &str = "velero.io/restore-name";
 
-/// What a pod template asks of injection.
+/// A pod template's request for injection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InjectionRequest {
     /// The label `secrets.codepop.tech/inject`.
     pub label: InjectLabel,
-    /// The names in the annotation `secrets.codepop.tech/contracts`, each once. Of too many, one more than the limit is kept.
+    /// The distinct names in the annotation `secrets.codepop.tech/contracts`, truncated to one more than the limit.
     pub contracts: Vec<String>,
 }
 

@@ -1,7 +1,7 @@
-//! One workload as one read gave it: what its pod template asks the kubelet for.
+//! A snapshot of a workload's pod template.
 //!
-//! Only what can bring a Secret into a container is kept, and no literal value of a variable: people write secrets there
-//! too. Everything is read leniently: what has the wrong type reads as absent.
+//! Only fields that can bring a Secret into a container are kept. Literal `env` values are discarded, because people put
+//! secrets there too. Values of the wrong type count as absent.
 
 mod container;
 mod injection;
@@ -32,7 +32,7 @@ pub struct WorkloadFacts {
     pub terminating: bool,
     /// The spec of its Pods.
     pub pod: PodTemplate,
-    /// How far its Pods have that template.
+    /// The progress of its rollout.
     pub rollout: Rollout,
 }
 
@@ -43,18 +43,18 @@ pub struct PodTemplate {
     pub containers: Vec<Container>,
     /// `initContainers`, native sidecars (`restartPolicy: Always`) among them, in written order.
     pub init_containers: Vec<Container>,
-    /// `volumes`, in written order, without those whose place a claim of a StatefulSet takes.
+    /// `volumes`, in order, except those overridden by a StatefulSet's `volumeClaimTemplates`.
     pub volumes: Vec<Volume>,
     /// Whether `securityContext.fsGroup` is set: then every container may read the files of the volumes.
     pub fs_group: bool,
     /// The names in `imagePullSecrets`, in written order.
     pub image_pull_secrets: Vec<String>,
-    /// What its label and annotation ask of injection.
+    /// The injection label and annotation.
     pub injection: InjectionRequest,
 }
 
 impl WorkloadFacts {
-    /// Where an object of this kind has the spec of its Pods.
+    /// The path to the pod spec in an object of this kind.
     pub fn pod_spec_path(kind: &str) -> &'static [&'static str] {
         match kind {
             "CronJob" => &["spec", "jobTemplate", "spec", "template", "spec"],
@@ -63,7 +63,7 @@ impl WorkloadFacts {
         }
     }
 
-    /// The facts in a raw object. What has the wrong type reads as absent.
+    /// Extracts the facts from a raw object. Values of the wrong type count as absent.
     pub fn of_object(object: &Value) -> Self {
         let metadata = raw::object(Some(object), "metadata");
         let spec = raw::object(Some(object), "spec");
@@ -74,7 +74,7 @@ impl WorkloadFacts {
         let pod = raw::object(template, "spec");
         let injection = InjectionRequest::of_metadata(kind, raw::object(template, "metadata"));
         let is_labelled = injection.is_labelled();
-        // A claim of a StatefulSet takes the place of a volume of its name.
+        // A StatefulSet's volume claim template overrides a volume of the same name.
         let claims: HashSet<&str> = objects(spec, "volumeClaimTemplates")
             .filter_map(|claim| raw::text(raw::object(Some(claim), "metadata"), "name"))
             .collect();

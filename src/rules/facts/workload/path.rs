@@ -17,12 +17,12 @@ pub(crate) fn same_path(left: &str, right: &str) -> bool {
 }
 
 impl VolumeMount {
-    /// Whether it shows only a part of its volume.
+    /// Whether it mounts only part of its volume.
     pub(crate) const fn has_sub_path(&self) -> bool {
         self.sub_path.is_some() || self.sub_path_expr.is_some()
     }
 
-    /// The part of its volume that it shows: empty for all of it, `None` if the path has variables.
+    /// The mounted path inside the volume: empty for the whole volume, `None` if the path has variables.
     pub(crate) fn literal_sub_path(&self) -> Option<String> {
         self.sub_path_expr.as_deref().map_or_else(|| Some(self.sub_path.clone().unwrap_or_default()), literal)
     }

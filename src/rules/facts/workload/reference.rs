@@ -5,14 +5,14 @@
 pub struct Reference {
     /// Its name.
     pub name: String,
-    /// Whether it stands for the user or the password of a URI, where some characters must be percent-encoded.
+    /// Whether it is in the user or password part of a URI, where some characters must be percent-encoded.
     pub in_user_info: bool,
 }
 
-/// How many references of one text are looked at: more than people write, so that a long text costs little.
+/// Limit on the references parsed from one string. Far above real use; it bounds the cost of long strings.
 const MOST: usize = 32;
 
-/// The references `$(NAME)` of a text. `$$` is a dollar sign, and a bracket that nothing closes is text.
+/// The `$(NAME)` references in a string. `$$` is a dollar sign, and an unclosed `$(` is literal text.
 pub fn references(text: &str) -> Vec<Reference> {
     let mut found = Vec::new();
     let mut rest = text;

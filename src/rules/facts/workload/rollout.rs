@@ -1,4 +1,4 @@
-//! How a workload replaces its Pods, and how far it is with that.
+//! A workload's update strategy and rollout progress.
 
 use jiff::Timestamp;
 use serde_json::Value;
@@ -23,7 +23,7 @@ pub struct Rollout {
     pub progress_deadline: Option<i64>,
     /// How many Pods have the current template.
     pub updated: i64,
-    /// Whether Pods of an earlier template remain, or the status is not yet about the current one.
+    /// Whether Pods of an earlier template remain, or the status is for an older generation.
     pub is_running: bool,
     /// Whether all Pods have the current template and are available.
     pub is_complete: bool,

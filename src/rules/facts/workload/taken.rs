@@ -1,4 +1,4 @@
-//! What each container of a pod template takes from Secrets. `scan`, restarts and rotation all ask here, so they agree.
+//! Lists each container's references to Secrets. `scan`, restarts and rotation all use this, so they agree.
 
 use std::collections::HashMap;
 
@@ -17,7 +17,7 @@ pub(crate) struct Taken<'a> {
     pub(crate) optional: bool,
 }
 
-/// Which part of a Secret a container takes.
+/// Which part of a Secret a container uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Part<'a> {
     /// Every key, or a part that is known only at run time.
@@ -53,7 +53,7 @@ impl Taken<'_> {
 }
 
 impl PodTemplate {
-    /// Each container with what it takes from Secrets, init containers first.
+    /// Each container with its references to Secrets, init containers first.
     pub(crate) fn taken(&self) -> impl Iterator<Item = (&Container, Vec<Taken<'_>>)> {
         let volumes: HashMap<&str, &VolumeSource> =
             self.volumes.iter().rev().map(|volume| (volume.name.as_str(), &volume.source)).collect();

@@ -19,8 +19,8 @@ pub struct Volume {
 pub enum VolumeSource {
     /// `secret`.
     Secret(SecretSource),
-    /// `projected`, with its sources in written order: of two files with one path the later stays. A `configMap` and a
-    /// `downwardAPI` are projected volumes with one source.
+    /// `projected`, with its sources in order; if two write the same path, the later wins. `configMap` and
+    /// `downwardAPI` volumes are treated as projected volumes with one source.
     Projected(Vec<ProjectedSource>),
     /// Anything else.
     Other,
@@ -57,9 +57,9 @@ pub enum ProjectedSource {
     Secret(SecretSource),
     /// Anything else.
     Other {
-        /// The paths that it is told to write.
+        /// The paths that it lists explicitly.
         paths: Vec<String>,
-        /// Whether its files are named after keys of an object, so that only a look into it would tell them.
+        /// Whether it also has files named after the keys of an object that Covenant does not read.
         open: bool,
     },
 }
@@ -102,7 +102,7 @@ impl VolumeSource {
 }
 
 impl SecretSource {
-    /// A projected source calls the Secret's name otherwise than a volume does.
+    /// `name` is the field with the Secret's name: `secretName` in a volume, `name` in a projected source.
     fn of_object(object: Option<&Value>, name: &str, mode: Option<i64>) -> Self {
         let item = |item| KeyToPath {
             key: text(Some(item), "key"),

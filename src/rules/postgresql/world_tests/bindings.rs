@@ -1,4 +1,4 @@
-//! Tests of what may be done to `spec.tenantRef`.
+//! Tests of setting and removing `spec.tenantRef`.
 
 use serde_json::{Value, json};
 
@@ -108,7 +108,7 @@ fn what_was_put_there_past_the_rules_may_be_removed_alone() {
     assert_eq!(of(&deleting, &[]), forbidden);
     let more = with(open(&moved), json!({"spec": {"note": 1}}));
     assert_eq!(found(DATABASE, &more, Some(&moved), &[instance("postgres")]), forbidden);
-    // What is left can be put back as it is on record, and no other way.
+    // Afterwards only the recorded tenantRef can be restored.
     let left = open(&moved);
     let put_back = |uid: &str| {
         let whole = json!({"namespace": "shop", "name": "shop", "uid": uid});

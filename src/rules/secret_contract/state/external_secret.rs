@@ -1,7 +1,6 @@
-//! `ExternalSecretReady`: whether the producer that the contract declares is ready and makes this very Secret.
+//! `ExternalSecretReady`: whether the declared ExternalSecret is ready and produces the contract's Secret.
 //!
-//! The report of the External Secrets Operator is taken at its word only where it is up to date. Its free texts are
-//! neither read nor repeated.
+//! The operator's status is trusted only while it is up to date. Its free-text messages are never read or repeated.
 
 mod freshness;
 #[cfg(test)]
@@ -15,7 +14,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::format::name::dns_subdomain;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, SecretFacts};
 
-/// Judges the declared ExternalSecret.
+/// Evaluates the declared ExternalSecret.
 pub(super) fn judge(contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Timed {
     let Some(reference) = contract.external_secret else {
         return Verdict::yes(ContractReason::NotConfigured, "The contract declares no ExternalSecret").into();
@@ -30,7 +29,7 @@ pub(super) fn judge(contract: &EffectiveContract<'_>, facts: &ContractFacts, now
     }
 }
 
-/// The first fault, in the order of what to mend first; or when the report will be out of date.
+/// Returns the problem to fix first, or else the time when the status will become stale.
 fn check(
     name: &str,
     secret_name: &str,
@@ -52,7 +51,7 @@ fn check(
     fault.map_or_else(|| freshness::judge(name, producer, now), Err)
 }
 
-/// What there is to say without the object.
+/// The verdict for an ExternalSecret that is missing or could not be read.
 fn not_read(name: &str, lookup: &Lookup<ExternalSecretFacts>) -> Verdict {
     let object = format!("ExternalSecret \"{name}\"");
     match lookup {
@@ -77,7 +76,7 @@ fn not_read(name: &str, lookup: &Lookup<ExternalSecretFacts>) -> Verdict {
     }
 }
 
-/// It is set to produce something else, or nothing.
+/// Reports an ExternalSecret that targets another object, or none.
 fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
     let message = if producer.creation_policy.as_deref() == Some("None") {
         format!(
@@ -87,14 +86,14 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
     } else if producer.target_manifest {
         format!("ExternalSecret \"{name}\" produces an object by its spec.target.manifest and no Secret")
     } else {
-        // The binding is of the last sync that succeeded.
+        // status.binding is from the last successful sync, so it may be outdated.
         let is_current = reports(producer, "True") && freshness::is_synced(producer);
         let bound = producer.bound_name.as_deref().filter(|_| is_current);
         let target = bound.or(producer.target_name.as_deref()).unwrap_or(name);
         if target == secret_name {
             return None;
         }
-        // What stands in a status may be anything; only a name is repeated.
+        // A status can contain anything, so print the target only if it is a valid name.
         let other = if dns_subdomain(target).is_empty() {
             format!("Secret \"{target}\"")
         } else {
@@ -127,7 +126,7 @@ fn not_ready(name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
     Some(Verdict::unknown(ContractReason::Pending, message).advising(remedy))
 }
 
-/// It reports success, but the Secret is not there.
+/// Reports an ExternalSecret that is Ready although the Secret is missing.
 fn no_secret(
     name: &str,
     secret_name: &str,
@@ -166,7 +165,7 @@ fn no_secret(
     Some(Verdict::no(ContractReason::TargetMissing, summary).advising(remedy))
 }
 
-/// The Secret is not the one that it made, or nobody can tell.
+/// Reports a Secret that the ExternalSecret does not own, or whose ownership is unknown.
 fn not_owned(
     name: &str,
     secret_name: &str,
@@ -174,7 +173,7 @@ fn not_owned(
     secret: &Lookup<SecretFacts>,
 ) -> Option<Verdict> {
     let Lookup::Found(secret) = secret else {
-        // Whether it is there, and whose it is, would decide.
+        // The result depends on the Secret, which could not be read.
         let unknown = Verdict::unread(&format!("Secret \"{secret_name}\""), secret);
         let message = format!(
             "ExternalSecret \"{name}\" reports that it is ready, but whether its Secret is there is not known: {}",
@@ -188,7 +187,7 @@ fn not_owned(
     let mut owners = secret.owner_references.iter();
     let owned = match producer.uid.as_deref() {
         Some(uid) => owners.any(|owner| owner.uid == uid),
-        // Without a UID, as in a manifest, the name can rule an owner out but not in.
+        // Without a UID, as in a manifest, the name can disprove ownership but not prove it.
         None => owners.any(|owner| owner.kind == "ExternalSecret" && owner.name == name),
     };
     match (owned, &producer.uid) {

@@ -24,7 +24,7 @@ use crate::rules::text::{counted, first_of, listed};
 /// How many names a message lists before it counts the rest; `status` lists more.
 const NAMES_IN_MESSAGE: usize = 5;
 
-/// What is most often wrong with a URI that a program takes all the same. It is said of every one, and so tells nothing of it.
+/// The most common fix for an invalid URI. It is given for every invalid URI, so it reveals nothing about the value.
 const ENCODE: &str =
     "percent-encode / ? # % @ and spaces in its user name and password (%2F, %3F), or correct this rule";
 
@@ -38,16 +38,16 @@ pub(super) struct Keys<'a> {
     now: Timestamp,
     pub(super) missing: Vec<String>,
     pub(super) violations: Vec<Violation>,
-    /// What is worth knowing of values that break no rule.
+    /// Notes on values that break no rule.
     pub(super) notes: Vec<String>,
-    /// Keys with a rule that was given up.
+    /// Keys with a rule that exceeded the evaluation limits.
     exceeded: Vec<String>,
     /// When a certificate changes the result although the Secret stays the same.
     pub(super) next_change: Option<Timestamp>,
 }
 
-/// Evaluates the type and the keys of the Secret. `variables` are the keys that stand in the final environment of a container of a declared
-/// workload, each with its longest variable.
+/// Evaluates the Secret's type and keys. `variables` maps each key that a declared workload receives as an environment variable to its
+/// longest variable name.
 pub(super) fn evaluate<'a>(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
@@ -108,8 +108,7 @@ pub fn variable_error(variable: &str, value: &[u8]) -> Option<&'static str> {
 }
 
 impl Keys<'_> {
-    /// Of a Secret that is still to be made only its keys are known: a required key that is not among them will be missing,
-    /// whatever the values turn out to be.
+    /// Evaluates a Secret that does not exist yet. Only its keys are known, so only missing keys can be reported.
     fn of_future(&mut self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<Verdict> {
         let (keys, maker) = future_keys(facts)?;
         self.missing = missing_from(contract, keys);
@@ -171,7 +170,7 @@ impl Keys<'_> {
         self.next_change = self.next_change.into_iter().chain(time).min();
     }
 
-    /// A variable that Linux does not take keeps the container from starting.
+    /// Reports a value that cannot be an environment variable, which keeps the container from starting.
     fn representation(&mut self, name: &str, variable: &str, secret: &SecretFacts) {
         let Some(value) = secret.value(name) else { return };
         if let Some(wrong) = variable_error(variable, value) {
@@ -283,7 +282,7 @@ impl Keys<'_> {
         self.evaluator.program(pattern)?.is_match(value, &mut self.budget).ok()
     }
 
-    /// The value would be right without the line break at its end.
+    /// Reports a value that would be valid without its trailing line break.
     fn line_break(&mut self, key: &str, rule: ViolationRule, wrong: &str) {
         self.advise(key, rule, &format!("{wrong}: it ends in a line break"), WITHOUT_LINE_BREAK);
     }
@@ -320,7 +319,7 @@ impl Keys<'_> {
         Verdict::yes(ContractReason::RulesSatisfied, "All declared key rules are satisfied")
     }
 
-    /// What is missing and what is broken, each with its number and the first names; none where nothing is.
+    /// Summarises missing keys and violations, with counts and the first names; `None` if there are none.
     fn faults(&self) -> Option<String> {
         let mut missing: Vec<&String> = self.missing.iter().collect();
         missing.sort_unstable();

@@ -1,7 +1,7 @@
-//! STATE: a contract and the facts around it become verdicts. Pure: `now` is an argument, facts are given.
+//! STATE: evaluates a contract against facts. Pure: the facts and `now` are arguments.
 //!
-//! Each check has a file of its own. Texts are made from fixed words, the names of keys, rules and objects, and the
-//! bounds that the contract sets; never from anything that was read out of a Secret.
+//! Each check has its own file. Messages contain only fixed text, the names of keys, rules and objects, and the
+//! contract's bounds; never a value from a Secret.
 
 mod deprecated;
 mod external_secret;
@@ -39,7 +39,7 @@ use crate::rules::id::RuleId;
 pub use crate::rules::plausibility::is_sops_ciphertext;
 use crate::rules::text;
 
-/// How many keys are named in one fault.
+/// The most keys that one finding lists.
 const KEYS: usize = 20;
 
 /// What an installation sets for the evaluation of contracts.
@@ -54,10 +54,9 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The steps where the installation names none: ten for each byte of the largest Secret, and a tenth of a second.
+    /// The default step budget: about ten steps per byte of the largest Secret, or a tenth of a second.
     pub const EVALUATION_STEPS: u64 = 10_000_000;
-    /// The types that are not evaluated where the installation names none: credentials of the cluster itself, and
-    /// records of a tool that no workload consumes.
+    /// The types that are not evaluated by default: the cluster's own credentials, and Helm's release records.
     pub const DENIED_TYPES: [&'static str; 3] =
         ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token", "helm.sh/release.v1"];
 }
@@ -72,7 +71,7 @@ impl Default for Settings {
     }
 }
 
-/// Judges contracts by one installation's settings, with the programs of their patterns at hand.
+/// Evaluates contracts with an installation's settings, and caches compiled patterns.
 #[derive(Debug)]
 pub struct Evaluator {
     settings: Settings,
@@ -85,7 +84,7 @@ impl Evaluator {
         Self { settings, programs: Mutex::new(Cache::new(CACHE_BYTES)) }
     }
 
-    /// The program of a pattern; `None` for one that does not compile, which SHAPE has refused before.
+    /// The compiled pattern; `None` if it is invalid, which SHAPE has already reported.
     fn program(&self, pattern: &str) -> Option<Arc<Program>> {
         self.programs.lock().unwrap_or_else(PoisonError::into_inner).program(pattern).ok()
     }
@@ -95,12 +94,12 @@ impl Evaluator {
         self.settings.denied_types.contains(&secret.type_)
     }
 
-    /// Judges a contract without errors of SHAPE.
+    /// Evaluates a contract that has passed SHAPE.
     pub fn judge(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Report {
         self.evaluate(contract, facts, now).0
     }
 
-    /// The report, and the steps that its patterns have left.
+    /// Returns the report and the unused step budget.
     fn evaluate(
         &self,
         contract: &EffectiveContract<'_>,
@@ -152,19 +151,19 @@ impl Evaluator {
     }
 }
 
-/// What one condition says.
+/// The status, reason and message of one condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// True, False or Unknown.
     pub status: ConditionStatus,
     /// One word from the closed list.
     pub reason: ContractReason,
-    /// What is so, and what to do about it.
+    /// The summary and the remedy.
     pub text: Message,
 }
 
 impl Verdict {
-    /// What to do is what the reason says.
+    /// Uses the reason's default remedy.
     fn new(status: ConditionStatus, reason: ContractReason, summary: impl Into<Cow<'static, str>>) -> Self {
         let text = Message { summary: summary.into(), remedy: reason.next_step().into() };
         Self { status, reason, text }
@@ -182,7 +181,7 @@ impl Verdict {
         Self::new(ConditionStatus::Unknown, reason, summary)
     }
 
-    /// Why nothing is known of an `object`, such as `Secret "web"`, that was neither found nor found absent.
+    /// The Unknown verdict for an `object`, such as `Secret "web"`, that could not be looked up.
     fn unread<T>(object: &str, lookup: &Lookup<T>) -> Self {
         use ContractReason as R;
         let (reason, summary) = match lookup {
@@ -193,13 +192,13 @@ impl Verdict {
         Self::unknown(reason, summary)
     }
 
-    /// The same verdict with another next step than that of its reason.
+    /// Replaces the reason's default remedy.
     fn advising(mut self, remedy: impl Into<Cow<'static, str>>) -> Self {
         self.text.remedy = remedy.into();
         self
     }
 
-    /// The same verdict with notes at its end, where nothing has to be done.
+    /// Appends notes, unless the verdict has a remedy.
     fn noting(mut self, notes: &[String]) -> Self {
         if self.text.remedy.is_empty() && !notes.is_empty() {
             let notes = notes.iter().map(|note| workloads::message::note(note)).collect::<Vec<_>>().join(" ");
@@ -214,7 +213,7 @@ impl Verdict {
     }
 }
 
-/// A verdict, and when it changes by itself.
+/// A verdict, and when it will change through the passage of time alone.
 struct Timed {
     verdict: Verdict,
     next_change: Option<Timestamp>,
@@ -233,7 +232,7 @@ pub struct Violation {
     pub key: String,
     /// The rule that it breaks.
     pub rule: ViolationRule,
-    /// What is wrong with the value, and what to do where that is not plain.
+    /// The problem, and the remedy if it is not obvious.
     pub text: Message,
 }
 
@@ -246,18 +245,18 @@ pub struct WorkloadFinding {
     pub name: String,
     /// The container.
     pub container: String,
-    /// The key; none where the finding is about the container as such.
+    /// The key; `None` if the finding is about the container itself.
     pub key: Option<String>,
     /// Why.
     pub reason: WorkloadFindingReason,
-    /// What is wrong, as it follows the key or, where there is none, the workload: `is in no file that it mounts`.
+    /// The problem, worded to follow the key or else the workload: `is in no file that it mounts`.
     pub fault: String,
     /// What to do: usually the next step of the reason.
     pub remedy: &'static str,
 }
 
 impl WorkloadFinding {
-    /// What is wrong, where the same is wrong with all these keys.
+    /// The problem as one sentence for all of `keys`.
     pub fn summary(&self, keys: &[&str]) -> String {
         let Self { kind, name, container, fault, .. } = self;
         let keys = match keys {
@@ -268,7 +267,7 @@ impl WorkloadFinding {
         format!("{kind} \"{name}\", container {}: {keys} {fault}", quote_bounded(container))
     }
 
-    /// For a person; at most 1 KiB.
+    /// The full message, at most 1 KiB.
     pub fn message(&self) -> String {
         let summary = self.summary(self.key.as_deref().as_slice()).into();
         let text = Message { summary, remedy: self.remedy.into() };
@@ -276,7 +275,7 @@ impl WorkloadFinding {
     }
 }
 
-/// Everything that one evaluation came to.
+/// The result of one evaluation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// The five checks and Ready, in the order of [`ContractCondition`].
@@ -289,13 +288,13 @@ pub struct Report {
     pub missing_keys: Vec<String>,
     /// Rules that present keys break, in no order.
     pub violations: Vec<Violation>,
-    /// What is wrong with the declared workloads; of very many the first in their order.
+    /// Findings on the declared workloads, sorted, and truncated if there are very many.
     pub workload_findings: Vec<WorkloadFinding>,
     /// How many findings about workloads there are, also beyond those listed.
     pub workload_finding_count: usize,
-    /// What is no fault but worth knowing, and the condition that tells it too.
+    /// Informational notes, each with the condition that it belongs to.
     pub notes: Vec<(ContractCondition, String)>,
-    /// The next instant at which a verdict changes although nothing else does.
+    /// When a verdict will next change through the passage of time alone.
     pub next_change: Option<Timestamp>,
 }
 
@@ -305,17 +304,16 @@ impl Report {
         self.conditions.iter().find(|(known, _)| *known == condition).map(|(_, verdict)| verdict)
     }
 
-    /// Whether a verdict is only unknown because something could not be read, and which reason says so: then it is
-    /// worth trying again before long.
+    /// The reason, if a verdict is Unknown because a read failed. The caller should then retry soon.
     pub fn unreadable(&self) -> Option<ContractReason> {
         [ContractReason::APIError, ContractReason::AccessDenied]
             .into_iter()
             .find(|reason| self.conditions.iter().any(|(_, verdict)| verdict.reason == *reason))
     }
 
-    /// The report on a spec with errors among its SHAPE `findings`; `None` when there is none. Nothing is evaluated.
+    /// The report for a spec with SHAPE errors; `None` if `findings` has no errors. Nothing is evaluated.
     ///
-    /// A word that this version does not know, and no other fault, is not wrong but not supported.
+    /// If the only errors are unknown enum values, the reason is NotSupported instead of InvalidSpec.
     pub fn of_invalid_spec(findings: &Findings) -> Option<Self> {
         if !findings.has_errors() {
             return None;
@@ -333,12 +331,12 @@ impl Report {
         let rest = Verdict::unknown(ready.reason, rest).advising("see Ready");
         let mut conditions: Vec<_> =
             ContractCondition::CHECKS.iter().map(|check| (*check, rest.clone())).collect();
-        // The faults say themselves what is right.
+        // The errors already include their remedies.
         conditions.push((ContractCondition::Ready, ready.advising("")));
         Some(Self { conditions, ..Self::default() })
     }
 
-    /// Judges one contract without errors of SHAPE; whoever judges many keeps an [`Evaluator`].
+    /// Evaluates one contract that has passed SHAPE. To evaluate many, reuse an [`Evaluator`].
     pub fn judge(
         contract: &EffectiveContract<'_>,
         facts: &ContractFacts,
@@ -349,7 +347,7 @@ impl Report {
     }
 }
 
-/// A closed set of words may grow; a word of a later version is no fault of the author.
+/// An unknown enum value may be valid in a later version, so it is not treated as the author's mistake.
 fn is_of_a_later_version(finding: &Finding) -> bool {
     let word = finding.rule == RuleId::FieldEnum && finding.fault == Fault::NotSupported;
     word || finding.rule == RuleId::ContractInjectionMode

@@ -1,4 +1,4 @@
-//! `Ready`: the conditions that count, in one.
+//! `Ready`: aggregates the conditions that count under the contract's policy.
 
 use super::Verdict;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason, MAX_MESSAGE_BYTES};
@@ -39,7 +39,7 @@ pub(super) fn judge(policy: EffectivePolicy, checks: &[(ContractCondition, Verdi
     Verdict::yes(ContractReason::ContractSatisfied, format!("The contract is satisfied: {all} passed.{rest}"))
 }
 
-/// All of `failing`, with as much of what each says as fits beside `rest` more bytes: one that says much must not hide the
+/// Joins the messages of `failing`, leaving `rest` bytes free. Each is truncated so that a long one cannot hide the
 /// others.
 fn told(failing: &[&(ContractCondition, Verdict)], rest: usize) -> String {
     let heads: Vec<String> = failing
@@ -57,7 +57,7 @@ fn told(failing: &[&(ContractCondition, Verdict)], rest: usize) -> String {
     sentences.collect::<Vec<_>>().join(" ")
 }
 
-/// The greatest length to which all texts of these `lengths` must be cut to have room together.
+/// The largest per-message limit at which messages of these `lengths` fit into `room` together.
 fn share(lengths: impl Iterator<Item = usize>, mut room: usize) -> usize {
     let mut lengths: Vec<usize> = lengths.collect();
     lengths.sort_unstable();

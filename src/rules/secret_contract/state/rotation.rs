@@ -1,4 +1,4 @@
-//! `RotationPolicySatisfied`: how old the Secret says that its content is. Only the declared time counts.
+//! `RotationPolicySatisfied`: checks the Secret's age, going only by its rotation annotation.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -10,7 +10,7 @@ use crate::format::rfc3339;
 use crate::go::duration;
 use crate::rules::facts::ContractFacts;
 
-/// Judges the declared rotation time.
+/// Evaluates the declared rotation time.
 pub(super) fn judge(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
@@ -22,7 +22,7 @@ pub(super) fn judge(
             .into();
     };
     let Ok(max_age) = duration::parse(text) else {
-        // SHAPE has read it before.
+        // SHAPE has already validated it.
         return Verdict::unknown(ContractReason::InvalidSpec, "spec.rotation.maxAge is no duration").into();
     };
     let secret = match content(contract, facts) {

@@ -1,4 +1,4 @@
-//! `SecretExists`, and what every check of the Secret's content says when there is no content.
+//! `SecretExists`, and the verdict of the content checks when the Secret is unavailable.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) ->
     }
 }
 
-/// What to do about a missing Secret. If something else is to make it, one that is created by hand would be in the way.
+/// The remedy for a missing Secret. If something else should create it, do not suggest creating it by hand.
 fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> String {
     if let Some(name) = &facts.generated_name {
         format!("kustomize has named it {}, and the contract must follow that name", quote_bounded(name))
@@ -38,7 +38,7 @@ fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     }
 }
 
-/// The Secret, or what a check of its content has to say without it.
+/// The Secret, or else the verdict for checks that need its content.
 pub(super) fn content<'a>(
     contract: &EffectiveContract<'_>,
     facts: &'a ContractFacts,
@@ -55,7 +55,7 @@ pub(super) fn content<'a>(
     }
 }
 
-/// The keys that a Secret will have which files do not hold as such, and what they hold instead.
+/// The keys of a Secret that the input has only in sealed form or as its producer, and a description for messages.
 pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &'static str)> {
     let sealed = facts.sealed_keys.as_ref().map(|keys| (keys, "sealed Secret"));
     sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that will be made")))
@@ -76,7 +76,7 @@ pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<Str
     required.filter(|name| !keys.contains(*name)).map(str::to_owned).collect()
 }
 
-/// It is not known whether the Secret exists; where files say what it is made from, its keys are known all the same.
+/// The verdict if the Secret's existence is unknown. Its keys may still be known from its producer in the input.
 fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts: &ContractFacts) -> Verdict {
     let name = contract.secret_name.unwrap_or_default();
     let made = format!("made by {} of the input", facts.made_by.as_deref().unwrap_or("an ExternalSecret"));

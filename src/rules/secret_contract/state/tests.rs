@@ -1,4 +1,4 @@
-//! Tables of contracts, facts and the verdicts they must come to.
+//! Table tests of contracts and facts, with the expected verdicts.
 
 use std::collections::BTreeMap;
 

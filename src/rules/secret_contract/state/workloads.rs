@@ -1,7 +1,7 @@
-//! `WorkloadsConfigured`: whether the declared workloads consume the Secret, as the kubelet would build their pods.
+//! `WorkloadsConfigured`: whether the declared workloads consume the Secret, as the kubelet would build their Pods.
 //!
-//! Judged on pod templates alone: whether pods run is not asked. Objects that the contract does not name are never read;
-//! where one of them could change the answer, it is a note and no finding.
+//! Only pod templates are evaluated, not running Pods. Objects that the contract does not name are never read; if one
+//! could change the result, that gives a note instead of a finding.
 
 mod container;
 mod cost;
@@ -34,46 +34,45 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, InjectionFacts, Lookup, PodTemplate, SecretFacts, WorkloadFacts};
 use crate::rules::text::counted;
 
-/// How many findings are kept: more than anybody reads, and few enough to hold in memory, for several contracts at once
-/// and whatever the templates are.
+/// Limit on kept findings: more than anyone reads, but few enough to bound memory with concurrent evaluations.
 const KEPT: usize = 1 << 12;
 
-/// The verdict with what it rests on.
+/// The verdict, with its findings and notes.
 pub(super) struct Workloads {
     pub(super) verdict: Verdict,
-    /// The findings; of more than [`KEPT`] the first in their order.
+    /// The first [`KEPT`] findings in sort order.
     pub(super) findings: Vec<WorkloadFinding>,
     /// How many findings there are.
     pub(super) finding_count: usize,
-    /// What is no fault but worth knowing.
+    /// Informational notes.
     pub(super) notes: Vec<String>,
-    /// Keys of the Secret that stand in the final environment of a container, each with its longest variable.
+    /// The Secret's keys that a container receives as environment variables, each with its longest variable name.
     pub(super) variables: BTreeMap<String, String>,
 }
 
-/// What is wrong with a container: the key that it is about, if any, the reason, and the fault.
+/// A container's finding: the key, if any, the reason and the problem.
 type Finding = (Option<String>, WorkloadFindingReason, String);
 
-/// How a required key arrives in a container; the better, the later.
+/// How a required key reaches a container, ordered from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Arrival {
-    /// Nothing brings it.
+    /// Nothing references it.
     Never,
-    /// Something brings it, and something later takes its place.
+    /// It is referenced, but a later entry overwrites it.
     Overwritten,
-    /// It arrives if it is there, and the container starts without the Secret.
+    /// It is referenced as optional, so the container also starts without the Secret.
     Optional,
-    /// It arrives if it is there, and the container waits for the Secret. For the single key it waits only where a
-    /// `secretKeyRef` or `items` name it; that the Secret has the key is for `KeysValid` to say.
+    /// It is referenced, and the container does not start without the Secret. Only `secretKeyRef` and `items` also
+    /// require the key itself; `KeysValid` checks that the Secret has it.
     Demanded,
 }
 
 /// What is known of the Secret's keys.
 struct Declared<'a> {
     secret: &'a str,
-    /// What the contract says of them.
+    /// The declared keys, and whether each is required.
     keys: HashMap<&'a str, bool>,
-    /// Those that the Secret has; none where that is not known.
+    /// The keys that the Secret has, if known.
     present: Option<BTreeSet<&'a str>>,
     /// The Secret, where it was read.
     content: Option<&'a SecretFacts>,
@@ -82,7 +81,7 @@ struct Declared<'a> {
 }
 
 impl Declared<'_> {
-    /// Whether the Secret surely does not have a key.
+    /// Whether the Secret is known to lack a key.
     fn lacks(&self, key: &str) -> bool {
         self.present.as_ref().is_some_and(|keys| !keys.contains(key))
     }
@@ -93,8 +92,8 @@ impl Declared<'_> {
     }
 }
 
-/// Judges the declared workloads; `workloads` has one lookup to each reference, in the same order. `content` is the Secret if
-/// it was read, and `future` the keys that it will have, where files hold only what it is made from.
+/// Evaluates the declared workloads. `workloads` has one lookup per reference, in the same order. `content` is the Secret if
+/// it was read; `future` is the keys it will have, if the input has only its producer.
 pub(super) fn judge(
     contract: &EffectiveContract<'_>,
     content: Option<&SecretFacts>,
@@ -139,7 +138,7 @@ pub fn is_deleted_job(reference: &EffectiveWorkload<'_>, lookup: &Lookup<Workloa
         && matches!(lookup, Lookup::Absent | Lookup::Found(WorkloadFacts { terminating: true, .. }))
 }
 
-/// The reasons that are about a workload as a whole, the most important first, and what such a workload is called.
+/// Reasons that apply to a whole workload, in order of precedence, each with its status and its noun for messages.
 const REASONS: [(ContractReason, ConditionStatus, &str); 6] = [
     (ContractReason::WorkloadNotFound, False, "missing workload"),
     (ContractReason::WorkloadTerminating, False, "terminating workload"),
@@ -149,13 +148,13 @@ const REASONS: [(ContractReason, ConditionStatus, &str); 6] = [
     (ContractReason::NotInInput, Unknown, "unknown workload"),
 ];
 
-/// What all workloads come to. Everything in it is sorted, so that the order of the references says nothing.
+/// The accumulated results of all workloads. Sorted, so that the order of the references does not matter.
 #[derive(Default)]
 struct Outcome {
     findings: BTreeSet<WorkloadFinding>,
     /// Findings that are counted but not kept.
     more_findings: usize,
-    /// What is said of whole workloads, by the reasons of [`REASONS`].
+    /// Messages about whole workloads, keyed by the reasons in [`REASONS`].
     sentences: BTreeMap<ContractReason, BTreeSet<String>>,
     notes: BTreeSet<String>,
     variables: BTreeMap<String, String>,
@@ -239,7 +238,8 @@ impl Outcome {
             }
         }
         if terminating {
-            // It is being deleted, so it needs no fix. Its containers may still start, so what they hold counts.
+            // A terminating workload needs no findings. Its variables still count, because its containers may still
+            // start.
             let summary = format!("{workload} is being deleted");
             return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
@@ -277,7 +277,7 @@ impl Outcome {
         self.advise(reference, container, finding, remedy);
     }
 
-    /// Takes in one finding at a time: together those of one workload may be more than fits in memory.
+    /// Records one finding and enforces the limit at once: all findings of one workload might not fit in memory.
     fn advise(
         &mut self,
         reference: &EffectiveWorkload<'_>,
@@ -303,7 +303,7 @@ impl Outcome {
     fn verdict(&self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
         let findings = self.findings.iter().map(WorkloadFinding::message);
         let mut text = message::of_findings(findings, self.findings.len() + self.more_findings);
-        // The first that has something to say gives the reason.
+        // The first category with any entries gives the reason.
         let mut first = self.findings.first().map(|_| (False, ContractReason::ReferenceMissing));
         for (reason, status, noun) in REASONS {
             if let Some(sentences) = self.sentences.get(&reason) {
@@ -323,7 +323,7 @@ impl Outcome {
             self.notes.len(),
         );
         let (status, reason) = first.unwrap_or((True, ContractReason::WorkloadsReferenceSecret));
-        // Each sentence says itself what to do.
+        // Each sentence includes its own remedy.
         Verdict::new(status, reason, text).advising("")
     }
 
@@ -338,7 +338,7 @@ impl Outcome {
     }
 }
 
-/// Why nothing is known of a workload; none for one that was read, or that does not exist.
+/// Why a workload could not be read; `None` if it was read or does not exist.
 pub fn doubt(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> Option<Message> {
     (!matches!(lookup, Lookup::Found(_) | Lookup::Absent)).then(|| not_found(reference, lookup).text)
 }
@@ -355,7 +355,7 @@ fn not_found(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) 
     }
 }
 
-/// What is said when nothing is wrong.
+/// The message for a True condition.
 fn configured(checked: &[&EffectiveWorkload<'_>], declared: &Declared<'_>) -> String {
     let secret = declared.secret;
     let pulling = checked.iter().filter(|workload| workload.consumption == Consumption::ImagePull).count();

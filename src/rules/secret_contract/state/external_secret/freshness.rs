@@ -1,4 +1,4 @@
-//! Whether the report of an ExternalSecret is about what it is now, and young enough. Nothing else is judged here.
+//! Checks that an ExternalSecret's status is for its current generation and is not overdue.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -8,12 +8,12 @@ use crate::format::rfc3339;
 use crate::go::duration;
 use crate::rules::facts::ExternalSecretFacts;
 
-/// The operator's own interval where none is written.
+/// The operator's default refresh interval.
 const DEFAULT_INTERVAL: SignedDuration = SignedDuration::from_hours(1);
-/// How late a refresh may be at least; a tenth of the interval where that is more.
+/// The minimum grace period for a late refresh. A tenth of the interval is used if that is longer.
 const LEAST_GRACE: SignedDuration = SignedDuration::from_mins(5);
 
-/// Why the report is stale; or the first instant at which it will be, if it comes to that by itself.
+/// Returns why the status is stale, or else when it will become stale, if ever.
 pub(super) fn judge(
     name: &str,
     facts: &ExternalSecretFacts,
@@ -21,10 +21,10 @@ pub(super) fn judge(
 ) -> Result<Option<Timestamp>, Verdict> {
     let stale = |summary: String| Verdict::unknown(ContractReason::ExternalSecretStale, summary);
     let report = |fault: &str| stale(format!("The report of ExternalSecret \"{name}\" {fault}"));
-    // A policy that is not known is held to the strictest that is.
+    // Treat an unknown policy as Periodic, the strictest.
     let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
     let interval = interval(facts);
-    // Made once and never again: later versions of it are not synced at all.
+    // The operator syncs these once, and ignores later generations.
     let is_made_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
         || is_periodic && interval.is_some_and(|interval| !interval.is_positive());
     if !is_made_once && !is_synced(facts) {
@@ -35,7 +35,7 @@ pub(super) fn judge(
              status.syncedResourceVersion is missing or malformed"
         }));
     }
-    // Asked of what can never be overdue too: the operator writes it at every sync, so without it there was none.
+    // Required under every policy: the operator sets it on each sync, so without it no sync has happened.
     let Some(refreshed) = facts.refresh_time.as_deref().and_then(rfc3339::parse) else {
         return Err(report("does not say when it was refreshed: status.refreshTime is missing or malformed"));
     };
@@ -49,7 +49,7 @@ pub(super) fn judge(
         );
         return Err(stale(summary).advising("correct it"));
     };
-    // With windows the operator may have to wait for days, so nothing is said of the time.
+    // Sync windows can delay a refresh for days, so skip the overdue check.
     if is_made_once || facts.sync_windows {
         return Ok(None);
     }
@@ -58,9 +58,9 @@ pub(super) fn judge(
         Ok(latest) if now > latest => Err(stale(format!(
             "The last refresh of ExternalSecret \"{name}\" is longer ago than its refreshInterval allows"
         ))),
-        // At that very instant it is still in time.
+        // The deadline itself is still on time.
         Ok(latest) => Ok(latest.checked_add(SignedDuration::from_nanos(1)).ok()),
-        // Beyond the end of time.
+        // The deadline overflows the timestamp, so it is never reached.
         Err(_) => Ok(None),
     }
 }
@@ -70,7 +70,7 @@ fn interval(facts: &ExternalSecretFacts) -> Option<SignedDuration> {
     Some(SignedDuration::from_nanos(duration::parse(text).ok()?.nanoseconds()))
 }
 
-/// Whether the last sync was of the ExternalSecret as it is now.
+/// Whether the last sync was for the current generation.
 pub(super) fn is_synced(facts: &ExternalSecretFacts) -> bool {
     facts.generation.is_some() && facts.generation == synced_generation(facts)
 }

@@ -1,4 +1,4 @@
-//! Tables of ExternalSecrets, Secrets and the verdicts they must come to.
+//! Table tests of ExternalSecrets and Secrets, with the expected verdicts.
 
 mod freshness;
 

@@ -1,4 +1,4 @@
-//! One selected container: which keys reach it, and what it says of those that do not.
+//! Evaluates which keys reach one selected container.
 
 use super::environment::{Environment, Variable};
 use super::files::{File, Files};
@@ -9,15 +9,15 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, PodTemplate};
 use crate::rules::text::listed;
 
-/// What is to be said of one container.
+/// The findings and notes for one container.
 #[derive(Default)]
 pub(super) struct Judged {
     pub(super) findings: Vec<Finding>,
-    /// What is no fault but worth knowing.
+    /// Informational notes.
     pub(super) notes: Vec<String>,
 }
 
-/// Judges one container by every declared key.
+/// Evaluates one container against every declared key.
 pub(super) fn judge(
     container: &Container,
     pod: &PodTemplate,
@@ -39,7 +39,7 @@ pub(super) fn judge(
             }
             ways.fault()
         } else if declared.lacks(name) {
-            // That the container cannot start now is told of all keys alike.
+            // `start` reports missing keys that keep the container from starting.
             None
         } else {
             mandatory(&environment, &files, name)
@@ -85,8 +85,8 @@ pub(super) struct Ways<'a> {
     pub(super) consumption: Consumption<'a>,
     pub(super) variables: Vec<Variable>,
     pub(super) file: File<'a>,
-    /// Whether some variable keeps the container from starting without the key. All variables are made from one read of the
-    /// Secret, so then an optional one has it as well.
+    /// Whether a non-optional variable references the key. The kubelet reads the Secret once for all variables, so the
+    /// optional references then get it too.
     indispensable: bool,
 }
 
@@ -103,7 +103,7 @@ impl<'a> Ways<'a> {
         Self { env_name: key.env_name, consumption, variables, file, indispensable }
     }
 
-    /// The variable that brings the key best, if variables are asked for.
+    /// The variable that delivers the key most reliably, if variables count for this consumption mode.
     fn variable(&self) -> Option<&Variable> {
         if self.consumption == Consumption::Volume {
             return None;
@@ -115,7 +115,7 @@ impl<'a> Ways<'a> {
         fitting.max_by_key(|variable| (variable.arrival, !variable.doubtful))
     }
 
-    /// How the key arrives at best, and whether that is certain.
+    /// The best way in which the key arrives, and whether that is certain.
     fn best(&self) -> (Arrival, bool) {
         let mut variable =
             self.variable().map_or((Arrival::Never, true), |found| (found.arrival, !found.doubtful));

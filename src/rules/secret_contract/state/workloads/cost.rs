@@ -1,15 +1,13 @@
-//! What it costs to judge a workload, estimated before it is done: a template that is made to be costly must not keep
-//! other contracts waiting.
+//! Estimates the cost of evaluating a workload in advance, so that a hostile template cannot delay other contracts.
 
 use std::collections::HashMap;
 
 use super::environment::SOURCES;
 use crate::rules::facts::{Container, PodTemplate, ProjectedSource, SecretSource, VolumeSource};
 
-/// The most steps, each about a comparison of two names, that one workload may cost. A large one of real life stays far
-/// below.
+/// The step budget per workload; a step is about one name comparison. Large real workloads stay far below it.
 pub(super) const STEPS: usize = 20_000_000;
-/// What it costs to put a finding into words, in steps.
+/// The cost of formatting a finding, in steps.
 const SENTENCE: usize = 64;
 
 /// An upper bound of the steps that the selected containers cost.
@@ -20,7 +18,7 @@ pub(super) fn of_workload(containers: &[&Container], pod: &PodTemplate, keys: us
         let sources = container.env_from.len().min(SOURCES);
         let environment = (keys.saturating_mul(sources).saturating_add(container.env.len()))
             .saturating_mul(sources.saturating_add(1));
-        // The volumes are looked through for each container.
+        // Each container scans all volumes.
         let mounts = container.volume_mounts.iter().map(|mount| volumes.get(mount.name.as_str()));
         let files = mounts.fold(pod.volumes.len(), |sum, files| {
             let files = files.copied().unwrap_or(1);
@@ -33,8 +31,7 @@ pub(super) fn of_workload(containers: &[&Container], pod: &PodTemplate, keys: us
     containers.iter().map(of_container).fold(0, usize::saturating_add)
 }
 
-/// An upper bound of the steps that it costs to find out what keeps the containers from starting, where the Secret has so
-/// many keys.
+/// An upper bound of the steps for the start checks, if the Secret has `keys` keys.
 pub(super) fn of_start(pod: &PodTemplate, keys: usize) -> usize {
     let paths = pod.volumes.iter().map(|volume| files(&volume.source)).sum::<usize>();
     let of_container = |container: &Container| {

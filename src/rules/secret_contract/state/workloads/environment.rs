@@ -1,19 +1,19 @@
-//! The environment of one container, in the order in which the kubelet makes it: the sources of `envFrom` one after the
-//! other, then the entries of `env`; what comes later wins. A literal that refers to a variable, `$(VAR)`, is a literal.
+//! Models a container's environment in the kubelet's order: first `envFrom`, then `env`, and later entries win. `$(VAR)`
+//! references in literals are not expanded.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::{Arrival, Declared};
 use crate::rules::facts::{Container, EnvFrom, EnvFromSource, EnvSource};
 
-/// How many different sources of `envFrom` are looked at, the last ones of the list: far more than people write. It
-/// keeps a template that is made to be costly from being so.
+/// Only the last this many distinct `envFrom` sources are evaluated. Far above real use; it bounds the cost of a
+/// hostile template.
 pub(super) const SOURCES: usize = 256;
 
-/// The environment of one container as far as the Secret has a part in it.
+/// The part of a container's environment that involves the Secret.
 pub(super) struct Environment<'a> {
     declared: &'a Declared<'a>,
-    /// `envFrom` without those that an equal one repeats later.
+    /// `envFrom`, deduplicated by keeping the last occurrence.
     sources: Vec<&'a EnvFrom>,
     /// The entries of `env` by their variable.
     entries: HashMap<&'a str, Vec<&'a EnvSource>>,
@@ -25,11 +25,11 @@ pub(super) struct Environment<'a> {
 pub(super) struct Variable {
     pub(super) name: String,
     pub(super) arrival: Arrival,
-    /// Whether a source that is not read may have written to it afterwards.
+    /// Whether a later source that Covenant does not read may overwrite it.
     pub(super) doubtful: bool,
 }
 
-/// `envFrom` without those that an equal one repeats later.
+/// `envFrom`, deduplicated by keeping the last occurrence.
 pub(super) fn sources(container: &Container) -> Vec<&EnvFrom> {
     let mut seen = HashSet::new();
     let last = container.env_from.iter().rev().filter(|source| seen.insert(*source)).take(SOURCES);
@@ -53,7 +53,7 @@ impl<'a> Environment<'a> {
         environment
     }
 
-    /// Every variable that the key was written to, whether or not the value stayed.
+    /// Every variable that is set from the key, even if it is overwritten later.
     pub(super) fn variables(&self, key: &str) -> Vec<Variable> {
         let mut names: BTreeSet<String> =
             self.references.get(key).into_iter().flatten().map(|name| (*name).to_owned()).collect();
@@ -76,7 +76,7 @@ impl<'a> Environment<'a> {
         matches!(&source.source, EnvFromSource::Secret(name) if name == self.declared.secret)
     }
 
-    /// What is written to one variable, write by write.
+    /// Replays all writes to one variable, in order.
     fn replay(&self, name: String, key: &str) -> Variable {
         let mut variable = Variable { name, arrival: Arrival::Never, doubtful: false };
         for source in &self.sources {
@@ -102,14 +102,14 @@ impl<'a> Environment<'a> {
         variable
     }
 
-    /// A write of the Secret's key `from`, as seen by one who looks for `key`.
+    /// Classifies a write of the Secret's key `from` while tracking `key`.
     fn own(&self, from: &str, key: &str, optional: bool, through_source: bool) -> Write {
         if from == key {
             return Write::Key { optional };
         }
         let required = self.declared.required(from);
         if through_source && required.is_none() {
-            // Of what is in the Secret only the declared keys are known.
+            // Only declared keys are assumed to be in the Secret.
             Write::Nothing
         } else if required != Some(true) && (optional || through_source) {
             Write::Unknown
@@ -121,13 +121,13 @@ impl<'a> Environment<'a> {
 
 /// One write to a variable.
 enum Write {
-    /// The key that is looked for.
+    /// Sets it from the tracked key.
     Key {
         optional: bool,
     },
-    /// Something else.
+    /// Sets it to another value.
     Another,
-    /// Something else, if what is not read has it.
+    /// May set it to another value, depending on a source that is not read or a key that may be absent.
     Unknown,
     Nothing,
 }
@@ -135,7 +135,7 @@ enum Write {
 impl Variable {
     fn write(&mut self, write: Write) {
         match write {
-            // The same value again, where the key is there.
+            // An optional reference rewrites the same value, so it does not weaken an earlier one.
             Write::Key { optional: true } if self.arrival >= Arrival::Optional => self.doubtful = false,
             Write::Key { optional } => {
                 self.arrival = if optional { Arrival::Optional } else { Arrival::Demanded };

@@ -1,4 +1,4 @@
-//! The files that one container sees of the Secret: which volumes hold its keys, and what the mounts show of them.
+//! Models the Secret's files in one container: which volumes hold its keys, and which of them the mounts expose.
 
 use std::collections::HashSet;
 
@@ -12,34 +12,34 @@ pub(super) struct Files<'a> {
     declared: &'a Declared<'a>,
     pod: &'a PodTemplate,
     mounts: Vec<(&'a VolumeMount, &'a VolumeSource)>,
-    /// Where something is mounted.
+    /// The container's mount paths, as components.
     places: HashSet<Vec<&'a str>>,
 }
 
-/// What became of a key as a file.
+/// Whether and how a key reaches the container as a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct File<'a> {
     pub(super) arrival: Arrival,
-    /// Whether no source that is not read may have put another file in its place.
+    /// False if a source that Covenant does not read might replace the file.
     pub(super) certain: bool,
-    /// Why there is none, and in which volume; none where no volume is near.
+    /// Why the file is missing, and from which volume; `None` if no volume references the Secret.
     pub(super) miss: Option<(Miss, &'a str)>,
 }
 
-/// Why a volume that names the Secret does not bring a key; the nearer, the later.
+/// Why a volume of the Secret does not deliver a key. Later variants are nearer misses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Miss {
     /// The container does not mount it.
     NotMounted,
     /// `items` leave the key out.
     NotListed,
-    /// `subPath` shows another part.
+    /// `subPath` selects another part of the volume.
     OtherPart,
     /// `subPathExpr` has variables.
     NotLiteral,
-    /// Something else of the volume has the path.
+    /// Another item or source of the volume writes the same path.
     Replaced,
-    /// Another mount lies over the file.
+    /// Another mount hides the file.
     Covered,
 }
 
@@ -49,7 +49,7 @@ impl<'a> File<'a> {
     }
 }
 
-/// Whether something else takes the place of a file.
+/// Whether another file overwrites this one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Replaced {
     No,
@@ -71,7 +71,7 @@ impl<'a> Files<'a> {
         Self { declared, pod, mounts: mounts.collect(), places: places.collect() }
     }
 
-    /// The best that the mounts make of the key.
+    /// The best result for the key across all mounts.
     pub(super) fn file(&self, key: &str) -> File<'a> {
         let found = self.mounts.iter().flat_map(|(mount, source)| self.of_mount(mount, source, key));
         found.max().unwrap_or_else(|| {
@@ -82,7 +82,7 @@ impl<'a> Files<'a> {
         })
     }
 
-    /// Whether a mount shows a part of a volume only; such files stay as they are while the container runs.
+    /// Whether any mount uses a sub-path. The kubelet does not update such files in a running container.
     pub(super) fn has_sub_path(&self) -> bool {
         self.mounts.iter().any(|(mount, _)| mount.has_sub_path())
     }
@@ -120,7 +120,7 @@ impl<'a> Files<'a> {
         files
     }
 
-    /// The files of one source; `later` are the sources that may put something else in their place.
+    /// Adds the files of one source. The `later` sources may overwrite them.
     fn of_source(
         &self,
         mount: &'a VolumeMount,
@@ -171,7 +171,7 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// What a mount makes of a file of its volume.
+    /// How a mount exposes one file of its volume.
     fn shown(&self, mount: &'a VolumeMount, path: &str, optional: bool, replaced: Replaced) -> File<'a> {
         let none = |miss| File::none(miss, &mount.name);
         let Some(path) = components(path) else { return none(Miss::NotListed) };
@@ -179,7 +179,7 @@ impl<'a> Files<'a> {
             return none(Miss::Replaced);
         }
         let Some(part) = mount.literal_sub_path() else { return none(Miss::NotLiteral) };
-        // The kubelet refuses to mount an absolute part.
+        // The kubelet rejects an absolute subPath.
         let relative = components(&part).filter(|_| !part.starts_with('/'));
         let Some(rest) = relative.and_then(|part| path.strip_prefix(part.as_slice())) else {
             return none(Miss::OtherPart);
@@ -191,8 +191,7 @@ impl<'a> Files<'a> {
         File { arrival, certain: replaced == Replaced::No, miss: None }
     }
 
-    /// Whether the kubelet has put a folder in the place of the file at `path` of the volume, because something is mounted
-    /// there where a container mounts the volume.
+    /// Whether the kubelet replaced the file at `path` with a directory, to serve as the mount point of a nested mount.
     fn is_a_folder(&self, mount: &VolumeMount, path: &[&str]) -> bool {
         let same = self.mounts.iter().filter(|(other, _)| other.name == mount.name);
         let mut around = same.filter_map(|(other, _)| components(&other.mount_path));
@@ -203,7 +202,7 @@ impl<'a> Files<'a> {
         })
     }
 
-    /// Whether another mount lies over the file at `rest` below the mount.
+    /// Whether another mount hides the file at `rest` below this mount.
     fn is_covered(&self, mount: &VolumeMount, rest: &[&str]) -> bool {
         let Some(place) = components(&mount.mount_path) else { return false };
         let file: Vec<&str> = place.iter().chain(rest).copied().collect();
@@ -217,7 +216,7 @@ pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterat
     source.secrets().filter(move |source| source.name == secret)
 }
 
-/// Something that writes a path, or leaves it alone where it may be absent.
+/// The effect of a source that writes the same path, unless it is absent.
 const fn by(may_be_absent: bool) -> Replaced {
     if may_be_absent { Replaced::Perhaps } else { Replaced::Surely }
 }

@@ -10,18 +10,18 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{ContractFacts, InjectionFacts, Lookup, PodTemplate};
 use crate::rules::injection::{self, Contract, Contracts, Error, Owner};
 
-/// What to do where a container's own `env` keeps an injected variable out.
+/// The remedy if a container's own `env` overrides an injected variable.
 pub(super) const OVERRIDDEN: &str = "remove the variable from the container's env, which wins over injection";
 
 /// Applies injection for one contract.
 pub(super) struct Injector<'a> {
     contract: &'a EffectiveContract<'a>,
     facts: &'a InjectionFacts,
-    /// The contract itself and the others, as far as they inject.
+    /// This contract and the workloads' other contracts, if they inject.
     contracts: Contracts,
 }
 
-/// What injection makes of one pod template.
+/// A pod template after injection.
 pub(super) struct Injected<'a> {
     pub(super) pod: Cow<'a, PodTemplate>,
     /// Why its Pods are refused, or do not get the contract's variables.

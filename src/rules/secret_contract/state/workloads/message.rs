@@ -1,5 +1,5 @@
-//! What is said of workloads and their containers: names of objects, containers, keys, variables and volumes, and fixed
-//! words. Names that no API server has judged are quoted and cut.
+//! Builds the messages about workloads. They contain only fixed text and the names of objects, containers, keys,
+//! variables and volumes. Names that the API server has not validated are quoted and truncated.
 
 use super::Arrival;
 use super::container::Ways;
@@ -11,10 +11,10 @@ use crate::rules::text::{counted, cut};
 
 /// How many names a message lists before it counts the rest.
 pub(super) const NAMES: usize = 5;
-/// How many of each a condition's message lists before it counts the rest.
+/// How many sentences of each category a condition's message has before it counts the rest.
 const SENTENCES: usize = 3;
 
-/// A required key reaches the container in no way that counts.
+/// The message for a required key that does not reach the container.
 pub(super) fn missing(ways: &Ways<'_>) -> String {
     let fault = match (ways.consumption, ways.env_name.map(quote_bounded)) {
         (Consumption::Volume, _) => "is in no file that it mounts".to_owned(),
@@ -28,7 +28,7 @@ pub(super) fn missing(ways: &Ways<'_>) -> String {
     near(ways).map_or_else(|| fault.clone(), |near| format!("{fault} ({near})"))
 }
 
-/// What comes near to a reference that counts.
+/// Describes the nearest miss, as a hint.
 fn near(ways: &Ways<'_>) -> Option<String> {
     let arrived = ways.variables.iter().find(|variable| variable.arrival >= Arrival::Optional);
     if let Some(variable) = arrived {
@@ -54,17 +54,17 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     })
 }
 
-/// The message of the condition where nothing is wrong but `total` findings, of which these are the first.
+/// The condition's message if there are only findings: the `first` ones, and a count of the rest of `total`.
 pub fn of_findings(first: impl IntoIterator<Item = String>, total: usize) -> String {
     let mut message = String::new();
     append(&mut message, "finding", first, total);
     message
 }
 
-/// What stands before each note.
+/// The prefix of each note.
 const NOTE: &str = "Note: ";
 
-/// A note as the condition has it, after all else.
+/// Formats a note for the end of a condition's message.
 pub(in super::super) fn note(text: &str) -> String {
     format!("{NOTE}{text}.")
 }

@@ -1,4 +1,4 @@
-//! What is no fault of a container, and worth knowing of how it takes the Secret.
+//! Notes on how a container uses the Secret: likely mistakes that are not findings.
 
 use std::collections::HashMap;
 
@@ -51,7 +51,7 @@ pub(super) fn unreadable_files(
     })
 }
 
-/// Literal values that use variables of the Secret by `$(NAME)`, and get something else than was meant.
+/// Notes on `$(NAME)` references to the Secret's variables that will not expand as intended.
 pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<String> {
     let mut first: HashMap<&str, usize> = HashMap::new();
     let mut of_secret: HashMap<&str, (usize, &str)> = HashMap::new();
@@ -102,7 +102,7 @@ fn may_be_in_a_source(container: &Container, declared: &Declared<'_>, name: &str
     })
 }
 
-/// Whether a value has characters that cannot stand in the user information of a URI (RFC 3986, section 3.2.1).
+/// Whether a value has characters that are not allowed in a URI's userinfo (RFC 3986, section 3.2.1).
 fn is_raw(value: &[u8]) -> bool {
     !value.iter().all(|byte| byte.is_ascii_alphanumeric() || b"-._~!$&'()*+,;=:%".contains(byte))
 }

@@ -27,7 +27,7 @@ pub fn selected_containers<'a>(
     containers
 }
 
-/// The listed names that select no container, each with its finding. A template without containers has one without a name.
+/// A finding for each listed name that matches no container. A template without containers gets one with an empty name.
 pub(super) fn faults<'a>(reference: &EffectiveWorkload<'a>, pod: &PodTemplate) -> Vec<(&'a str, Finding)> {
     let candidates = candidates(reference, pod);
     if candidates.is_empty() && reference.containers.is_empty() {

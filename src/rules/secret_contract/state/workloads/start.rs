@@ -1,5 +1,5 @@
-//! What keeps a container from starting, as far as the pod template and the Secret tell. The kubelet tries such a container
-//! again and again, and its pod is never ready; so every container counts, whichever the contract selects.
+//! Finds what keeps a container from starting, judging by the pod template and the Secret. One such container keeps the
+//! whole Pod from becoming ready, so all containers are checked, not only the selected ones.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -15,7 +15,7 @@ use crate::rules::facts::{
 
 /// The variables that the kubelet gives to one container, as far as they are known.
 pub(super) struct Variables<'a> {
-    /// Each variable with the key of the Secret that it holds; none where it holds something else.
+    /// Each variable with the Secret key that it holds; `None` if its value comes from elsewhere.
     pub(super) set: BTreeMap<String, Option<&'a str>>,
     /// The prefixes of the sources that are not read.
     unread: Vec<&'a str>,
@@ -54,7 +54,7 @@ impl<'a> Variables<'a> {
         variables
     }
 
-    /// Whether the container surely has no such variable.
+    /// Whether the variable is known to be undefined.
     fn lack(&self, name: &str) -> bool {
         // The kubelet adds variables about the Services of the namespace.
         let is_of_a_service = name.contains("_SERVICE_") || name.contains("_PORT");
@@ -63,8 +63,8 @@ impl<'a> Variables<'a> {
     }
 }
 
-/// The mounts that keep containers from starting whatever the Secrets hold, each as it follows the workload's name, and with
-/// its remedy. A template that is too large to evaluate has none.
+/// Mount errors that keep containers from starting regardless of any Secret, each worded to follow the workload's name, with
+/// its remedy. Empty if the template is too large to evaluate.
 pub fn mount_errors(pod: &PodTemplate) -> Vec<(String, &'static str)> {
     if cost::of_start(pod, 0) > cost::STEPS {
         return Vec::new();
@@ -77,7 +77,7 @@ pub fn mount_errors(pod: &PodTemplate) -> Vec<(String, &'static str)> {
     of_containers.chain(of_volumes).map(|(_, reason, error)| (error, reason.next_step())).collect()
 }
 
-/// What keeps this container from starting, and nothing about whole volumes.
+/// Finds what keeps this container from starting. [`volumes`] reports errors of whole volumes.
 pub(super) fn judge(
     container: &Container,
     pod: &PodTemplate,
@@ -105,8 +105,8 @@ pub(super) fn judge(
     absent.chain(fault.map(|fault| cannot_start(container, &fault))).collect()
 }
 
-/// Volumes that cannot be made, each with the first container that mounts it. They keep back all of the pod; one that nobody
-/// mounts is not made.
+/// Volumes that the kubelet cannot set up, each with the first container that mounts it. They block the whole Pod. The
+/// kubelet skips volumes that are not mounted.
 pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<(&'a Container, Finding)> {
     let mut users: HashMap<&str, &Container> = HashMap::new();
     for container in pod.containers.iter().chain(&pod.init_containers) {
@@ -133,8 +133,7 @@ pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<
 }
 
 impl Declared<'_> {
-    /// The Secret does not have a key that `place` must have. One that the contract requires is told as missing from the Secret
-    /// already.
+    /// Reports a key that `place` needs but the Secret lacks. Skips required keys, which `KeysValid` already reports.
     fn absent(&self, key: &str, place: &str) -> Option<Finding> {
         let is_told = !self.lacks(key) || self.required(key) == Some(true);
         let secret = self.secret;
@@ -159,8 +158,8 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
     })
 }
 
-/// A mount inside a volume of files, which is read-only. The kubelet makes a folder for it first, so that a whole volume can be
-/// mounted there, but no single file; and it makes none inside a part of a volume.
+/// Finds a mount that fails because it is nested in a read-only Secret or projected volume. The kubelet creates a directory as
+/// the mount point, so a whole volume can be mounted there but a single file cannot. Inside a `subPath` mount it creates none.
 fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'_>) -> Option<String> {
     let places: Vec<Option<Vec<&str>>> =
         mounts.iter().map(|(mount, _)| components(&mount.mount_path)).collect();
@@ -170,12 +169,12 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
             let rest = place.strip_prefix(around.as_ref()?.as_slice()).filter(|rest| !rest.is_empty())?;
             Some((rest, *outer, *volume))
         });
-        // The nearest one has the place.
+        // The innermost enclosing mount holds the mount point.
         let (rest, outer, volume) = around.min_by_key(|(rest, ..)| rest.len())?;
         let fails = if outer.has_sub_path() {
             lacks_place(volume, &part_of(outer), rest, declared)
         } else {
-            // The file itself has become that folder.
+            // The kubelet has replaced the file itself with the mount point's directory.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
             !matches!(volume, VolumeSource::Other) && !is_folder && shows_a_file(inner, source, declared)
@@ -199,14 +198,14 @@ fn lacks_place(volume: &VolumeSource, part: &[String], rest: &[&str], declared: 
         && !inside.iter().any(|path| path.get(part.len()..).is_some_and(|path| path.starts_with(rest)))
 }
 
-/// The path of `subPath`; none where it has variables or shows everything.
+/// The components of `subPath`; empty if it has variables or the whole volume is mounted.
 fn part_of(mount: &VolumeMount) -> Vec<String> {
     let part = mount.literal_sub_path();
     let parts = part.as_deref().and_then(components).unwrap_or_default();
     parts.into_iter().map(str::to_owned).collect()
 }
 
-/// Whether `subPath` names a file of a volume of files. What is not there becomes a folder.
+/// Whether `subPath` names a file of a Secret or projected volume. The kubelet creates a missing path as a directory.
 fn shows_a_file(mount: &VolumeMount, source: &VolumeSource, declared: &Declared<'_>) -> bool {
     let part = part_of(mount);
     let is_it = |path: &str| !part.is_empty() && components(path).is_some_and(|path| path == part);
@@ -230,17 +229,17 @@ fn shows_a_file(mount: &VolumeMount, source: &VolumeSource, declared: &Declared<
     }
 }
 
-/// A path that is both a file of a volume and the folder of another.
+/// Finds a path that a volume uses both as a file and as a directory.
 fn file_and_folder(source: &VolumeSource, declared: &Declared<'_>) -> Option<String> {
     let mut paths: Vec<Vec<&str>> = listed(source, declared).into_iter().filter_map(components).collect();
-    // What lies in a folder follows it.
+    // Sorting puts a directory's entries directly after it.
     paths.sort_unstable();
     let mut pairs = paths.iter().zip(paths.iter().skip(1));
     let both = pairs.find(|(file, next)| file.len() < next.len() && next.starts_with(file));
     both.map(|(file, _)| file.join("/"))
 }
 
-/// The paths that a volume is told to write, without those of keys that may be absent.
+/// The paths that a volume lists explicitly, except those of keys that may be absent.
 fn listed<'a>(source: &'a VolumeSource, declared: &Declared<'_>) -> Vec<&'a str> {
     let of_secret = |secret: &'a SecretSource| {
         let is_there = |key: &str| {

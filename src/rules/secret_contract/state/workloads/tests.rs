@@ -1,4 +1,4 @@
-//! Tables of pod templates and what the contract must say of them.
+//! Table tests of pod templates, with the expected findings.
 
 mod environment;
 mod files;
@@ -35,7 +35,7 @@ fn all_with_prefix(prefix: &str) -> Value {
     json!({"secretRef": {"name": "web"}, "prefix": prefix})
 }
 
-/// Every key of a ConfigMap that nobody looks into.
+/// An `envFrom` of a ConfigMap, which Covenant does not read.
 fn others() -> Value {
     json!({"configMapRef": {"name": "other"}})
 }
@@ -82,7 +82,7 @@ fn present(keys: &[&str]) -> BTreeSet<String> {
     keys.iter().map(|key| (*key).to_owned()).collect()
 }
 
-/// What holds for every outcome.
+/// Asserts the invariants of every outcome.
 fn check(judged: &Workloads) {
     let message = &judged.verdict.message();
     assert!(!message.is_empty() && message.len() <= MAX_MESSAGE_BYTES, "{message}");

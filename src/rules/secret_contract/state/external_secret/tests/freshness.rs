@@ -1,4 +1,4 @@
-//! Which reports are up to date, and until when.
+//! Tests of when an ExternalSecret's status is stale.
 
 use jiff::SignedDuration;
 use serde_json::{Value, json};
@@ -100,7 +100,7 @@ fn the_time_of_the_last_refresh() {
     ]);
 }
 
-/// Fresh up to and at an instant, overdue a nanosecond later, which is when it has to be looked at again.
+/// The status is fresh up to the deadline and overdue a nanosecond later, which is when it must be re-evaluated.
 #[test]
 fn the_instant_at_which_it_becomes_overdue() {
     for (interval, latest) in [

@@ -341,7 +341,7 @@ fn optional_volumes() {
             ],
         );
     }
-    // A sure way by a variable makes up for an optional volume, where either counts.
+    // With consumption Any, a non-optional variable makes up for an optional volume.
     let pod = json!({
         "containers": [{"name": "app", "env": [from_key("V", "K")], "volumeMounts": mounted()}],
         "volumes": [{"name": "v", "secret": {"secretName": "web", "optional": true}}],

@@ -1,4 +1,4 @@
-//! Which containers are judged.
+//! Tests of container selection.
 
 use super::*;
 

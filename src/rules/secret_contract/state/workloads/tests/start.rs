@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A Secret with the keys `K` and `L`, and what is found of a pod with these containers and volumes.
+/// The findings for a Pod with these containers and volumes, if the Secret has the keys `K` and `L`.
 fn found(containers: Value, volumes: Value) -> Vec<String> {
     let there = present(&["K", "L"]);
     let pod = json!({"containers": containers, "volumes": volumes});

@@ -1,4 +1,4 @@
-//! What all workloads come to together, and how it is said.
+//! Tests of the combined verdict on all workloads, and of its message.
 
 use proptest::prelude::*;
 
@@ -22,7 +22,7 @@ fn going(lookup: Lookup<WorkloadFacts>) -> Lookup<WorkloadFacts> {
     lookup.map(|facts| WorkloadFacts { terminating: true, ..facts })
 }
 
-/// A contract with one key and these workloads, named by their place.
+/// A contract with one key and these workloads, named by their index.
 fn together(workloads: Vec<Lookup<WorkloadFacts>>) -> Workloads {
     let names: Vec<String> = (0..workloads.len()).map(|index| format!("w{index}")).collect();
     named(&names, &workloads)
@@ -314,7 +314,7 @@ proptest! {
         prop_assert_eq!(before.variables, after.variables);
     }
 
-    /// A reference at the very end always arrives, and a literal there never leaves anything of the key.
+    /// If the last entry is a reference, the key always arrives; if it is a literal, never.
     #[test]
     fn the_last_entry_has_the_last_word(sources in proptest::collection::vec(any_source(), 0..6)) {
         let keys = json!([{"name": "K", "envName": "PK"}]);
