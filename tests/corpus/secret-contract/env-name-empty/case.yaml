@@ -1,4 +1,4 @@
-# An empty variable is the fault of the schema alone.
+# An empty envName is reported only by the schema.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

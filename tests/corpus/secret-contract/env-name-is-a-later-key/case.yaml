@@ -1,4 +1,4 @@
-# The explicit envName is at fault wherever it stands.
+# The error is on the explicit envName, regardless of order.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Every repetition is told.
+# Every repetition is reported.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

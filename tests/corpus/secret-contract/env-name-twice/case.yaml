@@ -1,4 +1,4 @@
-# Two keys cannot feed one variable; the later one is at fault.
+# Two keys cannot feed one variable; the later one has the error.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

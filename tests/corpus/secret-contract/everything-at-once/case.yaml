@@ -1,4 +1,4 @@
-# Every fault is told in one answer, in the order of the fields.
+# Every error is reported in one answer, in the order of the fields.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

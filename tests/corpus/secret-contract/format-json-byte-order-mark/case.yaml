@@ -1,4 +1,4 @@
-# A byte order mark is no part of JSON.
+# A byte order mark is not part of JSON.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

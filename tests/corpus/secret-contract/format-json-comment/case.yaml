@@ -1,4 +1,4 @@
-# A comment is no JSON.
+# A comment is not JSON.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

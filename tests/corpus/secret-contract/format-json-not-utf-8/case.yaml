@@ -1,4 +1,4 @@
-# Bytes that are no UTF-8 are no JSON.
+# Bytes that are not UTF-8 are not JSON.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

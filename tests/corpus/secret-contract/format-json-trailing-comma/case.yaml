@@ -1,4 +1,4 @@
-# A comma at the end is no JSON.
+# A comma at the end is not JSON.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

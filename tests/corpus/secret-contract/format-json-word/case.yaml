@@ -1,4 +1,4 @@
-# A word without quotes is no JSON.
+# A word without quotes is not JSON.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Beside a fault, a word of a later version is one fault more.
+# Together with another error, an unknown enum value is an error too.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

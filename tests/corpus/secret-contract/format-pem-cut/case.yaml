@@ -1,4 +1,4 @@
-# A block that was cut is no block.
+# A block that was cut is not a block.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A block on one line, as a variable often holds it, is no PEM.
+# A block on one line, as a variable often holds it, is not PEM.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

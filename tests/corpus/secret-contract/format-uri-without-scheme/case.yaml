@@ -1,4 +1,4 @@
-# A host alone is no absolute URI.
+# A host alone is not an absolute URI.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

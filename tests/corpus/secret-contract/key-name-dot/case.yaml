@@ -1,4 +1,4 @@
-# A single dot is no key.
+# A single dot is not a key.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

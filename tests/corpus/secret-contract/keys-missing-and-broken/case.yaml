@@ -1,4 +1,4 @@
-# What is missing and what is broken is told together.
+# Missing keys and violations are reported together.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

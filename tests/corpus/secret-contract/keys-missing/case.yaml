@@ -1,4 +1,4 @@
-# A required key that is absent is missing, and is no violation beside.
+# A required key that is absent is missing, and is not a violation beside.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

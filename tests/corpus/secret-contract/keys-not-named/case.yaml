@@ -1,4 +1,4 @@
-# Keys that no rule names are not judged.
+# Keys that no rule names are not evaluated.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

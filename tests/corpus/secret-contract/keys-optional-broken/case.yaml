@@ -1,4 +1,4 @@
-# An optional key that is there is judged by all its rules.
+# An optional key that is there is evaluated by all its rules.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# One rule more than 256 is one fault.
+# One rule more than 256 is one error.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

@@ -1,4 +1,4 @@
-# What belongs to a later version may be written as it is today.
+# Fields meant for a later version are accepted with today's values.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

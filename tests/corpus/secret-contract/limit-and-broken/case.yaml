@@ -1,4 +1,4 @@
-# What is definitely broken comes before what is not known.
+# A definite violation takes precedence over an unknown result.
 except: {controller: An API server stores no Secret of more than 1 MiB.}
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

@@ -1,4 +1,4 @@
-# A pattern that costs too many steps gives neither yes nor no.
+# A pattern that exceeds the step budget gives Unknown.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# What is cut to zero is zero.
+# A duration that truncates to zero counts as zero.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

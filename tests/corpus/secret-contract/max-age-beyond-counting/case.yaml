@@ -1,4 +1,4 @@
-# What Go cannot hold is no duration.
+# A duration that overflows in Go is invalid.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

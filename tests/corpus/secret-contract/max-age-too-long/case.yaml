@@ -1,4 +1,4 @@
-# An age of more than 64 characters is one fault.
+# An age of more than 64 characters is one error.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

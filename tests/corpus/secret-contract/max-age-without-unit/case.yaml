@@ -1,4 +1,4 @@
-# A number alone is no duration.
+# A number alone is not a duration.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# One field can break two rules; both are told.
+# One field can break two rules; both are reported.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An empty value breaks nonEmpty alone; no other rule of the key is told beside it.
+# An empty value breaks nonEmpty alone; no other rule of the key is reported beside it.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An empty value is no JSON, though it may be empty.
+# An empty value is not JSON, though it may be empty.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# The contract's own name is judged by the API server, and by the command line in its words.
+# The API server validates the contract's own name, and the CLI uses the same message.
 except: {webhook: "The API server judges metadata itself, before it asks a webhook."}
 stored: false
 object:

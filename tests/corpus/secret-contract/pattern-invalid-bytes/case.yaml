@@ -1,4 +1,4 @@
-# Every byte that is no UTF-8 is one character.
+# Every byte that is not UTF-8 is one character.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A pattern too long in characters is one fault, not two.
+# A pattern too long in characters is one error, not two.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

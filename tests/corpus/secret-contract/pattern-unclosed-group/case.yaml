@@ -1,4 +1,4 @@
-# A pattern that does not compile is told in the words of Go.
+# An invalid pattern is reported with Go's error message.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

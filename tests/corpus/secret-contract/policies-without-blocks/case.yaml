@@ -1,4 +1,4 @@
-# All three policies without what they require are three faults.
+# All three policies without what they require are three errors.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

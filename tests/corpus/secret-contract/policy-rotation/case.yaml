@@ -1,4 +1,4 @@
-# An annotation alone is no rotation policy.
+# An annotation alone is not a rotation policy.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A list without entries is no workload.
+# A list without entries is not a workload.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

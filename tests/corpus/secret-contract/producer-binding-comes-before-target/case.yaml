@@ -1,4 +1,4 @@
-# What was made counts, not what is to be made next.
+# The Secret that was produced counts, not the next target.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

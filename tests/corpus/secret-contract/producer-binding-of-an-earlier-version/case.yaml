@@ -1,4 +1,4 @@
-# A binding is as old as the last success.
+# status.binding is from the last successful sync, so it may be outdated.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

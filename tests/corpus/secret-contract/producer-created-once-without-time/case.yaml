@@ -1,4 +1,4 @@
-# What is never overdue has to say that it was synced all the same.
+# An ExternalSecret that is never overdue still needs a refresh time.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An empty binding is none.
+# An empty binding counts as absent.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An interval that is none says nothing.
+# An unparsable interval makes the status stale.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# What the operator writes for people decides nothing.
+# The operator's free-text message is ignored.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# What is wrong comes before what is out of date.
+# An error takes precedence over staleness.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

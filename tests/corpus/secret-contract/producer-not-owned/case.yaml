@@ -1,4 +1,4 @@
-# A Secret that somebody else made is not the producer's.
+# A Secret that something else created is not owned by the ExternalSecret.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

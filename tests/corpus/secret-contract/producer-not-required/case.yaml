@@ -1,4 +1,4 @@
-# A producer that no policy requires is told, and does not count.
+# A producer that no policy requires is reported, and does not count.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A tenth of the interval is granted.
+# The grace period is a tenth of the interval.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

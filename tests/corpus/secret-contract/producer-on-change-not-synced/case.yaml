@@ -1,4 +1,4 @@
-# It must have synced this generation all the same.
+# The current generation must still have been synced.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Only the condition Ready speaks of readiness.
+# Only the Ready condition indicates readiness.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

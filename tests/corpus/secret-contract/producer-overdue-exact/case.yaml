@@ -1,4 +1,4 @@
-# The last instant of what is granted.
+# The last instant of the grace period.
 except: {controller: The clock of the controller does not stand still.}
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

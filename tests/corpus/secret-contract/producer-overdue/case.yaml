@@ -1,4 +1,4 @@
-# A report that is longer ago than the interval and a tenth of it.
+# The last refresh is older than the interval plus a tenth.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A time that is none says nothing.
+# An unparsable refresh time makes the status stale.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

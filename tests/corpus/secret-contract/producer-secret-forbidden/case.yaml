@@ -1,4 +1,4 @@
-# Whether the Secret is there would decide; it is not known.
+# The result depends on the Secret, which cannot be read.
 except:
   controller: The account of these tests may read everything.
   commandLine: Files need no right to be read.

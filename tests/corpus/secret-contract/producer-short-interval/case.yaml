@@ -1,4 +1,4 @@
-# At least five minutes are granted.
+# The grace period is at least five minutes.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A synced generation that is no number says nothing.
+# A synced generation that is not a number makes the status stale.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

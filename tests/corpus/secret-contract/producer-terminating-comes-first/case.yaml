@@ -1,4 +1,4 @@
-# Of several faults the first to mend is told.
+# Of several problems, the one to fix first is reported.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Everything is asked for, and nothing holds: the first has the word, all are named.
+# Every check is required and fails: Ready takes the first reason and names all.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

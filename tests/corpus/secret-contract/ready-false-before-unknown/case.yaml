@@ -1,4 +1,4 @@
-# What is False decides before what is Unknown.
+# False takes precedence over Unknown.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# The producer is told before the workloads, and these before the age.
+# The producer is reported before the workloads, and these before the age.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Every rule of the key is told beside it.
+# Every rule of the key is reported beside it.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

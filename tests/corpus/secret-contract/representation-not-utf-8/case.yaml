@@ -1,4 +1,4 @@
-# Some releases of Kubernetes cannot pass on a variable that is no UTF-8 text.
+# Some releases of Kubernetes cannot pass on a variable that is not UTF-8 text.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

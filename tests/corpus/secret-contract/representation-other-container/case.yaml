@@ -1,4 +1,4 @@
-# The pod needs the containers that are not chosen too.
+# The pod needs the containers that are not selected too.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

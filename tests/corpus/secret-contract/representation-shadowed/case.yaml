@@ -1,4 +1,4 @@
-# What is overwritten stands in no variable.
+# An overwritten key is not checked as a variable.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

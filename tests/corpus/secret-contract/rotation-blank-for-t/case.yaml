@@ -1,4 +1,4 @@
-# A blank does not part date and time.
+# A space cannot separate date and time.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

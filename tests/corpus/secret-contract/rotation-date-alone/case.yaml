@@ -1,4 +1,4 @@
-# A date is no time.
+# A date is not a time.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

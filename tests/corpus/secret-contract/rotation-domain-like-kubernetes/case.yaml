@@ -1,4 +1,4 @@
-# A domain that only ends in the same letters is nobody else's.
+# A domain that merely ends in the same letters is not reserved.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

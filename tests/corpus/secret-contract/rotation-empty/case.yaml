@@ -1,4 +1,4 @@
-# An empty declaration is no time.
+# An empty declaration is not a time.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An offset is reckoned with.
+# The UTC offset is taken into account.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

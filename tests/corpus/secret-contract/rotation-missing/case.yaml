@@ -1,4 +1,4 @@
-# A Secret that declares nothing is not rotated.
+# A Secret without the rotation annotation fails the rotation check.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

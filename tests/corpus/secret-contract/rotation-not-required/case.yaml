@@ -1,4 +1,4 @@
-# What no policy requires is told, and does not count.
+# A check that no policy requires is reported but does not affect Ready.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A number of seconds is no RFC 3339 time.
+# A number of seconds is not an RFC 3339 time.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

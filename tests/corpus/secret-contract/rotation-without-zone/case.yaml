@@ -1,4 +1,4 @@
-# A time without a zone is no instant.
+# A time without a zone is not an instant.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

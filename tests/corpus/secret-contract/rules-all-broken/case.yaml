@@ -1,4 +1,4 @@
-# Every rule of a key is told.
+# Every rule of a key is reported.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

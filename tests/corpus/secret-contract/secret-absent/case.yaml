@@ -1,4 +1,4 @@
-# Without the Secret there is nothing to judge; files cannot tell that it does not exist.
+# Without the Secret there is nothing to evaluate; files cannot tell that it does not exist.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An immutable Secret is judged as any other.
+# An immutable Secret is evaluated as any other.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An empty name is the fault of the schema alone; the grammar does not repeat it.
+# An empty name is reported only by the schema, not again by the syntax check.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

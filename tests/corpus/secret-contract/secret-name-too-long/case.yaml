@@ -1,4 +1,4 @@
-# A name of 254 characters is one fault: the grammar does not repeat the limit.
+# A name of 254 characters is one error: the syntax check does not repeat the length limit.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

@@ -1,4 +1,4 @@
-# What is wrong with it is told although it is being deleted.
+# Its errors are reported although it is being deleted.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A Secret that is being deleted is judged until it is gone.
+# A Secret that is being deleted is evaluated until it is gone.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

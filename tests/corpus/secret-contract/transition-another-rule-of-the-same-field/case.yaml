@@ -1,4 +1,4 @@
-# An old fault excuses no other rule of the same field.
+# An old error excuses no other rule of the same field.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

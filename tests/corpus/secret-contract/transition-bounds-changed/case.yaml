@@ -1,4 +1,4 @@
-# A changed number is new, even if it is nearer to right.
+# A changed number is a new error, even if it is closer to valid.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# The same fault with another value is a new one.
+# The same error with another value is a new one.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# The same fault at another workload is new.
+# The same error at another workload is new.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

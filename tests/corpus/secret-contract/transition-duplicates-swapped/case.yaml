@@ -1,4 +1,4 @@
-# Of two keys that share a variable the later is at fault: swapped, it is another key's fault.
+# If two keys share a variable, the later one has the error, so swapping them makes a new error.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An old fault of one field excuses no other field.
+# An old error of one field excuses no other field.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

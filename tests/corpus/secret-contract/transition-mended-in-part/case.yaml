@@ -1,4 +1,4 @@
-# Of two old faults the one that is left is a warning.
+# Of two old errors the one that is left is a warning.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A contract that is mended has nothing to be told.
+# A fixed contract gets no warning.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

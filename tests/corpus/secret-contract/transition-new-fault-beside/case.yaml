@@ -1,4 +1,4 @@
-# A new fault is refused; an old one beside it stays a warning.
+# A new error is refused; an old one beside it stays a warning.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

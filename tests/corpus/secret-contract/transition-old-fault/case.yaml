@@ -1,4 +1,4 @@
-# A fault that the stored contract has already is let through with a warning.
+# An error that the stored contract has already is let through with a warning.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

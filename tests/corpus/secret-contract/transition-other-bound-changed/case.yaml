@@ -1,4 +1,4 @@
-# The lower bound is part of the fault: raising it makes a new one.
+# The lower bound is part of the error: raising it makes a new one.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

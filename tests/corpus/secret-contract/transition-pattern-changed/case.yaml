@@ -1,4 +1,4 @@
-# Another pattern that does not compile is a new fault.
+# Another pattern that does not compile is a new error.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An item under another key is another item, and its fault is new.
+# An item under another key is another item, and its error is new.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

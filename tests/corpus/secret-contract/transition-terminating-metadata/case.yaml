@@ -1,4 +1,4 @@
-# A contract on its way out takes edits of its metadata, whatever is wrong with it.
+# A terminating contract accepts metadata edits even if it is invalid.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

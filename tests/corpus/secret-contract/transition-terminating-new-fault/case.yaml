@@ -1,4 +1,4 @@
-# A contract on its way out takes no new fault either.
+# A terminating contract still rejects new errors.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

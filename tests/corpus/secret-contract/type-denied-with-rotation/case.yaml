@@ -1,4 +1,4 @@
-# The age of a Secret can be judged without looking into it.
+# The age of a Secret can be evaluated without looking into it.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Half a byte is no length.
+# Half a byte is not a length.
 except:
   controller: "Kubernetes 1.34 says it in other words than 1.37, whose words these are."
 stored: false

@@ -1,4 +1,4 @@
-# A Secret of a type on the deny-list is found and not looked into.
+# A Secret whose type is on the deny-list is found but not evaluated.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

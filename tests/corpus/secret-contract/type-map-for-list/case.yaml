@@ -1,4 +1,4 @@
-# A map is no list.
+# A map is not a list.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

@@ -1,4 +1,4 @@
-# A number where a text belongs is one fault: the field is there, so nothing else is said to be without it.
+# A number in a string field is one error: the field is not also reported as missing.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

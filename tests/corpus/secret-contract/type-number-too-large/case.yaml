@@ -1,4 +1,4 @@
-# A number that no 64 bits hold is no length.
+# A number that no 64 bits hold is not a length.
 except:
   controller: "The API server tells the bound of the number too, though its type is wrong."
 stored: false

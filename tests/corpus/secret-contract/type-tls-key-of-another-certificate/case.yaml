@@ -1,4 +1,4 @@
-# So is a key that does not belong to the certificate.
+# A key that does not match the certificate gets a note.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

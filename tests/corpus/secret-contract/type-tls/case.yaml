@@ -1,4 +1,4 @@
-# Every other type is judged.
+# Every other type is evaluated.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

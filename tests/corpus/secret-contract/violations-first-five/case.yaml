@@ -1,4 +1,4 @@
-# The message tells the first five and how many there are; the list tells all.
+# The message has the first five and the count; the list has all.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A workload that does not exist comes before one that is going.
+# A missing workload takes precedence over a terminating one.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

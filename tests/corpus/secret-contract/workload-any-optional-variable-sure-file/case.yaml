@@ -1,4 +1,4 @@
-# A sure file makes up for a variable that is optional.
+# A non-optional file makes up for an optional variable.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

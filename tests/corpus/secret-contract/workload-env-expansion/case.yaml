@@ -1,4 +1,4 @@
-# A variable made of another is no reference.
+# A variable made of another is not a reference.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

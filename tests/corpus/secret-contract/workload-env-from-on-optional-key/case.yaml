@@ -1,4 +1,4 @@
-# A whole Secret is taken without a word of its keys.
+# envFrom takes the whole Secret without naming its keys.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An optional source brings a required key only perhaps.
+# An optional source does not guarantee a required key.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

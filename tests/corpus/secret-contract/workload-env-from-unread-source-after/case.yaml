@@ -1,4 +1,4 @@
-# What an object that is not declared would overwrite is not known, and is no finding.
+# An unread source that might overwrite the variable is not a finding.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A pod cannot start without an optional key that it takes as if it were sure.
+# A Pod cannot start if it has a non-optional reference to an optional key that is absent.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# One way that is sure is enough.
+# One non-optional reference is enough.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

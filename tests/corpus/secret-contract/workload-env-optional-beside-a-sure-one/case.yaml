@@ -1,4 +1,4 @@
-# Without the key the container does not start at all, so the optional reference brings it as surely as the other.
+# The container cannot start without the key, so the optional reference is as reliable as the other.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# An optional key is well taken optionally.
+# An optional key may be referenced as optional.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Included and listed, those of the list are looked at.
+# Included and listed, those of the list are checked.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Included and not listed, all of them are looked at.
+# Included and not listed, all of them are checked.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

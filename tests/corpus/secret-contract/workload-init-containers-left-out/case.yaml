@@ -1,4 +1,4 @@
-# Without being asked, init containers are not looked at.
+# Without being asked, init containers are not checked.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A Job that is gone is no error, and the condition says that it was not checked.
+# A Job that is gone is not an error, and the condition says that it was not checked.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A ReplicaSet is no workload of this version.
+# A ReplicaSet is not a workload of this version.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1

@@ -1,4 +1,4 @@
-# A container that is not chosen may take what it likes.
+# Containers that are not selected are not checked.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

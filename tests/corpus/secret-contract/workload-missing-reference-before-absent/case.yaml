@@ -1,4 +1,4 @@
-# A reference that is missing comes before a workload that is.
+# A missing reference takes precedence over a missing workload.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A sidecar among the init containers is no regular container.
+# A sidecar among the init containers is not a regular container.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

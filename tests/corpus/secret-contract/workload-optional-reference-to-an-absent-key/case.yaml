@@ -1,4 +1,4 @@
-# What is marked as optional may be absent.
+# An optional reference may name an absent key.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A projected source that may be absent is not sure.
+# An optional projected source does not guarantee the key.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

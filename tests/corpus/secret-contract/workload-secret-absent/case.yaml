@@ -1,4 +1,4 @@
-# Workloads are judged although there is no Secret.
+# Workloads are evaluated although there is no Secret.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Each of several workloads is judged as it is declared.
+# Each of several workloads is evaluated as it is declared.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

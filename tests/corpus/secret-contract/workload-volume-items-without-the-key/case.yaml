@@ -1,4 +1,4 @@
-# A key that no item names is no file.
+# A key that no item names is not a file.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

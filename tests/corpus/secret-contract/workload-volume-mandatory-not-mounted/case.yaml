@@ -1,4 +1,4 @@
-# A volume that no chosen container mounts is not judged.
+# A volume that no selected container mounts is not evaluated.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

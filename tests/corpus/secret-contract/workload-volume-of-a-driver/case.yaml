@@ -1,4 +1,4 @@
-# What a driver brings is not the Secret.
+# A volume from a driver does not count as the Secret.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# Files that may be absent are not sure.
+# An optional volume does not guarantee its files.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# A folder is not a beginning of a name.
+# A subPath matches whole path components, not name prefixes.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

@@ -1,4 +1,4 @@
-# What a variable makes of a path is not known.
+# A path with a variable cannot be resolved.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract

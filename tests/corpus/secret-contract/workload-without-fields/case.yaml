@@ -1,4 +1,4 @@
-# Everything that a reference lacks is told at once.
+# Everything that a reference lacks is reported at once.
 stored: false
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
