@@ -59,7 +59,7 @@ fn committed_files_are_what_the_code_prints() {
 }
 
 #[test]
-fn the_installation_holds_every_definition() {
+fn the_installation_includes_every_crd() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/crds/kustomization.yaml");
     let kustomization: Value = serde_saphyr::from_str(&std::fs::read_to_string(file).unwrap()).unwrap();
     let listed: Vec<_> =
@@ -136,7 +136,7 @@ fn a_contract_has_no_validation_rules() {
 }
 
 #[test]
-fn the_words_of_a_contract_stand_in_their_order() {
+fn contract_enums_keep_their_order() {
     let schema = schema(Kind::SecretContract);
     let spec = &schema["properties"]["spec"]["properties"];
     let key = &spec["requiredKeys"]["items"]["properties"];
@@ -199,7 +199,7 @@ fn can_fail(expression: &str) -> bool {
 
 /// A CEL rule must never raise an error, and one on the root or on `spec` must exempt stored values.
 #[test]
-fn no_rule_can_hold_an_object_fast() {
+fn no_cel_rule_can_block_a_stored_object() {
     assert!(can_fail("duration(self) > duration('0s')") && can_fail("self.list[0] == 1"));
     assert!(!can_fail("isIP(self) || self in ['int(', 'a[0]']"));
     let mut rules = 0;
@@ -221,7 +221,7 @@ fn no_rule_can_hold_an_object_fast() {
 }
 
 #[test]
-fn people_find_the_kinds() {
+fn kinds_are_discoverable() {
     let names: Vec<_> = Kind::ALL
         .iter()
         .map(|kind| {

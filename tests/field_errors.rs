@@ -6,7 +6,7 @@
 mod table;
 
 #[test]
-fn every_text_is_the_one_that_kubernetes_writes() {
+fn messages_match_kubernetes_field_errors() {
     let (rows, wrong) = table::compare();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(rows >= 200, "{rows} rows");

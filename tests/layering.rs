@@ -141,7 +141,7 @@ fn modules_used(line: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn arrows_never_point_left() {
+fn modules_use_only_lower_layers() {
     let mut wrong = String::new();
     for source in sources() {
         if matches!(source.module.as_str(), "lib" | "bin") {
@@ -228,7 +228,7 @@ fn one_module_reads_and_one_writes_an_admission_review() {
 }
 
 #[test]
-fn files_are_of_a_size_to_live_in() {
+fn files_stay_within_the_line_limit() {
     let mut wrong = String::new();
     for source in sources() {
         let (all, own) = (source.text.lines().count(), before_tests(&source.text).lines().count());
@@ -243,14 +243,14 @@ fn files_are_of_a_size_to_live_in() {
 }
 
 #[test]
-fn every_module_says_what_lives_there() {
+fn every_module_has_a_doc_comment() {
     for source in sources() {
         assert!(source.text.starts_with("//!"), "src/{} does not open with //!", source.path.display());
     }
 }
 
 #[test]
-fn the_reader_of_edges_sees_what_it_must() {
+fn the_import_parser_finds_dependencies() {
     let used = |line: &str| modules_used(line).into_iter().collect::<Vec<_>>().join(" ");
     assert_eq!(used("use crate::rules::field::FieldPath;"), "rules");
     assert_eq!(used("use crate::{api::Kind, go, webhook::App};"), "api go webhook");

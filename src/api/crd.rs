@@ -45,7 +45,7 @@ pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
                 values.retain(|value| !value.0.is_null());
             }
         });
-        let judges_name = root
+        let validates_name = root
             .x_kubernetes_validations
             .iter()
             .flatten()
@@ -55,7 +55,7 @@ pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
             visit(status, &mut |node| node.default = None);
             status.default = Some(JSON(default_status()));
         }
-        if judges_name {
+        if validates_name {
             // Without a length limit, a CEL rule on the name exceeds the API server's cost limit.
             properties.insert("metadata".to_owned(), bounded_name());
         }

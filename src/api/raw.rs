@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn items_keep_their_place_in_the_written_list() {
+    fn items_keep_their_original_index() {
         let value = json!({"list": ["a", 1, null, "b"]});
         let read: Vec<_> = texts(Some(&value), "list").collect();
         assert_eq!(read, [Indexed { index: 0, value: "a" }, Indexed { index: 3, value: "b" }]);

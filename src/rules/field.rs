@@ -18,7 +18,7 @@ enum Segment {
     /// An entry of a map, printed as `[key]` without quotes, as the API server does.
     Entry(String),
     /// A map entry for which the API server prints only the map's path. Used for lookup, but not printed.
-    Unsaid(String),
+    Unprinted(String),
 }
 
 /// One step of a [`FieldPath`], for looking up the value at that path.
@@ -77,7 +77,7 @@ impl FieldPath {
     /// The path of the entry `key` of the map at this path, printed as the path of the map.
     #[must_use]
     pub fn unsaid_entry(&self, key: impl Into<String>) -> Self {
-        self.with(Segment::Unsaid(key.into()))
+        self.with(Segment::Unprinted(key.into()))
     }
 
     fn with(&self, segment: Segment) -> Self {
@@ -93,7 +93,7 @@ impl FieldPath {
         self.0.iter().map(|segment| match segment {
             Segment::Field(name) => FieldStep::Name(name),
             Segment::Item { index, .. } => FieldStep::Index(*index),
-            Segment::Entry(key) | Segment::Unsaid(key) => FieldStep::Name(key),
+            Segment::Entry(key) | Segment::Unprinted(key) => FieldStep::Name(key),
         })
     }
 
@@ -112,7 +112,7 @@ impl FieldPath {
                 // Writing to a String cannot fail.
                 Segment::Item { index, key: None } => drop(write!(text, "[{index}]")),
                 Segment::Item { key: Some(key), .. } => drop(write!(text, "[={key:?}]")),
-                Segment::Entry(key) | Segment::Unsaid(key) => drop(write!(text, "[{key}]")),
+                Segment::Entry(key) | Segment::Unprinted(key) => drop(write!(text, "[{key}]")),
             }
         }
         text
@@ -136,7 +136,7 @@ impl FieldPath {
                     });
                 }
                 Segment::Item { index, .. } => position.push((0, *index, String::new())),
-                Segment::Entry(key) | Segment::Unsaid(key) => position.push((0, 0, key.clone())),
+                Segment::Entry(key) | Segment::Unprinted(key) => position.push((0, 0, key.clone())),
             }
         }
         position
@@ -162,7 +162,7 @@ impl fmt::Display for FieldPath {
                 Segment::Field(name) => write!(formatter, ".{name}")?,
                 Segment::Item { index, .. } => write!(formatter, "[{index}]")?,
                 Segment::Entry(key) => write!(formatter, "[{key}]")?,
-                Segment::Unsaid(_) => {}
+                Segment::Unprinted(_) => {}
             }
         }
         Ok(())

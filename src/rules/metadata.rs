@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_cluster_would_take_passes() {
+    fn valid_metadata_passes() {
         for metadata in [
             json!({"name": "web"}),
             json!({"name": "web.v1", "namespace": "shop", "labels": {"a.example/b": "", "c": "1.x"}}),
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_cluster_would_refuse_is_named() {
+    fn invalid_metadata_is_reported() {
         for (metadata, expected) in [
             (json!(null), "metadata.name: Required value: name or generateName is required"),
             (json!({"name": ""}), "metadata.name: Required value: name or generateName is required"),

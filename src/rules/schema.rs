@@ -139,15 +139,15 @@ fn fields_of(
     place: Option<&Place<'_>>,
     findings: &mut Findings,
 ) {
-    let is_judged = |name: &str| place.is_some() || !matches!(name, "apiVersion" | "kind" | "metadata");
+    let is_checked = |name: &str| place.is_some() || !matches!(name, "apiVersion" | "kind" | "metadata");
     let below = |name| Place { above: place, step: Step::Field(name) };
-    let known = schema.properties.iter().flatten().filter(|(name, _)| is_judged(name));
-    let mut judged = 0;
+    let known = schema.properties.iter().flatten().filter(|(name, _)| is_checked(name));
+    let mut checked = 0;
     for (name, schema_of_field) in known.clone() {
         let is_required = || schema.required.iter().flatten().any(|required| required == name);
         match object.get(name).filter(|value| !value.is_null()) {
             Some(value) => {
-                judged += 1;
+                checked += 1;
                 value_of(schema_of_field, value, below(name), findings);
             }
             None if schema_of_field.default.is_none() && is_required() => {
@@ -156,11 +156,11 @@ fn fields_of(
             None => {}
         }
     }
-    if judged == object.len() {
+    if checked == object.len() {
         return;
     }
     let is_known = |name: &str| schema.properties.as_ref().is_some_and(|fields| fields.contains_key(name));
-    for name in object.keys().filter(|name| is_judged(name) && !is_known(name)) {
+    for name in object.keys().filter(|name| is_checked(name) && !is_known(name)) {
         // Suggestions are the most expensive step, and a hundred errors are not typos.
         let names = known.clone().map(|(name, _)| name.as_str());
         let nearest = if findings.len() < SUGGESTED { suggestion::nearest(name, names) } else { None };
@@ -261,25 +261,25 @@ fn limit(bound: Option<i64>) -> Option<u64> {
 mod tests {
     use super::*;
 
-    fn judges_all_of(schema: &JSONSchemaProps) {
+    fn assert_supported(schema: &JSONSchemaProps) {
         let kind = schema.type_.as_deref().unwrap();
         assert!(["object", "array", "string", "integer", "boolean"].contains(&kind), "{kind}");
         assert!(schema.pattern.is_none(), "{schema:?}");
         if let Some(JSONSchemaPropsOrBool::Schema(entry)) = &schema.additional_properties {
-            judges_all_of(entry);
+            assert_supported(entry);
         }
         for field in schema.properties.iter().flat_map(|fields| fields.values()) {
-            judges_all_of(field);
+            assert_supported(field);
         }
         if let Some(JSONSchemaPropsOrArray::Schema(items)) = &schema.items {
-            judges_all_of(items);
+            assert_supported(items);
         }
     }
 
     #[test]
-    fn no_schema_says_what_is_not_judged() {
+    fn schemas_use_only_supported_keywords() {
         for kind in Kind::ALL {
-            judges_all_of(kind.schema());
+            assert_supported(kind.schema());
         }
     }
 }

@@ -10,7 +10,7 @@ const MANY: usize = 5_000;
 /// The limit on the total size of one object's findings, in characters.
 const HELD: usize = 1 << 20;
 
-fn judge(kind: Kind, spec: &Value) -> Findings {
+fn validate(kind: Kind, spec: &Value) -> Findings {
     shape(kind, &json!({"metadata": {"name": "a", "namespace": "b"}, "spec": spec}), &Installation::default())
 }
 
@@ -24,7 +24,7 @@ fn contract(field: &str, value: Value) -> (Kind, Value) {
 }
 
 #[test]
-fn no_object_fills_the_memory_with_its_faults() {
+fn findings_use_bounded_memory() {
     let mut long_name = unknown(MANY);
     long_name.insert("name".to_owned(), json!("n".repeat(100 * MANY)));
     let wrong =
@@ -44,7 +44,7 @@ fn no_object_fills_the_memory_with_its_faults() {
     ];
     let full = Kind::ALL.iter().map(|kind| (*kind, Value::Object(unknown(MANY))));
     for (kind, spec) in objects.into_iter().chain(full) {
-        let findings = judge(kind, &spec);
+        let findings = validate(kind, &spec);
         let held = format!("{findings:?}").len();
         let what: String = spec.to_string().chars().take(100).collect();
         assert!(findings.has_errors() && held < HELD, "{kind} {what}: {held} characters");
@@ -52,11 +52,11 @@ fn no_object_fills_the_memory_with_its_faults() {
 }
 
 #[test]
-fn errors_that_are_not_kept_are_counted_and_refuse() {
+fn dropped_errors_are_counted_and_still_reject() {
     let contract = |count| {
         let (kind, mut spec) = contract("rotation", json!({"maxAge": "never"}));
         spec.as_object_mut().unwrap().extend(unknown(count));
-        judge(kind, &spec)
+        validate(kind, &spec)
     };
     for count in [0, 1, 100, MANY] {
         assert_eq!(contract(count).error_count(), count + 1);
@@ -69,14 +69,14 @@ fn errors_that_are_not_kept_are_counted_and_refuse() {
 }
 
 #[test]
-fn of_a_list_that_is_too_long_the_rest_is_one_fault() {
+fn items_beyond_the_limit_are_one_error() {
     let (kind, keys) = contract("requiredKeys", json!(vec![json!({"name": "a/b"}); 300]));
     // Every name is invalid, and all but the first are duplicates.
-    assert_eq!(judge(kind, &keys).error_count(), 1 + 256 + 255);
+    assert_eq!(validate(kind, &keys).error_count(), 1 + 256 + 255);
     let workload =
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "w", "containers": vec!["A"; 300]});
     let (kind, workloads) = contract("workloadRefs", json!([workload]));
-    assert_eq!(judge(kind, &workloads).error_count(), 1 + 32 + 31);
+    assert_eq!(validate(kind, &workloads).error_count(), 1 + 32 + 31);
     let tenant = json!({"databaseRef": {"name": "a"}, "extensions": vec!["a b"; 300]});
-    assert_eq!(judge(Kind::PostgreSQLTenant, &tenant).error_count(), 1 + 64 + 63);
+    assert_eq!(validate(Kind::PostgreSQLTenant, &tenant).error_count(), 1 + 64 + 63);
 }

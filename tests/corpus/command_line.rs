@@ -11,7 +11,7 @@ use crate::case::{Case, Fault, Given, NAMESPACE, Outcome, Place, differ};
 use crate::json_schema;
 
 #[test]
-fn the_command_line_says_what_every_case_expects() {
+fn the_command_line_passes_every_case() {
     let cases: Vec<Case> =
         Case::all(None).into_iter().filter(|case| case.is_for(Place::CommandLine)).collect();
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("corpus-{}", std::process::id()));

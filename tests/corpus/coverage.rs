@@ -36,7 +36,7 @@ fn broken(case: &Case) -> BTreeSet<String> {
 }
 
 #[test]
-fn every_rule_is_shown_broken_and_kept() {
+fn every_rule_has_a_failing_and_a_passing_case() {
     let cases = Case::all(None);
     let known: BTreeSet<String> = [rules(), words(ViolationRule::ALL), words(WorkloadFindingReason::ALL)]
         .into_iter()

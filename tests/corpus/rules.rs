@@ -19,7 +19,7 @@ use serde_json::Value;
 use crate::case::{Case, Fault, Given, Outcome, Unreadable, differ};
 
 #[test]
-fn the_rules_say_what_every_case_expects() {
+fn the_rules_pass_every_case() {
     let mut wrong = Vec::new();
     for case in Case::all(None) {
         let mut differences = Vec::new();

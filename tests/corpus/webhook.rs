@@ -19,7 +19,7 @@ const WARNING: usize = 250;
 const SERVICE: &str = "covenant-webhook.covenant-system.svc";
 
 #[test]
-fn the_webhook_says_what_every_case_expects() {
+fn the_webhook_passes_every_case() {
     // Load the cases before connecting: the webhook closes idle connections.
     let cases = Case::all(None);
     let webhook = Webhook::start();

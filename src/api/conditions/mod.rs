@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn every_word_is_spelled_once_and_explained() {
+    fn reasons_round_trip_and_have_descriptions() {
         for reason in ContractReason::ALL {
             assert_eq!(ContractReason::from_word(reason.as_str()), Some(*reason));
             assert!(reason.explain().trim().len() > 20, "{reason} is not explained");

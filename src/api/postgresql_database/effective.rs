@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn omitted_fields_mean_what_the_documentation_says() {
+    fn omitted_fields_get_the_documented_defaults() {
         let object = json!({"metadata": {"name": "orders"}, "spec": {
             "instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",
             "tenantRef": {"namespace": "shop", "name": "orders"},

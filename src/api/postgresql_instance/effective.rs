@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn omitted_fields_mean_what_the_documentation_says() {
+    fn omitted_fields_get_the_documented_defaults() {
         let object = json!({"metadata": {"name": "main"}, "spec": {
             "endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.1", "port": "5433"},
             "adminCredentialRef": {"name": "admin"},

@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn both_or_neither_source_is_told_apart() {
+    fn both_and_neither_source_are_distinguished() {
         let both = json!({"provision": {}, "databaseRef": {}});
         assert!(matches!(EffectiveTenant::of_spec(None, Some(&both)).source, TenantSource::Both { .. }));
         assert_eq!(EffectiveTenant::of_spec(None, None::<&Value>).source, TenantSource::Neither);

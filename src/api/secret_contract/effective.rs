@@ -291,7 +291,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn omitted_fields_mean_what_the_documentation_says() {
+    fn omitted_fields_get_the_documented_defaults() {
         let object = json!({"spec": {
             "secretRef": {"name": "web"},
             "requiredKeys": [{"name": "token"}],
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_reads_as_absent_and_places_are_kept() {
+    fn wrong_types_read_as_absent_and_indices_are_kept() {
         for spec in
             [json!(null), json!("hello"), json!([]), json!({"requiredKeys": {"a": 1}, "secretRef": "web"})]
         {

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn the_keys_of_the_secret_are_known_where_nothing_else_has_a_say() {
+    fn produced_keys_are_known_only_if_the_spec_determines_them() {
         let data = || json!([{"secretKey": "a"}, {"secretKey": "b"}]);
         let template = |more: Value| {
             let mut template = json!({"data": {"c": "{{ .a }}"}});
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_empty_or_of_the_wrong_type_is_absent() {
+    fn missing_empty_and_mistyped_fields_are_absent() {
         for object in [
             json!({}),
             json!([]),

@@ -156,7 +156,7 @@ FxMIYJQmsOk2htVWNNBPYQVA3pihRANCAAQBQQf18vrv2VPWSUqMfhtU+bgj2OQc
 ";
 
     #[test]
-    fn a_pair_that_fits_and_is_valid_says_nothing_until_it_expires() {
+    fn a_matching_pair_is_plausible_until_it_expires() {
         let evaluated = |type_: &str, key: &str, now: &str| {
             let tls =
                 evaluate(&secret(type_, &[("tls.crt", CERTIFICATE), ("tls.key", key)]), now.parse().unwrap());
@@ -174,7 +174,7 @@ FxMIYJQmsOk2htVWNNBPYQVA3pihRANCAAQBQQf18vrv2VPWSUqMfhtU+bgj2OQc
     }
 
     #[test]
-    fn a_text_that_is_no_certificate_says_nothing() {
+    fn unparsable_certificates_are_skipped() {
         for text in ["", "x", "-----BEGIN CERTIFICATE-----\naGVsbG8=\n-----END CERTIFICATE-----\n"] {
             let tls = evaluate(&secret("kubernetes.io/tls", &[("tls.crt", text)]), Timestamp::UNIX_EPOCH);
             assert_eq!((tls.implausible.len(), tls.next_change), (0, None), "{text}");

@@ -246,8 +246,8 @@ fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn Wor
         if tenant.instance().is_some() { "spec.provision.instanceRef.name" } else { "spec.databaseRef.name" };
     let delivery = taken(external_secret_name, source, texts::DELIVERY_IS_TAKEN);
     // By default the Secret is named like the ExternalSecret; report that clash once.
-    let is_said = delivery.is_some() && tenant.declared_secret_name.is_none();
-    let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN).filter(|_| !is_said);
+    let is_reported = delivery.is_some() && tenant.declared_secret_name.is_none();
+    let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN).filter(|_| !is_reported);
     delivery.into_iter().chain(secret).collect()
 }
 

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_applications_need_is_accepted() {
+    fn typical_delivery_settings_are_accepted() {
         let delivery = json!({
             "caPath": "/bindings/db/ca.crt",
             "keys": {"DATABASE_URL": "${uri}", "db.json": "{\"a\": \"${password-encoded}\"} $HOME {{ x }}", "empty": ""},

@@ -175,7 +175,7 @@ fn databases() {
 }
 
 #[test]
-fn a_credential_lies_in_a_permitted_place() {
+fn credential_path_must_be_permitted() {
     let installation =
         Installation { credential_paths: vec!["secret/teams".to_owned()], ..Installation::default() };
     let found = |mount: &str, path: &str| {

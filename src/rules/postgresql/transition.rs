@@ -25,13 +25,13 @@ fn forbidden(rule: RuleId, field: &'static str, detail: impl Into<Message>) -> F
 /// Validates an update of a Tenant.
 pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
-    let carrier = stored::database_of(old, world);
-    if stored::has_begun(old) || carrier.is_some() {
+    let bound_database = stored::database_of(old, world);
+    if stored::has_begun(old) || bound_database.is_some() {
         // A Tenant that lost its status may be edited back to match its Database. Once it has a phase, the CRD forbids
         // that.
-        let is_put_back = carrier.is_some_and(|database| is_target(object, database));
+        let is_restored = bound_database.is_some_and(|database| is_target(object, database));
         for path in ["spec.provision", "spec.databaseRef"] {
-            if changes(object, old, path) && (stored::has_begun(old) || !is_put_back) {
+            if changes(object, old, path) && (stored::has_begun(old) || !is_restored) {
                 findings.push(forbidden(RuleId::TenantTarget, path, texts::FROZEN_TARGET));
             }
         }

@@ -108,7 +108,7 @@ fn names_on_a_server_are_taken_once() {
 }
 
 #[test]
-fn a_holder_that_is_leaving_only_warns_and_a_restored_binding_is_never_refused() {
+fn terminating_holders_and_restored_bindings_only_warn() {
     let holder = database("tenant-uid-gone", "orders", "orders");
     for leaving in [
         json!({"metadata": {"deletionTimestamp": "set"}}),
@@ -131,7 +131,7 @@ fn a_holder_that_is_leaving_only_warns_and_a_restored_binding_is_never_refused()
 
 /// A bound Tenant and its Database keep their names; any other claimant came later.
 #[test]
-fn an_edit_is_not_told_of_names_that_it_cannot_change() {
+fn updates_ignore_duplicates_of_immutable_names() {
     let owned = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
     let begun = with(dynamic("orders"), json!({"status": {"phase": "Bound"}}));
     let names =
@@ -167,7 +167,7 @@ fn an_instance_does_not_connect_to_the_database_of_a_claim() {
 }
 
 #[test]
-fn a_delivered_name_clashes_wherever_it_is_taken_apart() {
+fn delivered_names_clash_at_any_hyphen() {
     let on =
         |name: &str, instance: &str| tenant(name, json!({"provision": {"instanceRef": {"name": instance}}}));
     let clash = ["error spec.provision.instanceRef.name: Duplicate value"];
@@ -185,7 +185,7 @@ fn a_delivered_name_clashes_wherever_it_is_taken_apart() {
 }
 
 #[test]
-fn places_and_delivered_names_are_taken_once() {
+fn credential_paths_and_delivered_names_are_unique() {
     let import = |name: &str, path: &str| {
         let spec = json!({"source": "Import", "credentialRef": {"mount": "kv", "path": path}});
         with(database(name, name, name), json!({"spec": spec}))
@@ -247,8 +247,8 @@ fn the_target_is_frozen_once_binding_has_begun() {
         }
     }
     // The Tenant lost its status, but a Database has its UID. Only an edit back to that Database is allowed.
-    let carrier = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
-    let objects = [instance("postgres"), carrier];
+    let bound_database = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
+    let objects = [instance("postgres"), bound_database];
     let moved = with(dynamic("orders"), json!({"spec": {"provision": {"database": "other"}}}));
     assert_eq!(
         found(TENANT, &moved, Some(&dynamic("orders")), &objects),
@@ -274,7 +274,7 @@ fn installed_extensions_stay_and_the_refusal_says_which() {
 }
 
 #[test]
-fn a_database_that_is_known_stays_what_it_is() {
+fn an_observed_database_is_immutable() {
     let free = database("d", "a", "a");
     let observed = with(free.clone(), json!({"status": {"instanceUID": "i"}}));
     let objects = [instance("postgres")];
@@ -304,7 +304,7 @@ fn a_database_that_is_known_stays_what_it_is() {
 }
 
 #[test]
-fn deletions_of_what_is_in_use_are_refused() {
+fn objects_in_use_cannot_be_deleted() {
     let refused = |kind, object: &Value, objects: &[Value]| {
         protect(kind, object, &world(objects)).map(|refusal| refusal.message)
     };
@@ -361,7 +361,7 @@ impl World for Asked {
 }
 
 #[test]
-fn a_long_name_makes_nobody_look_for_long() {
+fn a_long_name_causes_a_bounded_number_of_lookups() {
     let name = format!("{}-postgresql", "-".repeat(10_000));
     let object = with(existing("a", "b"), json!({"spec": {"secretName": name}}));
     let world = Asked::default();

@@ -92,7 +92,7 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
     let Some(annotation) = contract.rotated_at_annotation else { return };
     let field = || FieldPath::dotted("spec.rotation.rotatedAtAnnotation");
     let rule = RuleId::ContractRotatedAtAnnotation;
-    for detail in grammar(annotation, limits::ANNOTATION_CHARACTERS, annotation_faults) {
+    for detail in grammar(annotation, limits::ANNOTATION_CHARACTERS, annotation_errors) {
         findings.push(Finding::invalid(rule, field(), Shown::text(annotation), detail));
     }
     if written(object, &["rotation", "maxAge"]).is_none() {
@@ -102,7 +102,7 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
 }
 
 /// Validates the key in `rotatedAtAnnotation`.
-fn annotation_faults(annotation: &str) -> Vec<String> {
+fn annotation_errors(annotation: &str) -> Vec<String> {
     let mut faults = qualified_name(annotation);
     match annotation.split_once('/') {
         None => faults.push("must have a prefix (e.g. 'example.com/rotated-at')".to_owned()),

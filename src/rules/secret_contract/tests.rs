@@ -11,7 +11,7 @@ fn contract(spec: Value) -> Value {
         "metadata": {"name": "web", "namespace": "shop"}, "spec": spec})
 }
 
-fn judge(spec: Value) -> Findings {
+fn validate(spec: Value) -> Findings {
     shape(Kind::SecretContract, &contract(spec), &Installation::default())
 }
 
@@ -27,8 +27,8 @@ fn key(fields: Value) -> Value {
 }
 
 #[test]
-fn the_seeds_own_example_is_good() {
-    let findings = judge(json!({
+fn a_typical_contract_is_valid() {
+    let findings = validate(json!({
         "secretRef": {"name": "payments-api-secrets"},
         "requiredKeys": [
             {"name": "DB_USERNAME", "required": true, "nonEmpty": true},
@@ -46,8 +46,8 @@ fn the_seeds_own_example_is_good() {
 }
 
 #[test]
-fn five_faults_that_no_schema_sees_come_in_one_answer() {
-    let findings = judge(json!({
+fn errors_beyond_the_schema_are_reported_together() {
+    let findings = validate(json!({
         "secretRef": {"name": "s"},
         "requiredKeys": [
             {"name": "a", "envName": "9BAD", "minLength": 32, "maxLength": 16},
@@ -70,8 +70,8 @@ fn five_faults_that_no_schema_sees_come_in_one_answer() {
 }
 
 #[test]
-fn a_wrong_type_hides_nothing_beside_it() {
-    let findings = judge(json!({
+fn a_wrong_type_does_not_hide_sibling_errors() {
+    let findings = validate(json!({
         "secretRef": {"name": "Not_A_Name"},
         "requiredKeys": [
             {"name": "a", "minLength": "16", "format": "XML", "envName": "1"},
@@ -197,7 +197,7 @@ fn each_rule_refuses_and_accepts() {
         ),
     ];
     for (spec, expected) in table {
-        let found = lines(&judge(spec.clone()));
+        let found = lines(&validate(spec.clone()));
         assert_eq!(found.len(), expected.len(), "{spec}: {found:#?}");
         for (found, expected) in found.iter().zip(expected) {
             assert!(found.starts_with(expected), "{spec}: {found}");
@@ -211,30 +211,30 @@ fn an_implicit_variable_clashes_with_an_explicit_one() {
         |first: Value, second: Value| json!({"secretRef": {"name": "s"}, "requiredKeys": [first, second]});
     let clash = ["spec.requiredKeys[0].envName: Duplicate value: \"TOKEN\""];
     assert_eq!(
-        lines(&judge(keys(json!({"name": "a", "envName": "TOKEN"}), json!({"name": "TOKEN"})))),
+        lines(&validate(keys(json!({"name": "a", "envName": "TOKEN"}), json!({"name": "TOKEN"})))),
         clash
     );
     let moved = json!({"name": "TOKEN", "envName": "OTHER"});
-    assert!(judge(keys(json!({"name": "a", "envName": "TOKEN"}), moved)).is_empty());
+    assert!(validate(keys(json!({"name": "a", "envName": "TOKEN"}), moved)).is_empty());
 }
 
 #[test]
-fn a_key_that_is_no_variable_is_a_warning_where_variables_are_consumed() {
+fn a_non_portable_key_warns_if_consumed_as_a_variable() {
     let spec = |consumption: &str| {
         json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "provider.json"}],
             "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "d", "consumption": consumption}]})
     };
-    let findings = judge(spec("EnvVars"));
+    let findings = validate(spec("EnvVars"));
     assert_eq!(findings.iter().map(|finding| finding.severity).collect::<Vec<_>>(), [Severity::Warning]);
-    assert!(judge(spec("Volume")).is_empty());
+    assert!(validate(spec("Volume")).is_empty());
 }
 
 #[test]
-fn an_old_fault_passes_with_a_warning_and_a_new_one_does_not() {
-    let stored = judge(json!({"secretRef": {"name": "s"}, "requiredKeys": [
+fn existing_errors_are_ratcheted_and_new_ones_are_not() {
+    let stored = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "a", "envName": "9BAD"}, {"name": "b", "minLength": 5, "maxLength": 1}]}));
     // The invalid items were reordered, and the values of one have changed.
-    let edited = judge(json!({"secretRef": {"name": "s"}, "requiredKeys": [
+    let edited = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "new"}, {"name": "b", "minLength": 6, "maxLength": 1}, {"name": "a", "envName": "9BAD"}]}));
     let ratcheted = edited.ratcheted(&stored);
     assert_eq!(lines(&ratcheted).len(), 1);
@@ -244,10 +244,10 @@ fn an_old_fault_passes_with_a_warning_and_a_new_one_does_not() {
 
 /// Schema errors include the field path, and so the item's index.
 #[test]
-fn an_old_fault_of_the_schema_passes_wherever_its_item_has_moved() {
+fn schema_errors_are_ratcheted_after_reordering() {
     let bad = json!({"name": "a", "minLength": -1, "maxLength": "x", "pattern": ""});
-    let stored = judge(json!({"secretRef": {"name": "s"}, "requiredKeys": [bad]}));
-    let edited = judge(json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "new"}, bad]}));
+    let stored = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [bad]}));
+    let edited = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "new"}, bad]}));
     assert_eq!(stored.errors().count(), 3);
     let ratcheted = edited.ratcheted(&stored);
     assert_eq!(lines(&ratcheted), Vec::<String>::new());
@@ -258,7 +258,7 @@ fn an_old_fault_of_the_schema_passes_wherever_its_item_has_moved() {
 fn a_count_that_is_over_its_limit_may_shrink_but_not_grow() {
     let keys = |count: usize| {
         let keys: Vec<Value> = (0..count).map(|number| json!({"name": format!("k{number}")})).collect();
-        judge(json!({"secretRef": {"name": "s"}, "requiredKeys": keys}))
+        validate(json!({"secretRef": {"name": "s"}, "requiredKeys": keys}))
     };
     assert!(keys(256).is_empty());
     assert_eq!(lines(&keys(300)), ["spec.requiredKeys: Too many: 300: must have at most 256 items"]);
@@ -267,7 +267,7 @@ fn a_count_that_is_over_its_limit_may_shrink_but_not_grow() {
 }
 
 #[test]
-fn whatever_stands_for_an_object_is_judged_without_a_panic() {
+fn malformed_objects_do_not_panic() {
     for object in [
         json!(null),
         json!([]),

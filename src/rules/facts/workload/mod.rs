@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_that_can_bring_a_secret_is_read() {
+    fn all_secret_sources_are_read() {
         let template = json!({
             "initContainers": [{"name": "proxy", "restartPolicy": "Always"}],
             "containers": [{
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_takes_the_place_of_a_volume() {
+    fn a_volume_claim_template_overrides_a_volume() {
         let volume = |name: &str| json!({"name": name, "secret": {"secretName": "s"}});
         let object = json!({"spec": {
             "volumeClaimTemplates": [{"metadata": {"name": "data"}}, {"metadata": {"name": "other"}}, {}, 5],
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_reads_as_absent() {
+    fn wrong_types_read_as_absent() {
         for pod in [json!(1), json!({"containers": {}}), json!({"containers": ["x", null, 5]})] {
             let object = json!({"metadata": {"deletionTimestamp": 5}, "spec": {"template": {"spec": pod}}});
             assert_eq!(WorkloadFacts::of_object(&object), WorkloadFacts::default());

@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn user_and_password_of_a_uri_are_told_from_its_other_parts() {
+    fn references_in_uri_userinfo_are_detected() {
         for (text, expected) in [
             ("postgres://$(A):$(B)@db:5432/app", &[true, true][..]),
             ("postgres://$(A)@$(B)/$(C)", &[true, false, false]),

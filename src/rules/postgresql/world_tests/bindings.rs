@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{DATABASE, bound_to, database, existing, found, instance, tenant, with};
 
 #[test]
-fn a_binding_must_be_true() {
+fn setting_tenant_ref_is_validated() {
     let free = database("legacy", "a", "a");
     let new = bound_to(free.clone(), "shop");
     let of = |old: &Value, objects: &[Value]| {
@@ -42,7 +42,7 @@ fn a_binding_must_be_true() {
 }
 
 #[test]
-fn a_reopening_must_be_true_and_alone() {
+fn reopening_needs_a_release_and_no_other_change() {
     let released = json!({"status": {"phase": "Released", "release": {"tenantRef": {"uid": "uid-shop"}}}});
     let old = with(bound_to(database("legacy", "a", "a"), "shop"), released);
     let open = |old: &Value| {
@@ -76,7 +76,7 @@ fn a_reopening_must_be_true_and_alone() {
 }
 
 #[test]
-fn what_was_put_there_past_the_rules_may_be_removed_alone() {
+fn a_tenant_ref_that_bypassed_admission_can_be_removed() {
     let moved_from = |uid: &str| {
         let record = json!({"namespace": "shop", "name": "shop", "uid": uid});
         let status = json!({"status": {"phase": "Bound", "tenantRef": record}});

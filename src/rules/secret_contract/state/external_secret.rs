@@ -15,7 +15,7 @@ use crate::format::name::dns_subdomain;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, SecretFacts};
 
 /// Evaluates the declared ExternalSecret.
-pub(super) fn judge(contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Timed {
+pub(super) fn evaluate(contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Timed {
     let Some(reference) = contract.external_secret else {
         return Verdict::yes(ContractReason::NotConfigured, "The contract declares no ExternalSecret").into();
     };
@@ -48,7 +48,7 @@ fn check(
         .or_else(|| not_ready(name, producer))
         .or_else(|| no_secret(name, secret_name, producer, &facts.secret))
         .or_else(|| not_owned(name, secret_name, producer, &facts.secret));
-    fault.map_or_else(|| freshness::judge(name, producer, now), Err)
+    fault.map_or_else(|| freshness::evaluate(name, producer, now), Err)
 }
 
 /// The verdict for an ExternalSecret that is missing or could not be read.

@@ -106,11 +106,11 @@ impl Evaluator {
         facts: &ContractFacts,
         now: Timestamp,
     ) -> (Report, u64) {
-        let external_secret = external_secret::judge(contract, facts, now);
+        let external_secret = external_secret::evaluate(contract, facts, now);
         let content = secret::content(contract, facts).ok();
         let permitted = content.filter(|secret| !self.is_denied(secret));
         let future = secret::future_keys(facts).map(|(keys, _)| keys);
-        let workloads = workloads::judge(
+        let workloads = workloads::evaluate(
             contract,
             permitted,
             future,
@@ -119,7 +119,7 @@ impl Evaluator {
             &facts.injection,
         );
         let (keys_valid, keys) = keys::evaluate(contract, facts, &workloads.variables, self, now);
-        let rotation = rotation::judge(contract, facts, &self.settings, now);
+        let rotation = rotation::evaluate(contract, facts, &self.settings, now);
         let mut conditions = vec![
             (ContractCondition::SecretExists, secret::exists(contract, facts)),
             (ContractCondition::KeysValid, keys_valid.noting(&keys.notes)),
@@ -127,7 +127,7 @@ impl Evaluator {
             (ContractCondition::WorkloadsConfigured, workloads.verdict),
             (ContractCondition::RotationPolicySatisfied, rotation.verdict),
         ];
-        conditions.push((ContractCondition::Ready, ready::judge(contract.policy, &conditions)));
+        conditions.push((ContractCondition::Ready, ready::evaluate(contract.policy, &conditions)));
         let of = |condition, notes: Vec<String>| notes.into_iter().map(move |note| (condition, note));
         let changes = [rotation.next_change, external_secret.next_change, keys.next_change];
         let report = Report {

@@ -18,7 +18,7 @@ pub fn counts(check: ContractCondition, policy: EffectivePolicy) -> bool {
 
 /// False when a check that counts is False, else Unknown when one is Unknown, else True. The reason is that of the
 /// first such check in the order of `checks`; the message names all of them.
-pub(super) fn judge(policy: EffectivePolicy, checks: &[(ContractCondition, Verdict)]) -> Verdict {
+pub(super) fn evaluate(policy: EffectivePolicy, checks: &[(ContractCondition, Verdict)]) -> Verdict {
     let counted_checks = || checks.iter().filter(|(check, _)| counts(*check, policy));
     let with = |status| counted_checks().filter(move |(_, verdict)| verdict.status == status);
     let unconfigured =
@@ -31,7 +31,7 @@ pub(super) fn judge(policy: EffectivePolicy, checks: &[(ContractCondition, Verdi
     for status in [ConditionStatus::False, ConditionStatus::Unknown] {
         if let Some((_, first)) = with(status).next() {
             let failing: Vec<_> = with(status).collect();
-            let summary = format!("{}{rest}", told(&failing, rest.len()));
+            let summary = format!("{}{rest}", summarize(&failing, rest.len()));
             return Verdict::new(status, first.reason, summary).advising("");
         }
     }
@@ -41,7 +41,7 @@ pub(super) fn judge(policy: EffectivePolicy, checks: &[(ContractCondition, Verdi
 
 /// Joins the messages of `failing`, leaving `rest` bytes free. Each is truncated so that a long one cannot hide the
 /// others.
-fn told(failing: &[&(ContractCondition, Verdict)], rest: usize) -> String {
+fn summarize(failing: &[&(ContractCondition, Verdict)], rest: usize) -> String {
     let heads: Vec<String> = failing
         .iter()
         .map(|(check, verdict)| format!("{check} is {} ({}): ", verdict.status, verdict.reason))

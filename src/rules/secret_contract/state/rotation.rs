@@ -11,7 +11,7 @@ use crate::go::duration;
 use crate::rules::facts::ContractFacts;
 
 /// Evaluates the declared rotation time.
-pub(super) fn judge(
+pub(super) fn evaluate(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
     settings: &Settings,

@@ -31,7 +31,7 @@ fn object(mut spec: Value) -> Value {
         "metadata": {"name": "web", "namespace": "team"}, "spec": spec})
 }
 
-fn judged_with(spec: Value, secret: Lookup<SecretFacts>, settings: &Settings) -> Report {
+fn evaluated_with(spec: Value, secret: Lookup<SecretFacts>, settings: &Settings) -> Report {
     let object = object(spec);
     let findings = shape(Kind::SecretContract, &object, &Installation::default());
     if let Some(report) = Report::of_invalid_spec(&findings) {
@@ -41,11 +41,11 @@ fn judged_with(spec: Value, secret: Lookup<SecretFacts>, settings: &Settings) ->
     Report::judge(&contract, &ContractFacts::of_secret(secret), settings, NOW.parse().unwrap())
 }
 
-fn judged(spec: Value, secret: Lookup<SecretFacts>) -> Report {
-    judged_with(spec, secret, &Settings::default())
+fn evaluated(spec: Value, secret: Lookup<SecretFacts>) -> Report {
+    evaluated_with(spec, secret, &Settings::default())
 }
 
-fn said(report: &Report, condition: ContractCondition) -> (ConditionStatus, ContractReason) {
+fn reported(report: &Report, condition: ContractCondition) -> (ConditionStatus, ContractReason) {
     let verdict = report.verdict(condition).unwrap();
     assert!(!verdict.message().is_empty() && verdict.message().len() <= MAX_MESSAGE_BYTES);
     (verdict.status, verdict.reason)
@@ -87,15 +87,15 @@ fn key_rules_against_values() {
     for (rule, value, broken) in cases {
         let mut key = rule.clone();
         key["name"] = json!("K");
-        let report = judged(json!({"requiredKeys": [key]}), Lookup::Found(secret(&[("K", value)])));
+        let report = evaluated(json!({"requiredKeys": [key]}), Lookup::Found(secret(&[("K", value)])));
         let mut found: Vec<&str> =
             report.violations.iter().map(|violation| violation.rule.as_str()).collect();
         found.sort_unstable();
         assert_eq!(&found, broken, "{rule} {value:?}");
         let expected =
             if broken.is_empty() { (True, Why::RulesSatisfied) } else { (False, Why::KeysInvalid) };
-        assert_eq!(said(&report, Is::KeysValid), expected);
-        assert_eq!(said(&report, Is::Ready).0, expected.0);
+        assert_eq!(reported(&report, Is::KeysValid), expected);
+        assert_eq!(reported(&report, Is::Ready).0, expected.0);
         assert!(report.missing_keys.is_empty());
     }
 }
@@ -103,15 +103,18 @@ fn key_rules_against_values() {
 #[test]
 fn absent_keys() {
     let keys = json!([{"name": "b"}, {"name": "a", "minLength": 3}, {"name": "c", "required": false}]);
-    let report = judged(json!({"requiredKeys": keys}), Lookup::Found(secret(&[])));
+    let report = evaluated(json!({"requiredKeys": keys}), Lookup::Found(secret(&[])));
     assert_eq!(report.missing_keys, ["b", "a"]);
     assert!(report.violations.is_empty(), "a missing key is no violation beside");
     let message = &report.verdict(Is::KeysValid).unwrap().message();
     assert_eq!(message, "2 required keys are missing: \"a\", \"b\".");
     let optional =
-        judged(json!({"requiredKeys": [{"name": "c", "required": false}]}), Lookup::Found(secret(&[])));
-    assert_eq!(said(&optional, Is::KeysValid), (True, Why::RulesSatisfied));
-    assert_eq!(said(&judged(json!({}), Lookup::Found(secret(&[]))), Is::KeysValid), (True, Why::NoRules));
+        evaluated(json!({"requiredKeys": [{"name": "c", "required": false}]}), Lookup::Found(secret(&[])));
+    assert_eq!(reported(&optional, Is::KeysValid), (True, Why::RulesSatisfied));
+    assert_eq!(
+        reported(&evaluated(json!({}), Lookup::Found(secret(&[]))), Is::KeysValid),
+        (True, Why::NoRules)
+    );
 }
 
 #[test]
@@ -123,30 +126,30 @@ fn secrets_that_are_not_there_or_cannot_be_read() {
         (Lookup::Failed(ReadFailure::Timeout), (Unknown, Why::APIError), (Unknown, Why::APIError), Unknown),
         (Lookup::NotInInput, (Unknown, Why::NotInInput), (Unknown, Why::NotInInput), Unknown),
     ] {
-        let report = judged(spec.clone(), lookup);
-        assert_eq!(said(&report, Is::SecretExists), exists);
-        assert_eq!(said(&report, Is::KeysValid), others);
-        assert_eq!(said(&report, Is::RotationPolicySatisfied), others);
-        assert_eq!(said(&report, Is::Ready), (ready, exists.1));
+        let report = evaluated(spec.clone(), lookup);
+        assert_eq!(reported(&report, Is::SecretExists), exists);
+        assert_eq!(reported(&report, Is::KeysValid), others);
+        assert_eq!(reported(&report, Is::RotationPolicySatisfied), others);
+        assert_eq!(reported(&report, Is::Ready), (ready, exists.1));
         assert_eq!((&report.observed_secret, report.missing_keys.len()), (&None, 0));
     }
     let mut going = secret(&[("K", b"x")]);
     going.terminating = true;
-    let report = judged(spec, Lookup::Found(going));
-    assert_eq!(said(&report, Is::SecretExists), (True, Why::SecretTerminating));
-    assert_eq!(said(&report, Is::KeysValid), (True, Why::RulesSatisfied));
+    let report = evaluated(spec, Lookup::Found(going));
+    assert_eq!(reported(&report, Is::SecretExists), (True, Why::SecretTerminating));
+    assert_eq!(reported(&report, Is::KeysValid), (True, Why::RulesSatisfied));
     assert_eq!(report.observed_secret.unwrap().resource_version, "7");
 }
 
 #[test]
-fn types_on_the_deny_list_are_not_looked_into() {
+fn denied_types_are_not_evaluated() {
     let mut token = secret(&[]);
     token.type_ = "kubernetes.io/service-account-token".into();
-    let report = judged(json!({"requiredKeys": [{"name": "K"}]}), Lookup::Found(token));
-    assert_eq!(said(&report, Is::KeysValid), (Unknown, Why::TypeNotPermitted));
-    assert_eq!(said(&report, Is::SecretExists), (True, Why::SecretFound));
+    let report = evaluated(json!({"requiredKeys": [{"name": "K"}]}), Lookup::Found(token));
+    assert_eq!(reported(&report, Is::KeysValid), (Unknown, Why::TypeNotPermitted));
+    assert_eq!(reported(&report, Is::SecretExists), (True, Why::SecretFound));
     assert!(report.missing_keys.is_empty());
-    assert_eq!(said(&report, Is::Ready), (Unknown, Why::TypeNotPermitted));
+    assert_eq!(reported(&report, Is::Ready), (Unknown, Why::TypeNotPermitted));
 }
 
 #[test]
@@ -154,36 +157,40 @@ fn limits_of_evaluation() {
     let large = vec![b'a'; (1 << 20) + 1];
     let spec = |rule: Value| json!({"requiredKeys": [rule]});
     let found = |value: &[u8]| Lookup::Found(secret(&[("K", value)]));
-    let report = judged(spec(json!({"name": "K", "format": "JSON"})), found(&large));
-    assert_eq!(said(&report, Is::KeysValid), (Unknown, Why::EvaluationLimitExceeded));
-    let report = judged(spec(json!({"name": "K", "minLength": 3})), found(&large));
-    assert_eq!(said(&report, Is::KeysValid), (True, Why::RulesSatisfied), "lengths need not read the value");
-    let report = judged(spec(json!({"name": "K", "maxLength": 3, "format": "JSON"})), found(&large));
+    let report = evaluated(spec(json!({"name": "K", "format": "JSON"})), found(&large));
+    assert_eq!(reported(&report, Is::KeysValid), (Unknown, Why::EvaluationLimitExceeded));
+    let report = evaluated(spec(json!({"name": "K", "minLength": 3})), found(&large));
     assert_eq!(
-        said(&report, Is::KeysValid),
+        reported(&report, Is::KeysValid),
+        (True, Why::RulesSatisfied),
+        "lengths need not read the value"
+    );
+    let report = evaluated(spec(json!({"name": "K", "maxLength": 3, "format": "JSON"})), found(&large));
+    assert_eq!(
+        reported(&report, Is::KeysValid),
         (False, Why::KeysInvalid),
         "what is definitely wrong comes first"
     );
 
     let few = Settings { evaluation_steps: 10, ..Settings::default() };
     let pattern = json!({"name": "K", "pattern": "(a|b)*c$"});
-    let report = judged_with(spec(pattern.clone()), found(b"aaaaaaaaaaaaaaaaaaaaaaaa"), &few);
-    assert_eq!(said(&report, Is::KeysValid), (Unknown, Why::EvaluationLimitExceeded));
+    let report = evaluated_with(spec(pattern.clone()), found(b"aaaaaaaaaaaaaaaaaaaaaaaa"), &few);
+    assert_eq!(reported(&report, Is::KeysValid), (Unknown, Why::EvaluationLimitExceeded));
     assert!(report.violations.is_empty(), "neither a match nor no match");
     let both = json!({"requiredKeys": [pattern, {"name": "M"}]});
-    let report = judged_with(both, found(b"aaaaaaaaaaaaaaaaaaaaaaaa"), &few);
-    assert_eq!(said(&report, Is::KeysValid), (False, Why::KeysInvalid));
+    let report = evaluated_with(both, found(b"aaaaaaaaaaaaaaaaaaaaaaaa"), &few);
+    assert_eq!(reported(&report, Is::KeysValid), (False, Why::KeysInvalid));
 }
 
 #[test]
 fn rotation() {
-    let judged_at = |declared: Option<&str>, max_age: &str| {
+    let evaluated_at = |declared: Option<&str>, max_age: &str| {
         let mut secret = secret(&[]);
         if let Some(declared) = declared {
             let value = SecretBytes::new(declared.as_bytes().to_vec());
             secret.annotations.insert("secrets.codepop.tech/rotated-at".into(), value);
         }
-        judged(
+        evaluated(
             json!({"rotation": {"maxAge": max_age}, "policy": {"requireRotationPolicy": true}}),
             Lookup::Found(secret),
         )
@@ -208,37 +215,37 @@ fn rotation() {
         (Some("9999-12-30T00:00:00Z"), (False, Why::RotationTimeInFuture), Some("9999-12-29T23:55:00Z")),
     ];
     for (declared, expected, next) in cases {
-        let report = judged_at(declared, "24h");
-        assert_eq!(said(&report, Is::RotationPolicySatisfied), expected, "{declared:?}");
-        assert_eq!(said(&report, Is::Ready).0, expected.0);
+        let report = evaluated_at(declared, "24h");
+        assert_eq!(reported(&report, Is::RotationPolicySatisfied), expected, "{declared:?}");
+        assert_eq!(reported(&report, Is::Ready).0, expected.0);
         assert_eq!(report.next_change.map(|next| next.to_string()).as_deref(), next, "{declared:?}");
         let message = &report.verdict(Is::RotationPolicySatisfied).unwrap().message();
         assert!(message.contains("declare"), "{message}");
         assert!(declared.is_none_or(|declared| declared.is_empty() || !message.contains(declared)));
     }
-    let unconfigured = judged(json!({}), Lookup::Absent);
-    assert_eq!(said(&unconfigured, Is::RotationPolicySatisfied), (True, Why::NotConfigured));
+    let unconfigured = evaluated(json!({}), Lookup::Absent);
+    assert_eq!(reported(&unconfigured, Is::RotationPolicySatisfied), (True, Why::NotConfigured));
 }
 
 #[test]
-fn ready_is_what_counts() {
+fn ready_aggregates_the_required_checks() {
     let full = json!({
         "requiredKeys": [{"name": "K"}],
         "externalSecretRef": {"name": "web", "apiVersion": "external-secrets.io/v1"},
         "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
         "rotation": {"maxAge": "24h"},
     });
-    let report = judged(full.clone(), Lookup::Found(secret(&[("K", b"x")])));
-    assert_eq!(said(&report, Is::ExternalSecretReady), (Unknown, Why::NotInInput));
-    assert_eq!(said(&report, Is::WorkloadsConfigured), (Unknown, Why::NotInInput));
-    assert_eq!(said(&report, Is::RotationPolicySatisfied), (False, Why::RotationTimeMissing));
-    assert_eq!(said(&report, Is::Ready), (True, Why::ContractSatisfied), "nothing optional is required");
+    let report = evaluated(full.clone(), Lookup::Found(secret(&[("K", b"x")])));
+    assert_eq!(reported(&report, Is::ExternalSecretReady), (Unknown, Why::NotInInput));
+    assert_eq!(reported(&report, Is::WorkloadsConfigured), (Unknown, Why::NotInInput));
+    assert_eq!(reported(&report, Is::RotationPolicySatisfied), (False, Why::RotationTimeMissing));
+    assert_eq!(reported(&report, Is::Ready), (True, Why::ContractSatisfied), "nothing optional is required");
 
     let mut strict = full;
     strict["policy"] = json!({"requireExternalSecretReady": true, "requireRotationPolicy": true});
-    let report = judged(strict, Lookup::Found(secret(&[])));
+    let report = evaluated(strict, Lookup::Found(secret(&[])));
     assert_eq!(
-        said(&report, Is::Ready),
+        reported(&report, Is::Ready),
         (False, Why::KeysInvalid),
         "the first False decides, Unknown or not"
     );
@@ -246,7 +253,7 @@ fn ready_is_what_counts() {
     assert!(message.contains("KeysValid is False (KeysInvalid)"), "{message}");
     assert!(message.contains("RotationPolicySatisfied is False (RotationTimeMissing)"), "{message}");
 
-    let plain = judged(json!({"requiredKeys": [{"name": "K"}]}), Lookup::Found(secret(&[("K", b"x")])));
+    let plain = evaluated(json!({"requiredKeys": [{"name": "K"}]}), Lookup::Found(secret(&[("K", b"x")])));
     assert_eq!(
         plain.verdict(Is::Ready).unwrap().message(),
         "The contract is satisfied: 2 checks passed. 3 optional checks are not configured."
@@ -284,30 +291,30 @@ fn a_zero_byte_is_a_violation_where_a_workload_takes_it_as_a_variable() {
 }
 
 #[test]
-fn an_invalid_spec_is_told_and_nothing_is_evaluated() {
+fn an_invalid_spec_is_reported_and_not_evaluated() {
     let spec = json!({"requiredKeys": [{"name": "K", "minLength": 5, "maxLength": 3}], "policy": {"requireRotationPolicy": true}});
-    let report = judged(spec, Lookup::Found(secret(&[])));
-    assert_eq!(said(&report, Is::Ready), (False, Why::InvalidSpec));
+    let report = evaluated(spec, Lookup::Found(secret(&[])));
+    assert_eq!(reported(&report, Is::Ready), (False, Why::InvalidSpec));
     let message = &report.verdict(Is::Ready).unwrap().message();
     assert!(message.starts_with("spec.requiredKeys[0].maxLength: Invalid value: 3: "), "{message}");
     assert!(message.contains("; spec.rotation.maxAge: Required value"), "{message}");
     for check in ContractCondition::CHECKS {
-        assert_eq!(said(&report, *check), (Unknown, Why::InvalidSpec));
+        assert_eq!(reported(&report, *check), (Unknown, Why::InvalidSpec));
     }
     assert_eq!((report.observed_secret, report.next_change), (None, None));
 
     let later = json!({"requiredKeys": [{"name": "K", "format": "XML"}]});
-    let report = judged(later, Lookup::Found(secret(&[])));
-    assert_eq!(said(&report, Is::Ready), (Unknown, Why::NotSupported));
-    assert_eq!(said(&report, Is::KeysValid), (Unknown, Why::NotSupported));
+    let report = evaluated(later, Lookup::Found(secret(&[])));
+    assert_eq!(reported(&report, Is::Ready), (Unknown, Why::NotSupported));
+    assert_eq!(reported(&report, Is::KeysValid), (Unknown, Why::NotSupported));
     let both = json!({"requiredKeys": [{"name": "K", "format": "XML", "minLength": 5, "maxLength": 3}]});
-    assert_eq!(said(&judged(both, Lookup::Absent), Is::Ready), (False, Why::InvalidSpec));
+    assert_eq!(reported(&evaluated(both, Lookup::Absent), Is::Ready), (False, Why::InvalidSpec));
     let many = json!({"requiredKeys": (0..200).map(|n| json!({"name": format!("k{n}"), "pattern": "("})).collect::<Vec<_>>()});
-    said(&judged(many, Lookup::Absent), Is::Ready);
+    reported(&evaluated(many, Lookup::Absent), Is::Ready);
 }
 
 #[test]
-fn nothing_of_a_value_is_said() {
+fn messages_never_contain_values() {
     let keys: Vec<Value> = ["JSON", "URI", "PEM"]
         .iter()
         .map(|format| json!({"name": format, "format": format, "minLength": 900, "maxLength": 1000, "pattern": "^x$"}))
@@ -316,7 +323,7 @@ fn nothing_of_a_value_is_said() {
     let mut secret = secret(&[("JSON", value), ("URI", value), ("PEM", value)]);
     secret.annotations.insert("secrets.codepop.tech/rotated-at".into(), SecretBytes::new(value.to_vec()));
     let spec = json!({"requiredKeys": keys, "rotation": {"maxAge": "1h"}});
-    let report = judged(spec, Lookup::Found(secret));
+    let report = evaluated(spec, Lookup::Found(secret));
     let text = format!("{report:?}");
     assert_eq!(report.violations.len(), 9);
     for trace in ["canary", "nobody", &value.len().to_string()] {
@@ -325,12 +332,12 @@ fn nothing_of_a_value_is_said() {
 }
 
 #[test]
-fn ready_names_every_failing_check_however_much_each_has_to_say() {
+fn ready_names_every_failing_check_despite_long_messages() {
     let long = |letter: &str| letter.repeat(250);
     let keys: Vec<Value> = ["a", "b", "c", "d"].iter().map(|letter| json!({"name": long(letter)})).collect();
     let spec = json!({"requiredKeys": keys, "rotation": {"maxAge": "24h"}, "policy": {"requireRotationPolicy": true}});
-    let report = judged(spec, Lookup::Found(secret(&[])));
-    assert_eq!(said(&report, Is::Ready), (False, Why::KeysInvalid));
+    let report = evaluated(spec, Lookup::Found(secret(&[])));
+    assert_eq!(reported(&report, Is::Ready), (False, Why::KeysInvalid));
     let message = &report.verdict(Is::Ready).unwrap().message();
     let rotation = &report.verdict(Is::RotationPolicySatisfied).unwrap().message();
     assert!(
@@ -373,5 +380,5 @@ fn ordinary_patterns_cost_a_small_part_of_the_steps() {
     let evaluation_steps = Settings::EVALUATION_STEPS / 10;
     let evaluator = Evaluator::new(Settings { evaluation_steps, ..Settings::default() });
     let report = evaluator.judge(&EffectiveContract::of_object(&object), &facts, NOW.parse().unwrap());
-    assert_eq!(said(&report, Is::KeysValid), (True, Why::RulesSatisfied));
+    assert_eq!(reported(&report, Is::KeysValid), (True, Why::RulesSatisfied));
 }

@@ -94,7 +94,7 @@ impl Declared<'_> {
 
 /// Evaluates the declared workloads. `workloads` has one lookup per reference, in the same order. `content` is the Secret if
 /// it was read; `future` is the keys it will have, if the input has only its producer.
-pub(super) fn judge(
+pub(super) fn evaluate(
     contract: &EffectiveContract<'_>,
     content: Option<&SecretFacts>,
     future: Option<&BTreeSet<String>>,
@@ -223,7 +223,7 @@ impl Outcome {
         for container in pod.init_containers.iter().chain(&pod.containers) {
             let variables = Variables::of_container(container, declared);
             if !terminating {
-                for finding in start::judge(container, pod, declared, &variables) {
+                for finding in start::evaluate(container, pod, declared, &variables) {
                     self.finding(reference, &container.name, finding);
                 }
                 let note = declared.content.and_then(|secret| notes::not_utf_8(&variables, secret));
@@ -252,9 +252,9 @@ impl Outcome {
             }
         } else {
             for container in selected {
-                let judged =
-                    container::judge(container, pod, declared, &contract.keys, reference.consumption);
-                for finding in judged.findings {
+                let evaluated =
+                    container::evaluate(container, pod, declared, &contract.keys, reference.consumption);
+                for finding in evaluated.findings {
                     let is_overridden =
                         contract.injects() && finding.1 == WorkloadFindingReason::ReferenceMissing;
                     let remedy = if is_overridden {
@@ -264,7 +264,7 @@ impl Outcome {
                     };
                     self.advise(reference, &container.name, finding, remedy);
                 }
-                self.notes.extend(judged.notes.into_iter().map(|note| note_on(container, note)));
+                self.notes.extend(evaluated.notes.into_iter().map(|note| note_on(container, note)));
             }
         }
         for (container, finding) in start::volumes(pod, declared) {

@@ -14,7 +14,7 @@ const DEFAULT_INTERVAL: SignedDuration = SignedDuration::from_hours(1);
 const LEAST_GRACE: SignedDuration = SignedDuration::from_mins(5);
 
 /// Returns why the status is stale, or else when it will become stale, if ever.
-pub(super) fn judge(
+pub(super) fn evaluate(
     name: &str,
     facts: &ExternalSecretFacts,
     now: Timestamp,

@@ -84,27 +84,31 @@ fn owned() -> Lookup<SecretFacts> {
     secret(&[("ExternalSecret", "web", UID)])
 }
 
-fn judged_at(external_secret: Lookup<ExternalSecretFacts>, secret: Lookup<SecretFacts>, now: &str) -> Timed {
+fn evaluated_at(
+    external_secret: Lookup<ExternalSecretFacts>,
+    secret: Lookup<SecretFacts>,
+    now: &str,
+) -> Timed {
     let spec = json!({
         "secretRef": {"name": "web"},
         "externalSecretRef": {"name": "web", "apiVersion": "external-secrets.io/v1"},
     });
     let mut facts = ContractFacts::of_secret(secret);
     facts.external_secret = Some(external_secret);
-    let producer = judge(&EffectiveContract::of_spec(Some(&spec)), &facts, now.parse().unwrap());
+    let producer = evaluate(&EffectiveContract::of_spec(Some(&spec)), &facts, now.parse().unwrap());
     let message = &producer.verdict.message();
     assert!(message.contains("\"web\"") && message.ends_with('.'), "names the object: {message}");
     assert!(message.len() < MAX_MESSAGE_BYTES && !message.contains("canary"), "{message}");
     producer
 }
 
-fn judged(object: &Value, secret: Lookup<SecretFacts>) -> Timed {
-    judged_at(Lookup::Found(ExternalSecretFacts::of_object(object)), secret, NOW)
+fn evaluated(object: &Value, secret: Lookup<SecretFacts>) -> Timed {
+    evaluated_at(Lookup::Found(ExternalSecretFacts::of_object(object)), secret, NOW)
 }
 
 type Said = (ConditionStatus, Why);
 
-fn said(producer: &Timed) -> Said {
+fn reported(producer: &Timed) -> Said {
     (producer.verdict.status, producer.verdict.reason)
 }
 
@@ -119,12 +123,12 @@ const GOING: Said = (False, Why::ExternalSecretTerminating);
 
 fn check(rows: Vec<(&str, Value, Said)>) {
     for (what, change, expected) in rows {
-        assert_eq!(said(&judged(&with(change), owned())), expected, "{what}");
+        assert_eq!(reported(&evaluated(&with(change), owned())), expected, "{what}");
     }
 }
 
 #[test]
-fn without_the_object() {
+fn missing_or_unreadable_external_secret() {
     for (lookup, expected, word) in [
         (Lookup::Absent, (False, Why::ExternalSecretNotFound), "create it"),
         (Lookup::Forbidden, (Unknown, Why::AccessDenied), "covenant-controller-secrets"),
@@ -133,20 +137,20 @@ fn without_the_object() {
         (Lookup::NotServed, (Unknown, Why::APINotServed), "install the External Secrets Operator"),
         (Lookup::NotInInput, (Unknown, Why::NotInInput), "not part of the input"),
     ] {
-        let producer = judged_at(lookup, owned(), NOW);
-        assert_eq!((said(&producer), producer.next_change), (expected, None));
+        let producer = evaluated_at(lookup, owned(), NOW);
+        assert_eq!((reported(&producer), producer.next_change), (expected, None));
         assert!(producer.verdict.message().contains(word), "{}", producer.verdict.message());
     }
-    let unconfigured = judge(
+    let unconfigured = evaluate(
         &EffectiveContract::of_spec(Some(&json!({"secretRef": {"name": "web"}}))),
         &ContractFacts::of_secret(owned()),
         NOW.parse().unwrap(),
     );
-    assert_eq!(said(&unconfigured), (True, Why::NotConfigured));
+    assert_eq!(reported(&unconfigured), (True, Why::NotConfigured));
 }
 
 #[test]
-fn what_it_produces() {
+fn target_must_be_the_contracts_secret() {
     check(vec![
         ("bound to the Secret", json!({}), READY),
         ("bound to another", json!({"status": {"binding": {"name": "other"}}}), MISMATCH),
@@ -191,19 +195,19 @@ fn what_it_produces() {
         ),
         ("a manifest of the wrong type is none", json!({"spec": {"target": {"manifest": "x"}}}), READY),
     ]);
-    let named = judged(&with(json!({"status": {"binding": {"name": "other"}}})), owned());
+    let named = evaluated(&with(json!({"status": {"binding": {"name": "other"}}})), owned());
     assert!(
         named.verdict.message().contains("Secret \"other\", not Secret \"web\""),
         "{}",
         named.verdict.message()
     );
-    let odd = judged(&with(json!({"status": {"binding": {"name": "canary\u{1b}[2J"}}})), owned());
-    assert_eq!(said(&odd), MISMATCH);
+    let odd = evaluated(&with(json!({"status": {"binding": {"name": "canary\u{1b}[2J"}}})), owned());
+    assert_eq!(reported(&odd), MISMATCH);
     assert!(odd.verdict.message().contains("another Secret"), "what is no name is not repeated");
 }
 
 #[test]
-fn what_it_reports() {
+fn ready_condition_of_the_external_secret() {
     check(vec![
         ("False", ready("False", "SecretSyncedError"), NOT_READY),
         ("Unknown", ready("Unknown", ""), PENDING),
@@ -222,16 +226,16 @@ fn what_it_reports() {
         ("no reason", json!({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}), READY),
         ("being deleted", json!({"metadata": {"deletionTimestamp": NOW}}), GOING),
     ]);
-    let manifest = judged(
+    let manifest = evaluated(
         &with(json!({"metadata": {"uid": null, "generation": null}, "status": null})),
         Lookup::NotInInput,
     );
-    assert_eq!(said(&manifest), PENDING);
+    assert_eq!(reported(&manifest), PENDING);
     assert!(manifest.verdict.message().contains("A manifest has none"), "{}", manifest.verdict.message());
 }
 
 #[test]
-fn whose_the_secret_is() {
+fn secret_ownership() {
     let stranger = || secret(&[("ExternalSecret", "web", "another-uid"), ("Deployment", "web", "d")]);
     let policy = |word: Option<&str>| with(json!({"spec": {"target": {"creationPolicy": word}}}));
     let no_uid = || with(json!({"metadata": {"uid": null}}));
@@ -253,12 +257,12 @@ fn whose_the_secret_is() {
         ("without a UID the name rules out", no_uid(), secret(&[("ExternalSecret", "x", UID)]), NOT_OWNED),
         ("without a UID the name does not prove", no_uid(), owned(), (Unknown, Why::NotInInput)),
     ] {
-        assert_eq!(said(&judged(&object, secret)), expected, "{what}");
+        assert_eq!(reported(&evaluated(&object, secret)), expected, "{what}");
     }
     let Lookup::Found(mut going) = owned() else { unreachable!() };
     going.terminating = true;
     assert_eq!(
-        said(&judged(&synced(), Lookup::Found(going))),
+        reported(&evaluated(&synced(), Lookup::Found(going))),
         READY,
         "a Secret that is going is still there"
     );
@@ -286,13 +290,13 @@ fn a_secret_that_is_absent_or_not_known() {
             MISSING,
         ),
     ] {
-        let producer = judged(&object, secret);
-        assert_eq!((said(&producer), producer.next_change), (expected, None), "{what}");
+        let producer = evaluated(&object, secret);
+        assert_eq!((reported(&producer), producer.next_change), (expected, None), "{what}");
     }
 }
 
 #[test]
-fn several_faults_come_in_one_order() {
+fn problems_have_a_fixed_precedence() {
     let mut object = synced();
     let steps = [
         (json!({"status": {"syncedResourceVersion": null}}), Some("owned"), STALE),
@@ -309,6 +313,6 @@ fn several_faults_come_in_one_order() {
             Some(_) => secret(&[]),
             None => Lookup::Absent,
         };
-        assert_eq!(said(&judged(&object, secret)), expected, "{object}");
+        assert_eq!(reported(&evaluated(&object, secret)), expected, "{object}");
     }
 }

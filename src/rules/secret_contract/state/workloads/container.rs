@@ -11,31 +11,31 @@ use crate::rules::text::listed;
 
 /// The findings and notes for one container.
 #[derive(Default)]
-pub(super) struct Judged {
+pub(super) struct Evaluated {
     pub(super) findings: Vec<Finding>,
     /// Informational notes.
     pub(super) notes: Vec<String>,
 }
 
 /// Evaluates one container against every declared key.
-pub(super) fn judge(
+pub(super) fn evaluate(
     container: &Container,
     pod: &PodTemplate,
     declared: &Declared<'_>,
     keys: &[EffectiveKey<'_>],
     consumption: Consumption<'_>,
-) -> Judged {
+) -> Evaluated {
     let secret = declared.secret;
     let environment = Environment::of_container(container, declared);
     let files = Files::of_container(container, pod, declared);
-    let mut judged = Judged::default();
-    let mut doubtful = Vec::new();
+    let mut evaluated = Evaluated::default();
+    let mut uncertain = Vec::new();
     for key in keys {
         let Some(name) = key.name else { continue };
         let found = if key.required {
             let ways = Ways::of_key(&environment, &files, key, name, consumption);
-            if ways.is_doubtful() {
-                doubtful.push(name);
+            if ways.is_uncertain() {
+                uncertain.push(name);
             }
             ways.fault()
         } else if declared.lacks(name) {
@@ -47,18 +47,18 @@ pub(super) fn judge(
         let found = found.map(|(reason, fault)| {
             (Some(name.to_owned()), reason, format!("of Secret \"{secret}\" {fault}"))
         });
-        judged.findings.extend(found);
+        evaluated.findings.extend(found);
     }
-    if !doubtful.is_empty() {
-        let keys = listed(doubtful.into_iter(), message::NAMES);
-        judged.notes.push(format!("a later source that Covenant does not read may replace {keys}"));
+    if !uncertain.is_empty() {
+        let keys = listed(uncertain.into_iter(), message::NAMES);
+        evaluated.notes.push(format!("a later source that Covenant does not read may replace {keys}"));
     }
     if consumption != Consumption::EnvVars && files.has_sub_path() {
-        judged.notes.push("files mounted with subPath do not change while the pod runs".to_owned());
+        evaluated.notes.push("files mounted with subPath do not change while the pod runs".to_owned());
     }
-    judged.notes.extend(notes::unreadable_files(container, pod, declared));
-    judged.notes.extend(notes::literals(container, declared));
-    judged
+    evaluated.notes.extend(notes::unreadable_files(container, pod, declared));
+    evaluated.notes.extend(notes::literals(container, declared));
+    evaluated
 }
 
 /// An optional key that the pod cannot start without.
@@ -112,13 +112,13 @@ impl<'a> Ways<'a> {
             .variables
             .iter()
             .filter(|variable| self.env_name.is_none_or(|wanted| wanted == variable.name));
-        fitting.max_by_key(|variable| (variable.arrival, !variable.doubtful))
+        fitting.max_by_key(|variable| (variable.arrival, !variable.uncertain))
     }
 
     /// The best way in which the key arrives, and whether that is certain.
     fn best(&self) -> (Arrival, bool) {
         let mut variable =
-            self.variable().map_or((Arrival::Never, true), |found| (found.arrival, !found.doubtful));
+            self.variable().map_or((Arrival::Never, true), |found| (found.arrival, !found.uncertain));
         if variable.0 == Arrival::Optional && self.indispensable {
             variable.0 = Arrival::Demanded;
         }
@@ -126,7 +126,7 @@ impl<'a> Ways<'a> {
         if self.consumption == Consumption::EnvVars { variable } else { variable.max(file) }
     }
 
-    fn is_doubtful(&self) -> bool {
+    fn is_uncertain(&self) -> bool {
         self.best() == (Arrival::Demanded, false)
     }
 

@@ -26,7 +26,7 @@ pub(super) struct Variable {
     pub(super) name: String,
     pub(super) arrival: Arrival,
     /// Whether a later source that Covenant does not read may overwrite it.
-    pub(super) doubtful: bool,
+    pub(super) uncertain: bool,
 }
 
 /// `envFrom`, deduplicated by keeping the last occurrence.
@@ -78,7 +78,7 @@ impl<'a> Environment<'a> {
 
     /// Replays all writes to one variable, in order.
     fn replay(&self, name: String, key: &str) -> Variable {
-        let mut variable = Variable { name, arrival: Arrival::Never, doubtful: false };
+        let mut variable = Variable { name, arrival: Arrival::Never, uncertain: false };
         for source in &self.sources {
             let write = match variable.name.strip_prefix(source.prefix.as_str()) {
                 None | Some("") => continue,
@@ -136,13 +136,13 @@ impl Variable {
     fn write(&mut self, write: Write) {
         match write {
             // An optional reference rewrites the same value, so it does not weaken an earlier one.
-            Write::Key { optional: true } if self.arrival >= Arrival::Optional => self.doubtful = false,
+            Write::Key { optional: true } if self.arrival >= Arrival::Optional => self.uncertain = false,
             Write::Key { optional } => {
                 self.arrival = if optional { Arrival::Optional } else { Arrival::Demanded };
-                self.doubtful = false;
+                self.uncertain = false;
             }
             Write::Another if self.arrival > Arrival::Never => self.arrival = Arrival::Overwritten,
-            Write::Unknown => self.doubtful = self.arrival >= Arrival::Optional,
+            Write::Unknown => self.uncertain = self.arrival >= Arrival::Optional,
             Write::Another | Write::Nothing => {}
         }
     }

@@ -37,15 +37,15 @@ pub(super) fn unreadable_files(
     if !container.non_root || pod.fs_group {
         return None;
     }
-    let is_shut = |mode: Option<i64>| mode.is_some_and(|mode| mode & READABLE == 0);
+    let is_root_only = |mode: Option<i64>| mode.is_some_and(|mode| mode & READABLE == 0);
     let volumes = container.volume_mounts.iter().filter_map(|mount| pod.volume(&mount.name));
-    let shut = volumes.into_iter().find(|volume| {
+    let root_only = volumes.into_iter().find(|volume| {
         secrets(&volume.source, declared.secret).any(|source| match source.items.as_slice() {
-            [] => is_shut(source.mode),
-            items => items.iter().any(|item| is_shut(item.mode.or(source.mode))),
+            [] => is_root_only(source.mode),
+            items => items.iter().any(|item| is_root_only(item.mode.or(source.mode))),
         })
     });
-    shut.map(|volume| {
+    root_only.map(|volume| {
         let volume = quote_bounded(&volume.name);
         format!("only root may read the files of volume {volume}, and it does not run as root: set fsGroup or another mode")
     })

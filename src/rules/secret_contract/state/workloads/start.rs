@@ -1,4 +1,4 @@
-//! Finds what keeps a container from starting, judging by the pod template and the Secret. One such container keeps the
+//! Finds what keeps a container from starting, based on the pod template and the Secret. One such container keeps the
 //! whole Pod from becoming ready, so all containers are checked, not only the selected ones.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -72,13 +72,13 @@ pub fn mount_errors(pod: &PodTemplate) -> Vec<(String, &'static str)> {
     let declared = Declared { secret: "", keys: HashMap::new(), present: None, content: None, type_: None };
     let containers = pod.init_containers.iter().chain(&pod.containers);
     let of_containers =
-        containers.flat_map(|it| judge(it, pod, &declared, &Variables::of_container(it, &declared)));
+        containers.flat_map(|it| evaluate(it, pod, &declared, &Variables::of_container(it, &declared)));
     let of_volumes = volumes(pod, &declared).into_iter().map(|(_, finding)| finding);
     of_containers.chain(of_volumes).map(|(_, reason, error)| (error, reason.next_step())).collect()
 }
 
 /// Finds what keeps this container from starting. [`volumes`] reports errors of whole volumes.
-pub(super) fn judge(
+pub(super) fn evaluate(
     container: &Container,
     pod: &PodTemplate,
     declared: &Declared<'_>,
@@ -135,11 +135,11 @@ pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<
 impl Declared<'_> {
     /// Reports a key that `place` needs but the Secret lacks. Skips required keys, which `KeysValid` already reports.
     fn absent(&self, key: &str, place: &str) -> Option<Finding> {
-        let is_told = !self.lacks(key) || self.required(key) == Some(true);
+        let is_skipped = !self.lacks(key) || self.required(key) == Some(true);
         let secret = self.secret;
         let fault =
             || format!("is not in Secret \"{secret}\", and {place} needs it, so the container cannot start");
-        (!is_told).then(|| (Some(key.to_owned()), WorkloadFindingReason::KeyNotInSecret, fault()))
+        (!is_skipped).then(|| (Some(key.to_owned()), WorkloadFindingReason::KeyNotInSecret, fault()))
     }
 }
 

@@ -54,18 +54,18 @@ fn spec(keys: &Value, mut reference: Value) -> Value {
     json!({"secretRef": {"name": "web"}, "requiredKeys": keys, "workloadRefs": [reference]})
 }
 
-fn judged(keys: &Value, reference: Value, pod: &Value) -> Workloads {
-    judged_with(keys, reference, pod, None)
+fn evaluated(keys: &Value, reference: Value, pod: &Value) -> Workloads {
+    evaluated_with(keys, reference, pod, None)
 }
 
-fn judged_with(
+fn evaluated_with(
     keys: &Value,
     reference: Value,
     pod: &Value,
     keys_of_secret: Option<&BTreeSet<String>>,
 ) -> Workloads {
     let spec = spec(keys, reference);
-    let judged = judge(
+    let evaluated = evaluate(
         &EffectiveContract::of_spec(Some(&spec)),
         None,
         keys_of_secret,
@@ -73,8 +73,8 @@ fn judged_with(
         &[workload(pod)],
         &InjectionFacts::NONE,
     );
-    check(&judged);
-    judged
+    check(&evaluated);
+    evaluated
 }
 
 /// The keys that the Secret has.
@@ -83,10 +83,10 @@ fn present(keys: &[&str]) -> BTreeSet<String> {
 }
 
 /// Asserts the invariants of every outcome.
-fn check(judged: &Workloads) {
-    let message = &judged.verdict.message();
+fn check(evaluated: &Workloads) {
+    let message = &evaluated.verdict.message();
     assert!(!message.is_empty() && message.len() <= MAX_MESSAGE_BYTES, "{message}");
-    for finding in &judged.findings {
+    for finding in &evaluated.findings {
         assert!(finding.message().starts_with(&format!("{} \"{}\"", finding.kind, finding.name)));
         assert!(
             finding.message().ends_with('.') || finding.message().ends_with('…'),
@@ -102,15 +102,15 @@ fn check(judged: &Workloads) {
         );
         assert_eq!(finding.key.is_none(), keyless);
     }
-    let is_missing = judged.verdict.reason == ContractReason::ReferenceMissing;
-    assert_eq!(!judged.findings.is_empty(), is_missing, "{message}");
+    let is_missing = evaluated.verdict.reason == ContractReason::ReferenceMissing;
+    assert_eq!(!evaluated.findings.is_empty(), is_missing, "{message}");
 }
 
 /// Each finding as `container key Reason`, and `note` where the message has one.
-fn told(judged: &Workloads) -> Vec<String> {
-    let words = judged.findings.iter().map(|finding| {
+fn summarize(evaluated: &Workloads) -> Vec<String> {
+    let words = evaluated.findings.iter().map(|finding| {
         let key = finding.key.as_deref().unwrap_or("-");
         format!("{} {key} {}", finding.container, finding.reason)
     });
-    words.chain(judged.verdict.message().contains("Note: ").then(|| "note".to_owned())).collect()
+    words.chain(evaluated.verdict.message().contains("Note: ").then(|| "note".to_owned())).collect()
 }

@@ -121,15 +121,15 @@ fn the_instant_at_which_it_becomes_overdue() {
         let facts = || Lookup::Found(ExternalSecretFacts::of_object(&object));
         let overdue = latest.parse::<Timestamp>().unwrap() + SignedDuration::from_nanos(1);
         for now in [NOW, latest] {
-            let producer = judged_at(facts(), owned(), now);
+            let producer = evaluated_at(facts(), owned(), now);
             assert_eq!(
-                (said(&producer), producer.next_change),
+                (reported(&producer), producer.next_change),
                 (READY, Some(overdue)),
                 "{interval} at {now}"
             );
         }
-        let producer = judged_at(facts(), owned(), &overdue.to_string());
-        assert_eq!((said(&producer), producer.next_change), (STALE, None), "{interval}");
+        let producer = evaluated_at(facts(), owned(), &overdue.to_string());
+        assert_eq!((reported(&producer), producer.next_change), (STALE, None), "{interval}");
         assert!(producer.verdict.message().contains("refreshInterval"), "{}", producer.verdict.message());
     }
     for never in [
@@ -139,6 +139,6 @@ fn the_instant_at_which_it_becomes_overdue() {
         json!({"status": {"refreshTime": "9999-12-30T00:00:00Z"}, "spec": {"refreshInterval": "2000000h"}}),
         ready("False", "SecretSyncedError"),
     ] {
-        assert_eq!(judged(&with(never.clone()), owned()).next_change, None, "{never}");
+        assert_eq!(evaluated(&with(never.clone()), owned()).next_change, None, "{never}");
     }
 }

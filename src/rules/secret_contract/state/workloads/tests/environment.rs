@@ -8,12 +8,12 @@ pub(super) type Row = (&'static str, Value, Value, Value, &'static [&'static str
 pub(super) fn run(consumption: &str, rows: Vec<Row>) {
     for (what, keys, env, env_from, expected) in rows {
         let pod = json!({"containers": [{"name": "app", "env": env, "envFrom": env_from}]});
-        let judged = judged(&keys, json!({"consumption": consumption}), &pod);
+        let evaluated = evaluated(&keys, json!({"consumption": consumption}), &pod);
         let expected: Vec<String> = expected
             .iter()
             .map(|word| if *word == "note" { (*word).into() } else { format!("app {word}") })
             .collect();
-        assert_eq!(told(&judged), expected, "{what}: {}", judged.verdict.message());
+        assert_eq!(summarize(&evaluated), expected, "{what}: {}", evaluated.verdict.message());
     }
 }
 
@@ -231,7 +231,7 @@ fn optional_references() {
 }
 
 #[test]
-fn either_way() {
+fn consumption_any() {
     let rows = || {
         vec![
             ("by a variable", k(), json!([from_key("V", "K")]), json!([]), &[][..]),
@@ -246,7 +246,7 @@ fn either_way() {
 }
 
 #[test]
-fn keys_that_stand_in_the_environment() {
+fn keys_in_the_final_environment() {
     let keys = json!([{"name": "K"}, {"name": "a.b", "required": false}, {"name": "L", "envName": "M"}]);
     for (what, env, env_from, expected) in [
         ("all, under whatever name", json!([]), json!([all()]), &["K", "L", "a.b"][..]),
@@ -263,8 +263,8 @@ fn keys_that_stand_in_the_environment() {
         for consumption in ["EnvVars", "Volume", "Any"] {
             let pod = json!({"containers": [{"name": "app", "env": env, "envFrom": env_from}]});
             let there = present(&["K", "L", "a.b"]);
-            let judged = judged_with(&keys, json!({"consumption": consumption}), &pod, Some(&there));
-            let found: Vec<&str> = judged.variables.keys().map(String::as_str).collect();
+            let evaluated = evaluated_with(&keys, json!({"consumption": consumption}), &pod, Some(&there));
+            let found: Vec<&str> = evaluated.variables.keys().map(String::as_str).collect();
             assert_eq!(found, expected, "{what} {consumption}");
         }
     }

@@ -9,12 +9,12 @@ fn run(keys: &Value, consumption: &str, rows: Vec<Row>) {
     for (what, mut volume, mounts, expected) in rows {
         volume["name"] = json!("v");
         let pod = json!({"containers": [{"name": "app", "volumeMounts": mounts}], "volumes": [volume, {"name": "other", "emptyDir": {}}]});
-        let judged = judged(keys, json!({"consumption": consumption}), &pod);
+        let evaluated = evaluated(keys, json!({"consumption": consumption}), &pod);
         let expected: Vec<String> = expected
             .iter()
             .map(|word| if *word == "note" { (*word).into() } else { format!("app K {word}") })
             .collect();
-        assert_eq!(told(&judged), expected, "{what}: {}", judged.verdict.message());
+        assert_eq!(summarize(&evaluated), expected, "{what}: {}", evaluated.verdict.message());
     }
 }
 
@@ -96,7 +96,7 @@ fn volumes_of_the_secret() {
     run(&named, "Volume", vec![("a file needs no variable", whole(), mounted(), &[])]);
     run(&named, "Any", vec![("a file needs no variable", whole(), mounted(), &[])]);
     let pulled = json!({"imagePullSecrets": [{"name": "web"}], "containers": [{"name": "app"}]});
-    assert_eq!(told(&judged(&k(), json!({}), &pulled)), ["app K ReferenceMissing"]);
+    assert_eq!(summarize(&evaluated(&k(), json!({}), &pulled)), ["app K ReferenceMissing"]);
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn projected_volumes() {
 }
 
 #[test]
-fn sources_of_one_projected_volume_meet_in_one_path() {
+fn projected_sources_collide_on_one_path() {
     let own = || json!({"secret": {"name": "web"}});
     let listed = |path: &str| json!({"secret": {"name": "web", "items": [{"key": "K", "path": path}]}});
     let token = |path: &str| json!({"serviceAccountToken": {"path": path}});
@@ -225,7 +225,7 @@ fn sources_of_one_projected_volume_meet_in_one_path() {
 }
 
 #[test]
-fn parts_of_volumes() {
+fn sub_path_mounts() {
     run(
         &k(),
         "Volume",
@@ -346,6 +346,9 @@ fn optional_volumes() {
         "containers": [{"name": "app", "env": [from_key("V", "K")], "volumeMounts": mounted()}],
         "volumes": [{"name": "v", "secret": {"secretName": "web", "optional": true}}],
     });
-    assert_eq!(told(&judged(&k(), json!({}), &pod)), Vec::<String>::new());
-    assert_eq!(told(&judged(&k(), json!({"consumption": "Volume"}), &pod)), ["app K OptionalReference"]);
+    assert_eq!(summarize(&evaluated(&k(), json!({}), &pod)), Vec::<String>::new());
+    assert_eq!(
+        summarize(&evaluated(&k(), json!({"consumption": "Volume"}), &pod)),
+        ["app K OptionalReference"]
+    );
 }

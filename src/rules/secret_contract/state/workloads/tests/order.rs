@@ -4,7 +4,7 @@ use super::environment::{k, named, run};
 use super::*;
 
 #[test]
-fn what_comes_later_wins() {
+fn later_entries_win() {
     let other = json!({"name": "K", "valueFrom": {"secretKeyRef": {"name": "other", "key": "K"}}});
     let field = json!({"name": "K", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}});
     let two = || json!([{"name": "K"}, {"name": "L"}]);
@@ -90,7 +90,7 @@ fn what_comes_later_wins() {
 }
 
 #[test]
-fn what_comes_from_objects_that_are_not_read() {
+fn unread_sources_may_overwrite_variables() {
     let may =
         json!({"name": "K", "valueFrom": {"configMapKeyRef": {"name": "c", "key": "K", "optional": true}}});
     run(
@@ -141,7 +141,7 @@ fn what_comes_from_objects_that_are_not_read() {
 }
 
 #[test]
-fn keys_of_the_same_secret_meet_in_one_variable() {
+fn keys_of_the_same_secret_collide_in_one_variable() {
     let keys = |required: bool| json!([{"name": "K"}, {"name": "P_K", "required": required, "envName": "Q"}]);
     let own = json!([{"name": "K", "envName": "P_K"}]);
     let sources = || json!([all_with_prefix("P_"), all()]);

@@ -63,24 +63,28 @@ fn containers_are_selected() {
             vec![lost("log"), "nginx - ContainerNotFound".into()],
         ),
     ] {
-        let judged = judged(&json!([{"name": "K"}]), reference, &pod);
-        assert_eq!(told(&judged), expected, "{what}");
+        let evaluated = evaluated(&json!([{"name": "K"}]), reference, &pod);
+        assert_eq!(summarize(&evaluated), expected, "{what}");
     }
-    let none = judged(&json!([]), json!({"containers": ["nginx"]}), &pod);
-    assert_eq!(told(&none), ["nginx - ContainerNotFound"], "also where no key is required");
+    let none = evaluated(&json!([]), json!({"containers": ["nginx"]}), &pod);
+    assert_eq!(summarize(&none), ["nginx - ContainerNotFound"], "also where no key is required");
     assert_eq!(
         none.findings[0].message(),
         "Deployment \"web\" has no container \"nginx\": it has \"app\", \"log\"; correct \
          spec.workloadRefs[].containers, or the pod template."
     );
-    let empty = judged(&json!([{"name": "K"}]), json!({}), &json!({}));
-    assert_eq!(told(&empty), [" - ContainerNotFound"], "a template without containers configures nothing");
+    let empty = evaluated(&json!([{"name": "K"}]), json!({}), &json!({}));
+    assert_eq!(
+        summarize(&empty),
+        [" - ContainerNotFound"],
+        "a template without containers configures nothing"
+    );
 }
 
 #[test]
 fn every_selected_container_needs_every_required_key() {
     let keys = json!([{"name": "K"}, {"name": "L"}, {"name": "M", "required": false}]);
     let pod = json!({"containers": [{"name": "b", "env": [from_key("K", "K")]}, {"name": "a", "env": [from_key("L", "L")]}]});
-    let judged = judged(&keys, json!({}), &pod);
-    assert_eq!(told(&judged), ["a K ReferenceMissing", "b L ReferenceMissing"]);
+    let evaluated = evaluated(&keys, json!({}), &pod);
+    assert_eq!(summarize(&evaluated), ["a K ReferenceMissing", "b L ReferenceMissing"]);
 }

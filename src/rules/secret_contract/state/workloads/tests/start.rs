@@ -6,8 +6,8 @@ use super::*;
 fn found(containers: Value, volumes: Value) -> Vec<String> {
     let there = present(&["K", "L"]);
     let pod = json!({"containers": containers, "volumes": volumes});
-    let judged = judged_with(&json!([]), json!({}), &pod, Some(&there));
-    judged
+    let evaluated = evaluated_with(&json!([]), json!({}), &pod, Some(&there));
+    evaluated
         .findings
         .iter()
         .map(|one| format!("{} {}", one.reason, one.key.as_deref().unwrap_or("-")))
@@ -59,13 +59,13 @@ fn keys_that_the_secret_does_not_have() {
 }
 
 #[test]
-fn what_the_contract_says_of_an_absent_key() {
+fn findings_for_an_absent_key_depend_on_its_rule() {
     let there = present(&["L"]);
     let pod = json!({"containers": [{"name": "app", "env": [from_key("V", "K")]}]});
     for (required, expected) in [(true, &[][..]), (false, &["app K KeyNotInSecret"])] {
         let keys = json!([{"name": "K", "required": required}]);
         assert_eq!(
-            told(&judged_with(&keys, json!({}), &pod, Some(&there))),
+            summarize(&evaluated_with(&keys, json!({}), &pod, Some(&there))),
             expected,
             "KeysValid tells of a required one"
         );
@@ -142,7 +142,7 @@ fn messages_name_the_container_and_the_place() {
     let there = present(&["K"]);
     let message = |container: Value| {
         let pod = json!({"containers": [container], "volumes": [{"name": "e", "emptyDir": {}}]});
-        judged_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message()
+        evaluated_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message()
     };
     assert_eq!(
         message(json!({"name": "app", "env": [from_key("TOKEN", "VALUE")]})),

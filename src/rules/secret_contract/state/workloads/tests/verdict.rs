@@ -36,7 +36,7 @@ fn named(names: &[String], workloads: &[Lookup<WorkloadFacts>]) -> Workloads {
     let spec =
         json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "K"}], "workloadRefs": references});
     let there = present(&["K"]);
-    let judged = judge(
+    let evaluated = evaluate(
         &EffectiveContract::of_spec(Some(&spec)),
         None,
         Some(&there),
@@ -44,12 +44,12 @@ fn named(names: &[String], workloads: &[Lookup<WorkloadFacts>]) -> Workloads {
         workloads,
         &InjectionFacts::NONE,
     );
-    check(&judged);
-    judged
+    check(&evaluated);
+    evaluated
 }
 
 #[test]
-fn the_worst_decides() {
+fn the_worst_workload_decides_the_verdict() {
     use ConditionStatus::{False, True, Unknown};
     use ContractReason as Why;
     let failed = || Lookup::Failed(ReadFailure::Timeout);
@@ -78,17 +78,17 @@ fn the_worst_decides() {
         (vec![Lookup::NotInInput, Lookup::Forbidden], Unknown, Why::AccessDenied),
     ] {
         let what = format!("{workloads:?}");
-        let judged = together(workloads);
-        assert_eq!((judged.verdict.status, judged.verdict.reason), (status, reason), "{what}");
+        let evaluated = together(workloads);
+        assert_eq!((evaluated.verdict.status, evaluated.verdict.reason), (status, reason), "{what}");
     }
     let spec = json!({"workloadRefs": [{"kind": "Deployment", "name": "web"}]});
     let unread =
-        judge(&EffectiveContract::of_spec(Some(&spec)), None, None, None, &[], &InjectionFacts::NONE);
+        evaluate(&EffectiveContract::of_spec(Some(&spec)), None, None, None, &[], &InjectionFacts::NONE);
     assert_eq!(unread.verdict.reason, Why::NotInInput, "a reference without a lookup");
 }
 
 #[test]
-fn what_cannot_be_read_holds_no_keys() {
+fn unreadable_workloads_contribute_no_variables() {
     for (lookup, held) in [
         (good(), true),
         (going(good()), true),
@@ -104,7 +104,7 @@ fn what_cannot_be_read_holds_no_keys() {
 #[test]
 fn messages_say_what_and_where_and_what_to_do() {
     let message =
-        |keys: Value, reference: Value, pod: Value| judged(&keys, reference, &pod).verdict.message();
+        |keys: Value, reference: Value, pod: Value| evaluated(&keys, reference, &pod).verdict.message();
     let k = || json!([{"name": "K"}]);
     let bring = "bring it there with secretKeyRef, envFrom or a volume";
     let narrow = "or list only the containers that need the Secret in spec.workloadRefs[].containers.";
@@ -190,7 +190,7 @@ fn messages_say_what_and_where_and_what_to_do() {
 fn near_misses_are_named() {
     let near = |volume: Value, mount: Value| {
         let pod = json!({"containers": [{"name": "app", "volumeMounts": [mount]}], "volumes": [volume]});
-        judged(&json!([{"name": "K"}]), json!({"consumption": "Volume"}), &pod).verdict.message()
+        evaluated(&json!([{"name": "K"}]), json!({"consumption": "Volume"}), &pod).verdict.message()
     };
     let volume = |items: Value| json!({"name": "v", "secret": {"secretName": "web", "items": items}});
     let mount = |field: &str, part: &str| json!({"name": "v", "mountPath": "/m", field: part});
@@ -215,9 +215,9 @@ fn near_misses_are_named() {
 #[test]
 fn long_messages_name_the_first_and_count_the_rest() {
     let containers: Vec<Value> = (0..40).map(|number| json!({"name": format!("c{number:02}")})).collect();
-    let judged = judged(&json!([{"name": "K"}]), json!({}), &container(&containers.into()));
-    assert_eq!(judged.findings.len(), 40);
-    let message = judged.verdict.message();
+    let evaluated = evaluated(&json!([{"name": "K"}]), json!({}), &container(&containers.into()));
+    assert_eq!(evaluated.findings.len(), 40);
+    let message = evaluated.verdict.message();
     assert!(message.starts_with("Deployment \"web\", container \"c00\": "), "{message}");
     assert!(message.ends_with(" And 37 more findings."), "{message}");
     assert!(message.contains("\"c02\"") && !message.contains("\"c03\""), "{message}");
@@ -231,18 +231,22 @@ fn long_messages_name_the_first_and_count_the_rest() {
 }
 
 #[test]
-fn of_very_many_findings_the_first_are_kept_and_all_are_counted() {
+fn findings_are_truncated_but_all_counted() {
     let keys: Vec<Value> = (0..256).map(|number| json!({"name": format!("k{number:03}")})).collect();
     let containers: Vec<Value> =
         (0..260).rev().map(|number| json!({"name": format!("c{number:03}")})).collect();
-    let judged = judged(&keys.into(), json!({}), &container(&containers.into()));
-    assert_eq!((judged.findings.len(), judged.finding_count), (KEPT, 260 * 256));
-    assert_eq!(judged.findings[0].container, "c000");
-    assert!(judged.verdict.message().ends_with(" And 66557 more findings."), "{}", judged.verdict.message());
+    let evaluated = evaluated(&keys.into(), json!({}), &container(&containers.into()));
+    assert_eq!((evaluated.findings.len(), evaluated.finding_count), (KEPT, 260 * 256));
+    assert_eq!(evaluated.findings[0].container, "c000");
+    assert!(
+        evaluated.verdict.message().ends_with(" And 66557 more findings."),
+        "{}",
+        evaluated.verdict.message()
+    );
 }
 
 #[test]
-fn a_template_that_is_made_to_be_costly_is_not_judged() {
+fn an_expensive_template_is_not_evaluated() {
     let keys: Vec<Value> = (0..256).map(|number| json!({"name": format!("k{number:03}")})).collect();
     let items: Vec<Value> = (0..5_000)
         .map(|number| json!({"key": format!("k{:03}", number % 256), "path": format!("p{number}")}))
@@ -253,16 +257,16 @@ fn a_template_that_is_made_to_be_costly_is_not_judged() {
         json!({"containers": (0..containers).map(app).collect::<Vec<_>>(), "volumes": [volume]})
     };
     let keys = Value::from(keys);
-    let costly = judged(&keys, json!({}), &pod(2_000, &items));
+    let costly = evaluated(&keys, json!({}), &pod(2_000, &items));
     assert_eq!(costly.verdict.status, ConditionStatus::Unknown);
     assert_eq!(costly.verdict.reason, ContractReason::EvaluationLimitExceeded);
     assert!(costly.variables.is_empty());
     let nothing: Vec<Value> = (0..2_000).map(|name| json!({"name": format!("c{name}")})).collect();
-    let faulty = judged(&keys, json!({}), &container(&nothing.into()));
+    let faulty = evaluated(&keys, json!({}), &container(&nothing.into()));
     assert_eq!(faulty.verdict.reason, ContractReason::EvaluationLimitExceeded, "half a million findings");
-    let narrowed = judged(&keys, json!({"containers": ["c7"]}), &pod(2_000, &items[..2_000]));
+    let narrowed = evaluated(&keys, json!({"containers": ["c7"]}), &pod(2_000, &items[..2_000]));
     assert_eq!(narrowed.verdict.reason, ContractReason::WorkloadsReferenceSecret);
-    let large = judged(&keys, json!({}), &pod(50, &items[..256]));
+    let large = evaluated(&keys, json!({}), &pod(50, &items[..256]));
     assert_eq!(large.verdict.reason, ContractReason::WorkloadsReferenceSecret);
 }
 
@@ -294,7 +298,7 @@ fn any_source() -> impl Strategy<Value = Value> {
 
 proptest! {
     #[test]
-    fn the_order_of_the_workloads_says_nothing(
+    fn workload_order_does_not_matter(
         kinds in proptest::collection::vec(any_lookup(), 1..8),
         turn in 0..8_usize,
     ) {
@@ -316,11 +320,11 @@ proptest! {
 
     /// If the last entry is a reference, the key always arrives; if it is a literal, never.
     #[test]
-    fn the_last_entry_has_the_last_word(sources in proptest::collection::vec(any_source(), 0..6)) {
+    fn the_last_env_entry_wins(sources in proptest::collection::vec(any_source(), 0..6)) {
         let keys = json!([{"name": "K", "envName": "PK"}]);
         let of = |last: Value| {
             let pod = json!({"containers": [{"name": "app", "envFrom": sources, "env": [last]}]});
-            told(&judged(&keys, json!({"consumption": "EnvVars"}), &pod))
+            summarize(&evaluated(&keys, json!({"consumption": "EnvVars"}), &pod))
         };
         prop_assert_eq!(of(from_key("PK", "K")), Vec::<String>::new());
         let fed = sources.iter().any(|source| source["secretRef"]["name"] == "web" && source["prefix"] == "P");
