@@ -84,7 +84,7 @@ impl Default for OverlapLimits {
     }
 }
 
-/// `spec.rotation` with defaults applied. An invalid value is treated as omitted.
+/// `spec.rotation` with defaults applied. An invalid value is treated as omitted, which never ends a login sooner.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RotationPolicy {
     /// `every`.
