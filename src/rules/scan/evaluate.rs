@@ -74,7 +74,7 @@ impl Estate {
         let needed = references.iter().filter(|it| !(it.optional || it.way == Way::Tls && has_certificate));
         let missing =
             needed.filter_map(|it| Some((it.key.as_deref().filter(|key| !keys.contains(*key))?, *it)));
-        let (_, used) = missing.clone().min_by_key(|(_, used)| (used.severity(), used.way))?;
+        let (_, worst) = missing.clone().min_by_key(|(_, worst)| (worst.severity(), worst.way))?;
         let missing: BTreeSet<&str> = missing.map(|(key, _)| key).collect();
         let first = *missing.first()?;
         let is_stored = row.presence == Presence::Stored;
@@ -100,11 +100,11 @@ impl Estate {
             user.object,
             taken_keys(&missing),
             row.secret,
-            consequence(user, used, true),
+            consequence(user, worst, true),
         );
         let remedy = self.remedy_for_keys(row, keys, &missing);
         let severity =
-            if used.way == Way::SubPath || may_change { Severity::Warning } else { used.severity() };
+            if worst.way == Way::SubPath || may_change { Severity::Warning } else { worst.severity() };
         let finding =
             Finding::error(ScanReason::KeyNotMade, &user.object, summary, &remedy).with_severity(severity);
         Some(finding.about(row.secret, Some(first)).related_to(row.makers.first().map(|maker| &maker.object)))
@@ -154,9 +154,9 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use]) -> Optio
 
 fn unfit_variables(row: &Row<'_>, user: &User, references: &[&Use]) -> Vec<Finding> {
     let finding = |(key, error): (&String, &&str)| {
-        let mut variables = references.iter().filter(|used| used.way == Way::Variable);
-        let used = variables.find(|used| used.key.as_ref().is_none_or(|taken| taken == key))?;
-        let (quoted, consequence) = (quote_bounded(key), consequence(user, used, true));
+        let mut all = references.iter().filter(|variable| variable.way == Way::Variable);
+        let variable = all.find(|variable| variable.key.as_ref().is_none_or(|taken| taken == key))?;
+        let (quoted, consequence) = (quote_bounded(key), consequence(user, variable, true));
         let summary =
             format!("{} takes the key {quoted} of {}, which {error}{consequence}", user.object, row.secret);
         let remedy = "mount it as a file, or correct the value";
@@ -167,8 +167,8 @@ fn unfit_variables(row: &Row<'_>, user: &User, references: &[&Use]) -> Vec<Findi
 }
 
 /// What happens to a user without the Secret or, if the Secret `exists`, without the key. It is appended to a sentence.
-pub(super) const fn consequence(user: &User, used: &Use, exists: bool) -> &'static str {
-    match (used.origin.grade, used.way) {
+pub(super) const fn consequence(user: &User, reference: &Use, exists: bool) -> &'static str {
+    match (reference.origin.grade, reference.way) {
         (Grade::MaybeIdle, _) => ". The setting may have no effect",
         (Grade::Weak | Grade::SecretOrConfigMap, _) => ". The field may mean something else",
         (_, Way::Field) if user.is_running => ". It still reports that it is ready",

@@ -62,7 +62,7 @@ impl Estate {
     }
 
     fn missing_secret(&self, row: &Row<'_>, candidates: &Candidates<'_>) -> Option<Finding> {
-        let (secret, (user, used)) = (row.secret, row.neediest()?);
+        let (secret, (user, reference)) = (row.secret, row.neediest()?);
         let named = row.makers.first().or(row.ineffective.first()).copied();
         // A Secret that would not have the keys is not the one that was meant.
         let taken = row.required_keys();
@@ -70,17 +70,17 @@ impl Estate {
             let keys = self.promised_keys(other).or_else(|| self.spare.get(other)?.keys.clone());
             keys.is_none_or(|keys| taken.iter().all(|key| keys.contains(*key)))
         };
-        let has_namespace = (user.has_namespace && !used.origin.assumes_namespace)
+        let has_namespace = (user.has_namespace && !reference.origin.assumes_namespace)
             || secret.namespace != user.object.namespace;
         let meant = (named.is_none() && row.presumed.is_none())
             .then(|| candidates.similar(secret, &taken, has_namespace).into_iter().find(fits))
             .flatten();
         let meant = meant.as_ref();
         let needed = needed(row, user);
-        let effect = consequence(user, used, false);
+        let effect = consequence(user, reference, false);
         // An operator that is content without the Secret may look for it elsewhere, or not need it.
-        let is_content = used.way == Way::Field && user.is_running;
-        let severity = if is_content { Severity::Warning } else { used.severity() };
+        let is_content = reference.way == Way::Field && user.is_running;
+        let severity = if is_content { Severity::Warning } else { reference.severity() };
         let (reason, severity, summary) = if row.presence == Presence::Absent && row.presumed.is_none() {
             (ScanReason::SecretNotMade, severity, format!("the cluster does not have {needed}{effect}"))
         } else if self.settings.is_complete {

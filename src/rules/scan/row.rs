@@ -126,9 +126,10 @@ impl Row<'_> {
         if self.presence == Presence::Stored {
             return self.content.map(|content| content.type_.as_str());
         }
-        let mut types = self.makers.iter().filter(|it| it.role != Role::Merges).map(|it| it.type_.as_deref());
-        let type_ = types.next()??;
-        (types.all(|other| other == Some(type_)) && !self.is_made_elsewhere).then_some(type_)
+        let mut stated =
+            self.makers.iter().filter(|it| it.role != Role::Merges).map(|it| it.type_.as_deref());
+        let type_ = stated.next()??;
+        (stated.all(|other| other == Some(type_)) && !self.is_made_elsewhere).then_some(type_)
     }
 }
 
