@@ -77,8 +77,12 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
         return known.into();
     };
     unread.unavailable.extend(discovery.unavailable.into_iter().filter(|group| is_extension(group)));
+    // The API server checks permissions first, so it would call a kind forbidden that is not installed.
+    let mut known = Vec::from(known);
+    known
+        .retain(|it| !is_extension(it.group()) || discovery.resources.iter().any(|other| is_same(it, other)));
     discovery.resources.retain(|it| {
-        let is_known = known.iter().any(|known| known.kind == it.kind && known.group() == it.group());
+        let is_known = known.iter().any(|other| is_same(it, other));
         let is_read = has_row(it.group(), &it.kind) || !is_skipped_kind(it.group(), &it.kind);
         is_extension(it.group()) && !is_known && is_read
     });
@@ -93,6 +97,10 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
     }
     resources.extend(known);
     resources
+}
+
+fn is_same(left: &Resource, right: &Resource) -> bool {
+    left.kind == right.kind && left.group() == right.group()
 }
 
 /// Whether a group may have other users of Secrets than the known ones: it is not built into Kubernetes, and has no metrics.
