@@ -48,7 +48,7 @@ async fn a_connection_limit_is_recognized_through_a_fake_translation() {
                     message => client.write_all(&message).unwrap(),
                 }
             };
-            let code = &error.split_once("\0C").unwrap().1[..5];
+            let code = error.split('\0').find_map(|field| field.strip_prefix('C')).unwrap();
             client.write_all(&error_response(code, "zu viele Verbindungen von Rolle »translated«")).unwrap();
         };
         assert_eq!(refusal("translated", translate).await, PgErrorKind::ConnectionLimit);

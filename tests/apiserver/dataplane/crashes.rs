@@ -12,11 +12,12 @@ use crate::fault::{self, Write};
 use crate::support::{Finished as _, eventually_or};
 
 /// Every statement that changes a server, in the order of a database's life.
-const STATEMENTS: [&str; 8] = [
+const STATEMENTS: [&str; 9] = [
     "CREATE ROLE",
     "CREATE DATABASE",
     "ALLOW_CONNECTIONS true",
     "ALTER ROLE \"shop\" PASSWORD",
+    "NOLOGIN PASSWORD NULL",
     "RENAME TO",
     "COMMIT",
     "DROP DATABASE",

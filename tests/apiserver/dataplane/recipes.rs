@@ -160,7 +160,8 @@ fn a_copy_for_a_preview_is_independent_of_its_source() {
     on_each("preview", |world| {
         let lab = &world.lab;
         let [manifest, copy] = blocks("A copy for a preview");
-        let previews = server(world.sql("postgres", "SHOW server_version_num")[..2].parse().unwrap());
+        let previews =
+            server(world.sql("postgres", "SHOW server_version_num").parse::<u32>().unwrap() / 10_000);
         // An extension that the preview's role does not own.
         assert!(previews.psql("template1", "CREATE EXTENSION pg_trgm").is_success());
         world.instance("previews", &previews);
