@@ -59,6 +59,8 @@ struct Up {
     child: Child,
     /// Where its control plane keeps everything.
     folder: PathBuf,
+    /// The lines that it prints for a second terminal.
+    setup: String,
 }
 
 impl Up {
@@ -66,7 +68,7 @@ impl Up {
         // Standard error stays the test's own: a first run shows there what it fetches or builds.
         let version = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
         let arguments = ["--kubernetes-version", &version];
-        // It is waited for by whoever ends it; a test that fails before leaves it to the end of this process.
+        // The test that stops the demo waits for it.
         #[allow(clippy::zombie_processes)]
         let mut child =
             demo(if version.is_empty() { &[] } else { &arguments }).stdout(Stdio::piped()).spawn().unwrap();
@@ -80,9 +82,13 @@ impl Up {
                 assert!(!text.contains("not as expected"), "{text}");
                 let folder = Path::new(kubeconfig).parent().unwrap().to_owned();
                 assert!(Path::new(kubeconfig).is_file(), "{line}");
-                // What it says from here on is nobody's business, but a full pipe would stop it.
+                let mut setup = line;
+                while !setup.contains("\ncd ") {
+                    assert!(out.read_line(&mut setup).unwrap() > 0, "{setup}");
+                }
+                // A full pipe would block the demo.
                 std::thread::spawn(move || out.read_to_end(&mut Vec::new()));
-                return Self { child, folder };
+                return Self { child, folder, setup };
             }
             text.push_str(&line);
         }
@@ -121,7 +127,7 @@ impl Up {
 
 #[test]
 #[ignore = "slow"]
-fn it_ends_in_order_when_asked_and_leaves_nothing_when_killed() {
+fn demo_cleans_up_after_an_interrupt_and_after_a_kill() {
     let mut up = Up::start();
     let names = ["/etcd ", "/kube-apiserver ", " covenant-webhook ", " covenant-controller "];
     let running = up.processes();
@@ -136,4 +142,45 @@ fn it_ends_in_order_when_asked_and_leaves_nothing_when_killed() {
     up.send(Signal::KILL);
     assert_eq!(up.child.wait().unwrap().code(), None);
     up.wait_until_nothing_is_left();
+}
+
+/// Each `sh` block of a page, with the `text` block that follows it.
+fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
+    let mut steps = Vec::new();
+    for (language, block) in page.split("\n```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'))
+    {
+        match language {
+            "sh" => steps.push((block, None)),
+            _ => steps.last_mut().unwrap().1 = Some(block),
+        }
+    }
+    steps
+}
+
+/// Runs the tutorial in one shell. A step must print what the page shows, in which `…` stands for any text, or else succeed.
+#[test]
+#[ignore = "slow"]
+fn tutorial_works_as_written() {
+    const END: &str = "end of step, exit code ";
+    let steps = steps(include_str!("../../docs/tutorial.md"));
+    let mut up = Up::start();
+    let commands: Vec<_> =
+        steps.iter().map(|(commands, _)| format!("{commands}\necho '{END}'$?\n")).collect();
+    let script = format!("exec 2>&1\n{}{}", up.setup, commands.concat());
+    let output = Command::new("bash").args(["-c", &script]).env_remove("GITHUB_ACTIONS").output().unwrap();
+    up.send(Signal::INT);
+    up.child.wait().unwrap();
+
+    let output = String::from_utf8(output.stdout).unwrap();
+    let mut rest = output.as_str();
+    for (commands, expected) in steps {
+        let (printed, after) = rest.split_once(END).unwrap_or_else(|| panic!("{commands}\n{rest}"));
+        let (code, after) = after.split_once('\n').unwrap();
+        rest = after;
+        let is_right = expected.map_or(code == "0", |expected| {
+            let mut parts = expected.split(['…', '\n']);
+            parts.try_fold(printed, |printed, part| Some(printed.split_once(part)?.1)).is_some()
+        });
+        assert!(is_right, "{commands}\nended with {code}, and printed:\n{printed}");
+    }
 }
