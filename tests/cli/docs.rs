@@ -104,7 +104,7 @@ fn every_command_and_flag_exists() {
         known.extend(flags(program, &[]));
     }
     // Of kubectl and Cargo.
-    known.extend(["--force-conflicts", "--locked"].map(str::to_owned));
+    known.extend(["--force-conflicts", "--locked", "--profile"].map(str::to_owned));
     let call = Regex::new(r"(?:^|[ (|])covenant ([a-z]+)((?: [^ |#;)]+)*)").unwrap();
     let flag = Regex::new("^--?[A-Za-z][A-Za-z-]*").unwrap();
     let mut wrong = Vec::new();
