@@ -14,14 +14,17 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// The statements of a rotation, each with how many like it come before.
-const STATEMENTS: [(&str, usize); 6] = [
+/// The statements of a rotation, each with how many like it come before. Each interrupts the next rotation, and the last
+/// one occurs only in a rotation to the twin.
+const STATEMENTS: [(&str, usize); 8] = [
     ("PASSWORD 'SCRAM", 0),
     ("COMMIT", 0),
     ("DISCARD ALL", 0),
     ("NOLOGIN PASSWORD NULL", 0),
     ("COMMIT", 1),
     ("pg_terminate_backend", 0),
+    ("NOLOGIN PASSWORD NULL", 0),
+    (" LOGIN PASSWORD NULL", 0),
 ];
 /// The writes of a rotation to the stored credential: the next password, the switch, the time of delivery, the end.
 const STORE_WRITES: usize = 4;
@@ -43,6 +46,11 @@ fn rotate(world: &World, case: &str) {
     assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
     assert!(world.logs_in(&after) && !world.logs_in(&before), "{case}");
     assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
+    assert_eq!(
+        world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'"),
+        "t",
+        "{case}"
+    );
 }
 
 fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
