@@ -16,7 +16,7 @@ use super::read::annotation;
 use super::step::{Operation, Step, StepName, delete};
 use crate::api::{Kind, names, raw};
 
-/// What is claimed.
+/// The kind of name that a claim reserves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ClaimKind {
     /// The database's name on the Instance.
@@ -61,7 +61,7 @@ pub struct Lease {
     pub metadata: Metadata,
     /// `holderIdentity`: the UID of the Database that holds it.
     pub holder: String,
-    /// The name of that Database, by an annotation.
+    /// The name of that Database, from an annotation.
     pub database: Option<String>,
 }
 
@@ -78,10 +78,10 @@ impl Lease {
 
 /// The state of a claim, as seen by the Database that needs it. That Database may not exist yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Standing {
-    /// It has no Lease.
+pub(super) enum ClaimState {
+    /// No Lease exists.
     Free,
-    /// It is the Database's own.
+    /// This Database holds the Lease.
     Held,
     /// Its holder is gone.
     Stale(Metadata),
@@ -92,9 +92,9 @@ pub(super) enum Standing {
 /// The holder of a claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Holder {
-    /// The Database of this name, which needs it.
+    /// The named Database, which needs the same claim.
     Rival(String),
-    /// The Database of this name, which has other names on the server and so did not create the Lease.
+    /// The named Database, which uses other names on the server and so cannot have created the Lease.
     Stranger(String),
     /// The Lease does not name its Database.
     Nameless,
@@ -110,7 +110,7 @@ pub(super) struct Claim<'a> {
     pub(super) instance: &'a str,
     /// The name of its Lease, in the controller's namespace.
     pub(super) lease: String,
-    pub(super) standing: Standing,
+    pub(super) state: ClaimState,
 }
 
 /// A Database needs two claims: one on the database's name and one on the role's.
@@ -120,12 +120,12 @@ pub(super) const CLAIMS: usize = 2;
 pub(super) type Claims<'a> = [Claim<'a>; CLAIMS];
 
 impl Graph {
-    /// The claims that a Database needs. None where its Instance does not exist.
+    /// The claims that a Database needs; `None` if its Instance does not exist.
     pub(super) fn database_claims<'a>(&self, database: &'a Database) -> Option<Claims<'a>> {
         self.claims(&database.instance, &database.database, &database.login_role, Some(database))
     }
 
-    /// The claims that the Database of a Tenant needs, also one that is still to be made.
+    /// The claims that a Tenant's Database needs, even if that Database does not exist yet.
     pub(super) fn tenant_claims<'a>(&'a self, tenant: &'a Tenant) -> Option<Claims<'a>> {
         let own = self.database_of(tenant);
         match &tenant.target {
@@ -149,26 +149,26 @@ impl Graph {
         Some(names.map(|(kind, name)| {
             let lease = lease_name(kind, instance_uid, name);
             let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
-            let rival = |other: &Database| Standing::Taken(Holder::Rival(other.metadata.name.clone()));
+            let rival = |other: &Database| ClaimState::Taken(Holder::Rival(other.metadata.name.clone()));
             // A claim without a holder goes back to the Database that had it, not to the first that asks.
-            let unless_reserved = |standing| {
+            let unless_reserved = |state| {
                 if own.is_some_and(Database::keeps_its_names) {
-                    return standing;
+                    return state;
                 }
                 let mut others = self.databases_by(Link::claim(instance, kind, name));
-                others.find(|other| other.keeps_its_names()).map_or(standing, rival)
+                others.find(|other| other.keeps_its_names()).map_or(state, rival)
             };
-            let standing = match self.lease(&lease) {
-                Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => Standing::Held,
+            let state = match self.lease(&lease) {
+                Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => ClaimState::Held,
                 Some(lease) => match self.holder(lease) {
-                    None if lease.database.is_none() => Standing::Taken(Holder::Nameless),
-                    None => unless_reserved(Standing::Stale(lease.metadata.clone())),
+                    None if lease.database.is_none() => ClaimState::Taken(Holder::Nameless),
+                    None => unless_reserved(ClaimState::Stale(lease.metadata.clone())),
                     Some(holder) if needs_it(holder) => rival(holder),
-                    Some(holder) => Standing::Taken(Holder::Stranger(holder.metadata.name.clone())),
+                    Some(holder) => ClaimState::Taken(Holder::Stranger(holder.metadata.name.clone())),
                 },
-                None => unless_reserved(Standing::Free),
+                None => unless_reserved(ClaimState::Free),
             };
-            Claim { kind, name, instance, lease, standing }
+            Claim { kind, name, instance, lease, state }
         }))
     }
 }
@@ -179,11 +179,11 @@ pub(super) fn hold<'a>(
     database: &Database,
 ) -> ControlFlow<Step, Option<(&'a Claim<'a>, &'a Holder)>> {
     for claim in claims {
-        match &claim.standing {
-            Standing::Held => {}
-            Standing::Free => return Break(take(claim, database)),
-            Standing::Stale(lease) => return Break(delete(StepName::DropStaleClaim, lease)),
-            Standing::Taken(holder) => return Continue(Some((claim, holder))),
+        match &claim.state {
+            ClaimState::Held => {}
+            ClaimState::Free => return Break(take(claim, database)),
+            ClaimState::Stale(lease) => return Break(delete(StepName::DropStaleClaim, lease)),
+            ClaimState::Taken(holder) => return Continue(Some((claim, holder))),
         }
     }
     Continue(None)
@@ -216,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_the_hash_that_the_documentation_gives() {
+    fn lease_name_is_the_documented_hash() {
         // printf 'v1\0database\0uid\0orders' | sha256sum
         let database = lease_name(ClaimKind::Database, "uid", "orders");
         assert_eq!(database, "covenant-claim-943b921764ddd54836afdf4e577d932862442dd8");

@@ -4,12 +4,12 @@ use super::observation::{Crds, Delivery, Observation, Withdrawal};
 use super::outcome::{Outcome, Tried};
 use super::step::StepName;
 
-/// What a reconcile over a Tenant or a Database has found out so far.
+/// The results that one reconcile of a Tenant or Database has gathered so far.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
-    /// What is known of the database on its server. For a Tenant it is the one that the Tenant names.
+    /// The last observation of the database. For a Tenant, this is the database that it names.
     pub observation: Observation,
-    /// What is known of the Tenant's Secret.
+    /// The state of the Tenant's Secret.
     pub delivery: Delivery,
     /// Whether the ExternalSecrets of a Tenant that is being deleted were removed.
     pub withdrawal: Withdrawal,
@@ -17,12 +17,12 @@ pub struct Context {
     pub crds: Crds,
     /// Whether the Tenant's namespace is being deleted.
     pub is_terminating: bool,
-    /// What became of the step that this reconcile has tried, if it was not done.
+    /// The last write of this reconcile, if it failed or was a dry run.
     pub tried: Option<Tried>,
 }
 
 impl Context {
-    /// What became of the step that was tried, whichever it was.
+    /// The outcome of the last failed write or dry run.
     pub(super) fn outcome(&self) -> Option<&Outcome> {
         self.tried.as_ref().map(|tried| &tried.outcome)
     }

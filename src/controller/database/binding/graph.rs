@@ -69,7 +69,7 @@ impl Object {
                 one.shares_names(&other.instance, &other.database, &other.login_role)
                     || one.tenant_ref.as_ref().is_some_and(|tenant| other.carries(&tenant.uid))
             }
-            // Only the plan of an Instance that is being deleted depends on what refers to it.
+            // An Instance's plan depends on its Databases and Tenants only while it is being deleted.
             (_, Self::Instance(instance)) if !instance.metadata.is_deleting => false,
             (Self::Instance(instance), Self::Database(database))
             | (Self::Database(database), Self::Instance(instance)) => {
@@ -161,7 +161,7 @@ impl Graph {
         let is_instance = matches!(object, Object::Instance(_));
         let mut concerned = BTreeSet::new();
         for link in Link::all(object) {
-            // Objects on one Instance share that link, but do not concern each other by it.
+            // Being on the same Instance does not make two objects depend on each other.
             let resources: &[Resource] = match link {
                 Link::Instance(_) if !is_instance => &[Resource::Instance],
                 _ => &[Resource::Database, Resource::Tenant],
@@ -268,7 +268,8 @@ impl Graph {
         names.filter(|name| *name != database.metadata.name).collect()
     }
 
-    /// The Tenants whose `status.databaseRef` names this Database, deleting ones too. It may be forged, so it only ever blocks.
+    /// The Tenants whose `status.databaseRef` names this Database, including terminating ones. A status can be forged, so it may
+    /// block a step but never grants access.
     pub(super) fn referrers(&self, database: &Database) -> impl Iterator<Item = &Tenant> {
         self.tenants_by(Link::DatabaseUid(database.metadata.uid.clone()))
     }
@@ -285,7 +286,7 @@ impl Graph {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
 
-    /// The Database that a Tenant asks for, or that was made for it or handed back to it.
+    /// The Database that a Tenant names, or that was created for it or handed back to it.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
         let handed_back = || {
             let carrying = self.carrying(&tenant.metadata.uid);

@@ -1,4 +1,4 @@
-//! Finds objects by what they refer to, so that no plan has to go through all of them.
+//! Indexes objects by their references, so that a planner need not scan all objects.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -7,7 +7,7 @@ use super::graph::Object;
 use super::objects::{ObjectKey, Resource, Target};
 use crate::controller::ObjectName;
 
-/// Something that an object is, or refers to. Two objects can affect each other's plans only if they share a link.
+/// An object's identity, or a reference to one. Two objects can affect each other's plans only if they share a link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Link {
     /// An Instance, by name.
@@ -76,7 +76,7 @@ impl Link {
 pub(super) struct Index(HashMap<Link, BTreeSet<ObjectKey>>);
 
 impl Index {
-    /// Replaces the links of one version of an object with those of the next. `None` stands for no object.
+    /// Replaces the links of an object's old version with those of the new one. `None` means that the object does not exist.
     pub(super) fn replace(&mut self, key: &ObjectKey, before: Option<&Object>, after: Option<&Object>) {
         for link in before.into_iter().flat_map(Link::all) {
             if self.0.get_mut(&link).is_some_and(|keys| keys.remove(key) && keys.is_empty()) {

@@ -1,4 +1,4 @@
-//! The plan of one reconcile over an Instance: protected while something refers to it, and shown as it was observed.
+//! Plans the next step for an Instance: reports its server's state, and blocks its deletion while it is in use.
 
 use jiff::Timestamp;
 
@@ -13,11 +13,11 @@ use crate::api::conditions::InstanceReason;
 use crate::api::names;
 use crate::api::phases::InstancePhase;
 
-/// The longest version, in bytes, and system identifier that the CRD takes.
+/// The CRD's length limits for the version (in bytes) and the system identifier.
 const VERSION_BYTES: usize = 128;
 const IDENTIFIER_LETTERS: usize = 64;
 
-/// The one step for an Instance.
+/// The next step for an Instance.
 pub fn plan(
     instance: &Instance,
     graph: &Graph,
@@ -69,7 +69,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
             InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen },
         ) if *generation == instance.metadata.generation => {
             let found = identifier(system_identifier);
-            if let Some(known) = other_on_record(instance, &found) {
+            if let Some(known) = conflicting_identifier(instance, &found) {
                 identity_changed(texts::instance::another_server(&instance.metadata.name, known, &found))
             } else {
                 fields.postgresql_version = Some(texts::foreign_within(version, VERSION_BYTES));
@@ -81,7 +81,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
                 (InstancePhase::Ready, Ready::yes(InstanceReason::Ready, message))
             }
         }
-        // Only an inspection of the server, or of a confirmed one, clears this reason.
+        // Only a successful inspection of the recorded or a confirmed server clears this reason.
         _ if instance.is_another_server() => {
             identity_changed(instance.message().unwrap_or_default().to_owned())
         }
@@ -98,7 +98,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
     instance.report(phase, fields, ready, now)
 }
 
-/// A system identifier as it is kept and printed in a command: letters and digits alone, whatever a server says.
+/// Reduces a server's system identifier to letters and digits, because it is stored and printed in a suggested command.
 fn identifier(text: &str) -> String {
     text.chars().filter(char::is_ascii_alphanumeric).take(IDENTIFIER_LETTERS).collect()
 }
@@ -107,8 +107,8 @@ fn identity_changed(message: String) -> (InstancePhase, Ready<InstanceReason>) {
     (InstancePhase::Pending, Ready::no(InstanceReason::InstanceIdentityChanged, message))
 }
 
-/// The recorded identity, if it is another one than was found and nobody has confirmed that.
-fn other_on_record<'a>(instance: &'a Instance, found: &str) -> Option<&'a str> {
+/// The recorded identifier, if it differs from `found` and no administrator has confirmed the change.
+fn conflicting_identifier<'a>(instance: &'a Instance, found: &str) -> Option<&'a str> {
     let known = instance.status.system_identifier.as_deref().unwrap_or_default();
     let is_confirmed = instance.confirmed_server.as_deref() == Some(found);
     (!known.is_empty() && known != found && !is_confirmed).then_some(known)

@@ -1,6 +1,6 @@
 //! The live reads that a reconcile makes before a write, and when they expire.
 
-use super::claims::{Claims, Standing};
+use super::claims::{ClaimState, Claims};
 use super::graph::{Graph, Object};
 use super::index::Link;
 use super::objects::{Database, ObjectKey, Resource, Tenant};
@@ -18,23 +18,23 @@ pub enum Read {
     Namespace(String),
 }
 
-/// The reads of one reconcile over an object. Their answers go into the [`Graph`].
+/// Tracks the live reads of one reconcile. Their responses go into the [`Graph`].
 ///
-/// The order matters, because what was read later is newer. A Tenant is read before the Databases in its own reconcile, and after the
-/// Database in that one's reconcile: so a binding is completed only on a Database that is newer than its Tenant, and a Tenant that is
-/// found alive was so after its Database was read.
+/// The order matters, because a later read is newer. A Tenant's reconcile reads the Tenant first, so it completes a binding only
+/// on a Database that was read after it. A Database's reconcile reads the Database first, so a Tenant that it finds still existed
+/// after that read.
 #[derive(Debug)]
 pub struct LiveReads {
     key: ObjectKey,
     done: Vec<Read>,
-    /// The version of the object when the reads began, or that the reconcile itself has made since.
+    /// The object's resourceVersion when the reads began, or after this reconcile's last write to it.
     version: Option<String>,
-    /// Whether a write has met something that the graph did not show.
+    /// Whether a write has failed, which suggests that the graph is stale.
     is_invalidated: bool,
 }
 
 impl LiveReads {
-    /// Nothing was read yet.
+    /// Starts with no reads done.
     pub const fn new(key: ObjectKey) -> Self {
         Self { key, done: Vec::new(), version: None, is_invalidated: false }
     }
@@ -59,7 +59,7 @@ impl LiveReads {
         reads.into_iter().find(|read| !self.done.contains(read))
     }
 
-    /// The answer to a read is in the graph.
+    /// Marks a read as done. Its response must already be in the graph.
     pub fn done(&mut self, read: Read, graph: &Graph) {
         if self.done.is_empty() {
             self.version = version(graph, &self.key);
@@ -67,11 +67,11 @@ impl LiveReads {
         self.done.push(read);
     }
 
-    /// A write was done, and its answer is in the graph. While a Tenant binds, its reconcile goes on with the answers to its own writes:
-    /// each is guarded by the version that it was planned from. After any other write, all is read again.
+    /// Call after a write, once its response is in the graph. The writes of a binding keep the earlier reads valid, because each
+    /// has the version that it was planned from as a precondition. Any other write expires all reads.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
         let goes_on = match (graph.get(&self.key), write.name) {
-            // A Database that already carries the Tenant may have released it before it was written.
+            // A Database that already carries the Tenant may have recorded a release before this write.
             (Some(Object::Tenant(tenant)), StepName::AddTenantFinalizer | StepName::BeginBinding) => {
                 graph.carrying(&tenant.metadata.uid).next().is_none()
             }
@@ -155,11 +155,11 @@ impl LiveReads {
         self.of_claims(graph, graph.database_claims(database), reads);
     }
 
-    /// The claims that others hold, and their holders. A free claim is taken by creating it, which fails if another Database was
-    /// faster.
+    /// Reads the claims that other Databases hold, and those Databases. A free claim needs no read: creating its Lease fails if
+    /// another Database was faster.
     fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
-            let foreign = graph.lease(&claim.lease).filter(|_| claim.standing != Standing::Held);
+            let foreign = graph.lease(&claim.lease).filter(|_| claim.state != ClaimState::Held);
             if self.is_invalidated || foreign.is_some() {
                 reads.push(Read::Object(Resource::Lease.key(&claim.lease)));
             }

@@ -1,38 +1,36 @@
-//! The protocol that binds a PostgreSQLTenant to a PostgreSQLDatabase. Each planner takes the known state and returns one step. It
-//! has no I/O, clock or log: all history is in the objects.
+//! Binds a PostgreSQLTenant to a PostgreSQLDatabase, much as Kubernetes binds a PersistentVolumeClaim to a PersistentVolume.
 //!
-//! A reconcile plans from the [`Graph`]. Before a write, it makes the reads that [`LiveReads`] asks for and plans again. It writes
-//! with the step's preconditions, stores the response in the graph, and repeats. A plan may also ask for an [`Act`], such as
-//! creating a database or delivering a Secret. A crash, a lost reply, a second replica or a user's edit between two steps is just
-//! another state of the objects.
+//! These are the usual phases:
 //!
-//! A binding is these writes: AddTenantFinalizer, BeginBinding, BindDatabase or CreateDatabase, TakeClaim twice and CompleteBinding
-//! in the Tenant's reconcile, then RecordBinding in the Database's. A release is RecordRelease and RemoveTenantFinalizer, then
-//! DeleteDatabase if the policy says so.
+//! ```text
+//! Tenant     Pending <--> Binding --> Bound --> Ready --> (deleted)
+//!                                       |         |
+//!                                       +---------+--> Lost, if its Database is gone
 //!
-//! The rules:
+//!                                   created for a Tenant
+//!                                             v
+//! Database   Pending ----> Available ----> Bound ----> Releasing ----> (deleted), with the policy Delete
+//!               ^                            ^             | Retain
+//!               |                            | hand-back   v
+//!               +--------- re-open ----------+--------- Released
+//! ```
 //!
-//! - A failed read never means that an object is gone, and losing a status never grants access.
-//! - Data is dropped only after the Tenant or the Database was seen being deleted, and a live read shows that the CRDs are not.
-//! - Access comes from `spec.tenantRef` and live UIDs alone. If other records contradict them, no Tenant is served, nothing is
-//!   dropped, and the condition lists the records. A live Tenant and a Database that name each other outweigh all other records.
-//! - A name on the server is claimed by creating a Lease. Unlike a list of Databases, that is atomic, even against a leader that
-//!   was just replaced. The Lease's name depends on the Instance's UID, which tells a lost status from a recreated Instance. An
-//!   existing Database keeps its claims, even those that it did not take itself.
-//! - A Database that is deleted before its binding is complete stays until its Tenant has acknowledged that (reason
-//!   DatabaseDeleting, or phase Pending). A completion in flight then fails and the Tenant starts again, so no Tenant becomes Lost
-//!   for a Database that it never had.
-//! - A Tenant whose status says that it was bound, but not to what, gets no other Database. It waits until a Database names it, or
-//!   until it is deleted. If its whole status is empty and no Database records it, it counts as never bound.
-//! - If a Database names a Tenant and both statuses are empty, its finalizer and its two claims show that the binding was complete.
-//!   The Tenant's record is restored at once, so that the binding is not mistaken for an incomplete one.
-//! - A Database becomes Available only when no Tenant that asks for it is in phase Binding. If `spec.tenantRef` was removed
-//!   without admission, a completion may be in flight that no list shows yet.
-//! - A Tenant that loses a claim deletes the Database that was created for it, and then reports the conflict in one write.
-//! - A deleted Tenant records itself on its Database if that has lost both `spec.tenantRef` and its own record. Losing two records
-//!   must not make a Database available.
-//! - A complete binding is undone in one case only: its Database has provisioned nothing, and duplicates a restored one.
-//! - A re-opened Database keeps `status.instanceUID`, so that a new Instance of the same name is still detected.
+//! Each kind has a planner: a pure function that reads the known objects from the [`Graph`] and returns one [`Step`]. Before a
+//! write, the reconciler makes the reads that [`LiveReads`] asks for, and plans again. All progress is stored in the objects, so
+//! after a crash, a lost reply or a user's edit the planner continues from what it finds.
+//!
+//! To bind, the Tenant's reconcile adds a finalizer and writes the phase Binding. It then creates a Database or picks the named
+//! one, and sets its `spec.tenantRef`; from then on the Database *carries* the Tenant. Next it *claims* the names of the database
+//! and the role by creating a Lease for each. Last, it sets the Tenant's `status.databaseRef`, and the Database's reconcile sets
+//! `status.tenantRef`. These three references are the *records* of the binding.
+//!
+//! When the Tenant is deleted, its reconcile records a *release* in the Database's status and removes the finalizer. The Database
+//! is then deleted or retained, as its reclaim policy says. Data is dropped only if the Tenant or the Database was seen being
+//! deleted while the CRDs were not. A failed read never counts as a deletion.
+//!
+//! A status can be lost, restored or forged, so only `spec.tenantRef` and live UIDs grant access. A Tenant and a Database that
+//! name each other are bound, whatever other objects say. If the records disagree in any other way, the objects report a Conflict,
+//! and nothing is delivered or dropped. The modules `tenant` and `database` explain each special case where they handle it.
 
 mod claims;
 mod context;

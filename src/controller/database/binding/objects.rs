@@ -1,4 +1,4 @@
-//! The objects of the protocol as plain data. Nothing here was validated yet.
+//! Tenants, Databases and Instances as plain data. They may be invalid.
 
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
@@ -26,7 +26,7 @@ pub enum Resource {
 }
 
 impl Resource {
-    /// Which of Covenant's kinds it is.
+    /// The corresponding Covenant kind; `None` for a Lease.
     pub const fn kind(self) -> Option<Kind> {
         match self {
             Self::Instance => Some(Kind::PostgreSQLInstance),
@@ -42,10 +42,10 @@ impl Resource {
     }
 }
 
-/// What names an object.
+/// An object's kind, namespace and name.
 pub type ObjectKey = (Resource, ObjectName);
 
-/// The key of the Tenant that a reference locates.
+/// The key of the Tenant that a reference names.
 pub fn tenant_key(tenant: &TenantRef) -> ObjectKey {
     (Resource::Tenant, ObjectName::new(&tenant.namespace, &tenant.name))
 }
@@ -53,15 +53,15 @@ pub fn tenant_key(tenant: &TenantRef) -> ObjectKey {
 /// The metadata that the protocol needs. A write to the object carries its UID and resourceVersion as preconditions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metadata {
-    /// What kind of object it is.
+    /// The object's kind.
     pub resource: Resource,
     /// The namespace of a Tenant; else empty.
     pub namespace: String,
-    /// The name: it only locates.
+    /// The name. A recreated object has the same name, so compare UIDs to identify one.
     pub name: String,
-    /// The UID: it alone identifies.
+    /// The UID.
     pub uid: String,
-    /// The version that a write is guarded with.
+    /// The resourceVersion, which writes use as a precondition.
     pub resource_version: String,
     /// The generation of the spec; a deletion raises it.
     pub generation: i64,
@@ -72,12 +72,12 @@ pub struct Metadata {
 }
 
 impl Metadata {
-    /// Whether the list has this finalizer.
+    /// Whether the object has this finalizer.
     pub fn has_finalizer(&self, finalizer: &str) -> bool {
         self.finalizers.iter().any(|present| present == finalizer)
     }
 
-    /// What names the object.
+    /// The object's key in the graph.
     pub fn key(&self) -> ObjectKey {
         (self.resource, ObjectName::new(&self.namespace, &self.name))
     }
@@ -109,7 +109,7 @@ pub enum Target {
         /// Its name.
         name: String,
     },
-    /// The spec says neither; [`Tenant::fault`] says why.
+    /// The spec names no valid target; [`Tenant::fault`] has the error.
     Invalid,
 }
 
@@ -130,13 +130,13 @@ pub struct Tenant {
     pub delivery: DeliverySpec,
     /// `spec.rotation`.
     pub rotation: Option<RotationPolicy>,
-    /// The requests for a new password that are in force, by annotation or by `status.pendingRequests`.
+    /// The current requests for a new password, from annotations or `status.pendingRequests`.
     pub requests: Requests,
     /// The requests of earlier versions of the object that the status has not recorded yet.
     pub unrecorded: Requests,
-    /// What SHAPE refuses of it, as one text.
+    /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
-    /// The stored status; one that cannot be read counts as empty.
+    /// The stored status; empty if it cannot be parsed.
     pub status: PostgreSQLTenantStatus,
 }
 
@@ -163,47 +163,47 @@ pub struct Database {
     pub reclaim_policy: ReclaimPolicy<'static>,
     /// `spec.tenantRef`; a part that is missing is empty.
     pub tenant_ref: Option<TenantRef>,
-    /// What SHAPE refuses of it, as one text.
+    /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
-    /// The UID of the Instance that an administrator has confirmed for it, by an annotation.
+    /// The Instance UID that an administrator has confirmed with an annotation.
     pub confirmed_instance: Option<String>,
-    /// The requests for a new password that are in force, by annotation or by `status.pendingRequests`.
+    /// The current requests for a new password, from annotations or `status.pendingRequests`.
     pub requests: Requests,
     /// The requests of earlier versions of the object that the status has not recorded yet.
     pub unrecorded: Requests,
-    /// The UID that it had before the cluster was restored, by an annotation.
+    /// Its UID before the cluster was restored, from an annotation.
     pub former_uid: Option<String>,
-    /// Whether an administrator leaves the database on its server, by an annotation.
+    /// Whether it has the abandon annotation, which leaves the database on its server.
     pub is_abandoned: bool,
     /// Whether it has the annotation that asks for a hand-back.
     pub wants_hand_back: bool,
-    /// The OID of a recreated imported database that an administrator has confirmed, by an annotation.
+    /// The OID of a recreated imported database that an administrator has confirmed with an annotation.
     pub confirmed_database: Option<String>,
-    /// The stored status; one that cannot be read counts as empty.
+    /// The stored status; empty if it cannot be parsed.
     pub status: PostgreSQLDatabaseStatus,
 }
 
-/// An Instance. Binding needs no server, so its own Ready plays no part for the other kinds.
+/// An Instance. Binding needs no server, so it does not wait for the Instance to be Ready.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Instance {
     /// Its metadata.
     pub metadata: Metadata,
-    /// What SHAPE refuses of it, as one text.
+    /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
-    /// What must be remembered about its connection though it is allowed, as one text.
+    /// The warning about an insecure connection, if there is one.
     pub note: Option<String>,
-    /// How to reach the server; empty where SHAPE refuses it.
+    /// How to reach the server; the default if the spec cannot be parsed.
     pub spec: PostgreSQLInstanceSpec,
-    /// The database that the Instance itself connects to, which is nobody else's.
+    /// The database that the administrator connects to. No Tenant or Database may use its name.
     pub own_database: String,
-    /// The system identifier of the server that an administrator has confirmed, by an annotation.
+    /// The system identifier that an administrator has confirmed with an annotation.
     pub confirmed_server: Option<String>,
-    /// The stored status; one that cannot be read counts as empty.
+    /// The stored status; empty if it cannot be parsed.
     pub status: PostgreSQLInstanceStatus,
 }
 
 impl Tenant {
-    /// The Database to look for: the one that the spec names, or the one that is made for this UID.
+    /// The name of its Database: from the spec, or derived from the Tenant's UID.
     pub(super) fn named_database(&self) -> Option<String> {
         match &self.target {
             Target::Provision { .. } => Some(tenant_database(&self.metadata.uid)),
@@ -212,7 +212,7 @@ impl Tenant {
         }
     }
 
-    /// The Instance that it asks for a new database on.
+    /// The Instance in `spec.provision`.
     pub(super) fn instance(&self) -> Option<&str> {
         match &self.target {
             Target::Provision { instance, .. } => Some(instance),
@@ -220,7 +220,7 @@ impl Tenant {
         }
     }
 
-    /// Whether it needs an Instance for a Database that it does not have yet. Who has lost one gets no other.
+    /// Whether it is waiting for a new Database on this Instance. A Lost Tenant is not: it never gets another.
     pub(super) fn waits_for(&self, instance: &str) -> bool {
         self.instance() == Some(instance)
             && !self.metadata.is_deleting
@@ -228,7 +228,7 @@ impl Tenant {
             && self.phase() != Some(TenantPhase::Lost)
     }
 
-    /// Whether the Database of this name is the one to look for.
+    /// Whether `database` is its [`Self::named_database`].
     pub(super) fn names(&self, database: &str) -> bool {
         match &self.target {
             Target::Provision { .. } => {
@@ -239,25 +239,25 @@ impl Tenant {
         }
     }
 
-    /// The Database that the status has recorded, by name.
+    /// The name in `status.databaseRef`.
     pub fn recorded_database(&self) -> Option<&str> {
         let record = self.status.database_ref.as_ref().filter(|record| !record.uid.is_empty())?;
         Some(&record.name)
     }
 
-    /// Whether the status names this very Database.
+    /// Whether `status.databaseRef` has this Database's UID.
     pub(super) fn records(&self, database: &Database) -> bool {
         self.status.database_ref.as_ref().is_some_and(|record| record.uid == database.metadata.uid)
     }
 
-    /// Whether a binding may have been completed though the status names no Database (it was emptied, in part or
-    /// as a whole): the Tenant was under management, and no phase says that the binding had not got that far.
+    /// Whether the Tenant may have been bound, even if `status.databaseRef` was cleared: it has the finalizer, and its phase is
+    /// neither Pending nor Binding.
     pub fn may_be_bound(&self) -> bool {
         self.metadata.has_finalizer(names::TENANT_FINALIZER)
             && !matches!(self.phase(), Some(TenantPhase::Pending | TenantPhase::Binding))
     }
 
-    /// Whether the Tenant says itself that it was bound, though not to what: the record was emptied, and the phase was not.
+    /// Whether the phase shows that the Tenant was bound, but `status.databaseRef` was cleared.
     pub fn has_lost_its_record(&self) -> bool {
         self.may_be_bound() && self.is_frozen() && self.recorded_database().is_none()
     }
@@ -293,13 +293,13 @@ impl Database {
         self.status.tenant_ref.as_ref().filter(|record| !record.uid.is_empty()).map(TenantRef::from)
     }
 
-    /// The record of the release of the Tenant with this UID; that of another Tenant's is none.
+    /// `status.release`, if it names the Tenant with this UID.
     pub(super) fn release_of(&self, uid: &str) -> Option<&Release> {
         let release = self.status.release.as_ref()?;
         release.tenant_ref.as_ref().filter(|tenant| tenant.uid == uid).map(|_| release)
     }
 
-    /// Whether the status has this phase, and is about the present generation.
+    /// Whether the status has this phase for the current generation.
     pub(super) fn is_currently(&self, phase: DatabasePhase) -> bool {
         self.phase() == Some(phase) && self.status.observed_generation == Some(self.metadata.generation)
     }
@@ -314,27 +314,25 @@ impl Database {
         Some((&record.namespace, &record.name))
     }
 
-    /// Whether this Instance is the one that the Database was recorded on, or that an administrator has confirmed for it.
-    /// One without a record is on none yet.
+    /// Whether this is the recorded Instance, or one that an administrator has confirmed. True if no Instance is recorded yet.
     pub fn is_on(&self, instance: &Instance) -> bool {
         let uid = Some(instance.metadata.uid.as_str());
         let recorded = self.status.instance_uid.as_deref().filter(|uid| !uid.is_empty());
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether a reconcile may give the Database to a Tenant or let go of it: then all must be known who have recorded it, also
-    /// those whose record is so fresh that no watch has shown it. One that is bound and stays changes hands only after its own
-    /// Tenant is gone.
+    /// Whether a reconcile may bind the Database or finish deleting it. That needs a live list of the Tenants that record it,
+    /// because the watch may lag. A bound Database that is not being deleted gets a new Tenant only after its own is gone.
     pub(super) const fn may_change_hands(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }
 
-    /// Whether there is no `spec.tenantRef` any more, or yet, and the status does not say so.
+    /// Whether it has no `spec.tenantRef`, but is not reported as Available yet.
     pub fn becomes_free(&self) -> bool {
         self.tenant_ref.is_none() && !self.is_currently(DatabasePhase::Available)
     }
 
-    /// Whether the claims on its names are its own, held or about to be taken again: it is or was bound, or was verified.
+    /// Whether it is entitled to its claims even if their Leases are missing: it is or was bound, or was verified.
     pub const fn keeps_its_names(&self) -> bool {
         self.tenant_ref.is_some() || self.status.instance_uid.is_some()
     }
@@ -349,7 +347,7 @@ impl Database {
         self.status.hand_back_pending == Some(true)
     }
 
-    /// Whether it was bound to a former Tenant with this one's namespace and name, and is what this one asks for.
+    /// Whether it is bound to a former Tenant with the same namespace and name, and matches this Tenant's spec.
     pub(super) fn is_kept_for(&self, tenant: &Tenant) -> bool {
         let Metadata { namespace, name, uid, .. } = &tenant.metadata;
         let is_former =
@@ -374,13 +372,13 @@ impl Database {
         (former.namespace == current.namespace && former.name == current.name).then_some(&former.uid)
     }
 
-    /// Whether this is the Database that is made for the Tenant with this UID.
+    /// Whether it was created for the Tenant with this UID.
     pub fn is_made_for(&self, tenant_uid: &str) -> bool {
         self.metadata.name.strip_prefix(names::TENANT_DATABASE_PREFIX) == Some(tenant_uid)
     }
 }
 
-/// The name of the Database that is made for a Tenant.
+/// The name of the Database that is created for a Tenant.
 pub(super) fn tenant_database(tenant_uid: &str) -> String {
     format!("{}{tenant_uid}", names::TENANT_DATABASE_PREFIX)
 }

@@ -1,5 +1,5 @@
-//! What is known of servers and of delivery: the results of the backend. The status of an object is no proof, so this is what a
-//! process has seen itself.
+//! The backend's results, as the planners see them. A status can be stale or forged, so the planners rely on what this process
+//! has observed itself.
 
 use jiff::Timestamp;
 
@@ -10,24 +10,24 @@ use crate::api::postgresql_instance::AvailableExtension;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
 use crate::controller::database::rotation::Waiting;
 
-/// What is known of a database on its server.
+/// The observed state of a database on its server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "nearly every database is verified")]
 pub enum Observation {
     /// No server has been asked.
     #[default]
     NotObserved,
-    /// Something does, but has not come to this object since the process began: what is stored stays.
+    /// This process has not checked the database yet, so the stored status is kept.
     NotYet,
     /// Its server can be used, and the database is to be inspected now.
     Due,
-    /// Nothing on the server stands in the way, and nothing was begun there: once that beginning is recorded, it is made.
+    /// The names are free on the server. Provisioning starts once `status.attempt` is recorded.
     Clear,
     /// A revocation cannot use the credential store, and a login is open. Once the status records that, the logins are closed.
     LoginOpen,
     /// Its server cannot be used now.
     Unreachable {
-        /// Why, for a person.
+        /// The cause.
         message: String,
     },
     /// It was verified.
@@ -36,21 +36,21 @@ pub enum Observation {
         generation: i64,
         /// The Instance that it was verified on.
         instance_uid: String,
-        /// What was seen.
+        /// The details.
         verification: Verification,
     },
-    /// It was inspected and is not as it should be; the text may come from a server.
+    /// It was inspected and has a problem. The message may quote the server.
     Failed {
-        /// Why, in one word.
+        /// The reason for the Ready condition.
         reason: DatabaseReason,
-        /// Why, for a person.
+        /// The message for the Ready condition.
         message: String,
     },
-    /// Nothing is left of it on its server that is to be dropped.
+    /// The drop is complete.
     Dropped {
-        /// The role that stays there, as it was not made for the database.
+        /// The role that was kept, because Covenant did not create it.
         kept_role: Option<String>,
-        /// Whether a database of its name stays there, because it was recreated or has another owner.
+        /// Whether a database of that name was kept, because it was recreated or has another owner.
         kept_database: bool,
     },
 }
@@ -73,14 +73,14 @@ impl Observation {
     }
 }
 
-/// What was seen of a database that is as it should be.
+/// The result of verifying a database.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verification {
-    /// What identifies it from now on.
+    /// The identity to record: the server's system identifier and the OIDs.
     pub identity: Option<ServerIdentity>,
-    /// The Database's requests for a new password that the present one answers.
+    /// The Database's requests that the current password fulfils.
     pub answered: Requests,
-    /// The Tenant's last revocation that the present password answers.
+    /// The Tenant's last revocation that the current password fulfils.
     pub tenant_revocation: Option<String>,
     /// Whether the password is still the one that a former Tenant got.
     pub is_password_inherited: bool,
@@ -94,7 +94,7 @@ pub struct Verification {
     pub credential_url: Option<String>,
     /// The extensions that its Tenant asks for and that are installed.
     pub extensions: Vec<String>,
-    /// Why others are not, for a person.
+    /// A message about the requested extensions that are not installed.
     pub missing_extensions: Option<String>,
     /// The connection limit that Covenant has set on its role.
     pub connection_limit: Option<i32>,
@@ -119,7 +119,7 @@ impl Verification {
     }
 }
 
-/// What is known of an Instance's server.
+/// The observed state of an Instance's server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum InstanceObservation {
     /// It was not inspected.
@@ -127,59 +127,59 @@ pub enum InstanceObservation {
     NotObserved,
     /// It is to be inspected now.
     Due,
-    /// The server was reached, identified, and grants what is needed.
+    /// The server was reached and identified, and the administrator has the required permissions.
     Ready {
-        /// The generation of the Instance that this is about.
+        /// The generation of the Instance that was inspected.
         generation: i64,
         /// The server's version as it reports it.
         version: String,
-        /// The identity of the server's data.
+        /// The server's system identifier.
         system_identifier: String,
         /// The extensions that it offers.
         extensions: Vec<AvailableExtension>,
-        /// What an administrator should know besides.
+        /// A warning for the Ready condition.
         note: Option<String>,
     },
     /// It cannot be used; the text may come from a server.
     Failed {
-        /// Why, in one word.
+        /// The reason for the Ready condition.
         reason: InstanceReason,
-        /// Why, for a person.
+        /// The message for the Ready condition.
         message: String,
     },
 }
 
-/// What is known of the Secret that a Tenant gets.
+/// The state of a Tenant's Secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Delivery {
-    /// It is to be compared with what should be there.
+    /// The Secret must be compared with its desired content.
     Due,
-    /// The API server did not say: it is tried again.
+    /// A request failed, so the state is unknown. It will be retried.
     Unknown,
-    /// The database has no credential yet that was tried.
+    /// The database has no verified credential yet.
     #[default]
     NotYet,
-    /// It is there, whole, under this name.
+    /// The Secret is up to date.
     Delivered {
         /// The name of the Secret.
         secret: String,
         /// Where the credential is, if it is in OpenBao.
         credential_url: Option<String>,
-        /// The Database's requests for a new password that its password answers.
+        /// The Database's requests that the delivered password fulfils.
         answered: Requests,
         /// The Tenant's `status.login`.
         login: Option<Box<LoginStatus>>,
     },
     /// It cannot be delivered.
     Failed {
-        /// Why, in one word.
+        /// The reason for the Ready condition.
         reason: TenantReason,
-        /// Why, for a person.
+        /// The message for the Ready condition.
         message: String,
     },
 }
 
-/// How far a reconcile has come with removing the ExternalSecrets of a Tenant that is being deleted.
+/// The progress of deleting a terminating Tenant's ExternalSecrets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Withdrawal {
     /// They are to be listed and deleted.

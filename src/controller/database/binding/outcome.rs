@@ -1,41 +1,41 @@
-//! What became of a request that was not done, as far as the protocol tells answers apart.
+//! Classifies the API server's response to a write that stored nothing, or may not have.
 
 use super::step::StepName;
 
-/// What follows from an answer that was not success.
+/// The outcome of a failed write or a dry run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// A dry run passed: the real thing may be tried.
+    /// A dry run passed, so the write can be sent.
     Admitted,
-    /// The object is not the one that was evaluated any more (404, 409, a finalizer on an object that is being deleted): all
-    /// is read and evaluated again, and nobody hears of it.
+    /// The object has changed since it was read (404, 409, or a new finalizer on a terminating object). The reconcile reads and
+    /// plans again, and reports nothing.
     Changed,
-    /// Admission said no, definitely.
+    /// The API server or admission rejected the write.
     Refused {
         /// The server's text.
         message: String,
     },
-    /// The webhook has not seen the Tenant yet: not an answer, the store of the webhook lags behind live reads.
+    /// The webhook's cache does not have the Tenant yet. This is not a rejection.
     NotSeenYet {
-        /// How many times in a row that was said, this time counted.
+        /// How many times in a row this has happened, including this one.
         times: u32,
     },
-    /// Nobody answered, or only that it cannot be answered now: the write may or may not have been done.
+    /// No response, or a transient error. The write may or may not have been applied.
     Unavailable,
 }
 
-/// A step that was tried in this very reconcile, and what became of it. The world was read again since.
+/// A write that this reconcile has tried, with its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tried {
     /// The step.
     pub step: StepName,
-    /// What became of it.
+    /// Its outcome.
     pub outcome: Outcome,
 }
 
 impl Outcome {
-    /// Reads an answer that was not success: the HTTP status if one came, the message, and reason and field of each cause.
-    /// `times` is how often in a row the webhook has already said to this object that it has not seen the Tenant.
+    /// Classifies an error response by its HTTP status, if any, and the reason and field of each cause. `times` is the number of
+    /// consecutive [`Self::NotSeenYet`] outcomes that the object has had so far.
     pub fn of(code: Option<u16>, message: &str, causes: &[(String, String)], times: u32) -> Self {
         let has = |reason, field| causes.iter().any(|(found, at)| found == reason && at.starts_with(field));
         match code {
@@ -44,7 +44,7 @@ impl Outcome {
             Some(422) if has("FieldValueNotFound", "spec.tenantRef.uid") => {
                 Self::NotSeenYet { times: times + 1 }
             }
-            // A namespace that ends refuses every creation; its Tenants end with it.
+            // A terminating namespace rejects every creation, and its Tenants are about to be deleted.
             Some(403) if has("NamespaceTerminating", "") => Self::Changed,
             Some(400 | 403 | 405 | 413 | 422) => Self::Refused { message: message.to_owned() },
             _ => Self::Unavailable,
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_answer_about_the_object_is_a_refusal() {
+    fn transient_errors_and_conflicts_are_not_refusals() {
         let refused = Outcome::Refused { message: "no".into() };
         assert_eq!(of(Some(403), &[]), refused);
         assert_eq!(of(Some(422), &[("FieldValueInvalid", "spec.database")]), refused);

@@ -1,4 +1,4 @@
-//! From a raw object to plain data. What has the wrong type reads as absent; SHAPE has already said so.
+//! Parses raw objects into plain data. A field of the wrong type counts as absent; validation reports it.
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -18,8 +18,7 @@ use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 
 impl Metadata {
-    /// The metadata of a stored object; none where name, UID or resourceVersion is missing, which the API server always
-    /// gives.
+    /// Parses an object's metadata; `None` without a name, UID or resourceVersion, which the API server always sets.
     pub fn of_object(resource: Resource, object: &Value) -> Option<Self> {
         let metadata = raw::object(Some(object), "metadata");
         let text = |name| raw::text(metadata, name).filter(|text| !text.is_empty()).map(str::to_owned);
@@ -39,7 +38,7 @@ impl Metadata {
 }
 
 impl Tenant {
-    /// Reads a stored Tenant; `findings` are those of SHAPE.
+    /// Parses a stored Tenant. `findings` come from validating its spec.
     pub fn of_object(object: &Value, findings: &Findings) -> Option<Self> {
         let effective = EffectiveTenant::of_object(object);
         let target = match effective.source {
@@ -85,7 +84,7 @@ impl Tenant {
 }
 
 impl Database {
-    /// Reads a stored Database; `findings` are those of SHAPE.
+    /// Parses a stored Database. `findings` come from validating its spec.
     pub fn of_object(object: &Value, findings: &Findings) -> Option<Self> {
         let effective = EffectiveDatabase::of_object(object);
         let text = |text: Option<&str>| text.unwrap_or_default().to_owned();
@@ -126,7 +125,7 @@ impl Database {
 }
 
 impl Instance {
-    /// Reads a stored Instance; `findings` are those of SHAPE.
+    /// Parses a stored Instance. `findings` come from validating its spec.
     pub fn of_object(object: &Value, findings: &Findings) -> Option<Self> {
         let mut notes =
             findings.warnings().filter(|finding| finding.rule == RuleId::InstanceInsecureTransport);
@@ -165,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_object_that_nobody_can_read_is_a_fault_and_no_panic() {
+    fn malformed_object_is_invalid_and_does_not_panic() {
         let metadata = json!({"name": "orders", "namespace": "team", "uid": "1", "resourceVersion": "7",
             "finalizers": ["a/b", 3], "deletionTimestamp": "2026-01-01T00:00:00Z"});
         for spec in [json!(null), json!([]), json!({"provision": 3}), json!({"databaseRef": {"name": []}})] {
@@ -182,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_are_left_out_are_the_tenants() {
+    fn omitted_names_default_to_the_tenant_name() {
         let object = json!({"metadata": {"name": "orders", "namespace": "team", "uid": "1", "resourceVersion": "7"},
             "spec": {"provision": {"instanceRef": {"name": "main"}, "loginRole": "app"}}});
         let tenant = Tenant::of_object(&object, &Findings::new()).unwrap();

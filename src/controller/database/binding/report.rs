@@ -1,4 +1,4 @@
-//! From what a plan wants a status to say to the write of it, or to nothing where the stored one says so already.
+//! Turns a desired status into a write, or into `Step::Idle` if the stored status already matches.
 
 use jiff::Timestamp;
 
@@ -15,7 +15,7 @@ use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time};
 
-/// What Ready shall say.
+/// The desired Ready condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Ready<R> {
     pub(super) status: ConditionStatus,
@@ -24,12 +24,12 @@ pub(super) struct Ready<R> {
 }
 
 impl<R: Copy + PartialEq> Ready<R> {
-    /// The condition, with the reason as its word.
+    /// Converts it to a condition. `word` gives the reason's name.
     fn wanted(&self, word: fn(R) -> &'static str) -> Wanted<'static> {
         Wanted { type_: READY, status: self.status, reason: word(self.reason), message: self.message.clone() }
     }
 
-    /// `write` with the Event that goes with the reason, unless the object had that reason before.
+    /// Attaches the Event to `write`, unless the reason is unchanged.
     fn announce(self, write: Step, event: Option<EventReason>, before: Option<R>) -> Step {
         match event {
             Some(event) if before != Some(self.reason) => write.with_event(event, self.message),
@@ -46,25 +46,24 @@ impl<R: Copy + PartialEq> Ready<R> {
     }
 }
 
-/// Whether two statuses say the same, times apart.
+/// Whether two statuses are equal, ignoring the conditions' timestamps.
 fn is_same<S: Clone + PartialEq>(stored: &S, new: &S, conditions: fn(&mut S) -> &mut Vec<Condition>) -> bool {
     let (mut stored, mut new) = (stored.clone(), new.clone());
     let [before, after] = [&mut stored, &mut new].map(|status| std::mem::take(conditions(status)));
     stored == new && same_ignoring_time(&before, &after)
 }
 
-/// The write of a status.
 fn write(step: StepName, metadata: &Metadata, status: Status) -> Step {
     Step::write(step, Operation::ReplaceStatus { object: metadata.clone(), status })
 }
 
-/// Whether the server of a bound Tenant answers, if that is known.
+/// The ServerReachable condition of a bound Tenant, if the observation decides it.
 fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
     let (status, reason, message) = match observation {
         Observation::Unreachable { message } => {
             (ConditionStatus::False, "ServerUnreachable", texts::foreign(message))
         }
-        // These were found out by asking it.
+        // These results can only come from a server that responded.
         Observation::Verified { .. }
         | Observation::Failed {
             reason:
@@ -81,12 +80,12 @@ fn stored_ready(conditions: &[Condition]) -> Option<&Condition> {
 }
 
 impl Tenant {
-    /// The stored phase, if it is one of this version.
+    /// The stored phase; `None` if this version does not know it.
     pub(super) fn phase(&self) -> Option<TenantPhase> {
         TenantPhase::from_word(self.status.phase.as_deref()?)
     }
 
-    /// Whether binding has begun, so that the API server holds the target: every phase but none and Pending.
+    /// Whether binding has begun, so that admission rejects changes to the target. True for any phase but Pending.
     pub(super) fn is_frozen(&self) -> bool {
         !matches!(self.status.phase.as_deref(), None | Some("" | "Pending"))
     }
@@ -101,7 +100,7 @@ impl Tenant {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
-    /// The write that changes the conditions alone, if they differ.
+    /// Updates only the conditions, if they differ.
     pub(super) fn report_conditions(&self, conditions: Vec<Condition>) -> Step {
         if same_ignoring_time(&self.status.conditions, &conditions) {
             return Step::Idle;
@@ -110,7 +109,7 @@ impl Tenant {
         write(StepName::ReportStatus, &self.metadata, Status::Tenant(status.into()))
     }
 
-    /// The write that makes the status say this; `fields` holds all but the generation, Ready and ServerReachable.
+    /// Updates the status if it differs. `fields` supplies everything but the generation, the phase, Ready and ServerReachable.
     pub(super) fn report(
         &self,
         step: StepName,
@@ -142,7 +141,7 @@ impl Tenant {
 }
 
 impl Database {
-    /// The stored phase, if it is one of this version.
+    /// The stored phase; `None` if this version does not know it.
     pub(super) fn phase(&self) -> Option<DatabasePhase> {
         DatabasePhase::from_word(self.status.phase.as_deref()?)
     }
@@ -152,7 +151,7 @@ impl Database {
         DatabaseReason::from_word(&stored_ready(&self.status.conditions)?.reason)
     }
 
-    /// The write that makes the status say this; `fields` holds all but the generation and the conditions.
+    /// Updates the status if it differs. `fields` supplies everything but the generation, the phase and the conditions.
     pub(super) fn report(
         &self,
         step: StepName,
@@ -196,13 +195,12 @@ impl Instance {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
-    /// Whether another server than the recorded one was found at the endpoint, and nobody has confirmed it. What the status
-    /// says can only hold things up here.
+    /// Whether the status reports an unconfirmed change of server. Trusting the status is safe here, because it can only block.
     pub fn is_another_server(&self) -> bool {
         self.reason() == Some(InstanceReason::InstanceIdentityChanged)
     }
 
-    /// The write that makes the status say this; `fields` holds all but the generation and the conditions.
+    /// Updates the status if it differs. `fields` supplies everything but the generation, the phase and the conditions.
     pub(super) fn report(
         &self,
         phase: InstancePhase,

@@ -1,4 +1,4 @@
-//! Records requests for a new password in the status, before any other step. A GitOps tool may take an annotation back within
+//! Records requests for a new password in the status, before any other step. A GitOps tool may revert an annotation within
 //! seconds, long before the server or the credential store is usable again.
 
 use super::graph::{Graph, Object};
@@ -9,7 +9,8 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::Requests;
 
-/// The newest unanswered value of each annotation: the current one, else one that was taken back unrecorded, else the record.
+/// The newest unfulfilled value of each annotation: the current one, else one that was reverted before it could be recorded, else
+/// the recorded one.
 fn pending(in_force: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
     let in_force = in_force.unanswered(answered);
     in_force.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&in_force)
@@ -48,8 +49,8 @@ impl Database {
 }
 
 impl Object {
-    /// Keeps the requests of the previous version that are not recorded yet: a reconcile can be busy for longer than an
-    /// annotation lasts. An answer in between may have covered them, so nothing is kept then.
+    /// Carries over the previous version's unrecorded requests, because an annotation may be reverted while a reconcile is busy.
+    /// If a request was fulfilled in between, that may have covered them, so they are dropped.
     pub(super) fn inherit_requests(&mut self, before: &Self) {
         if self.metadata().uid != before.metadata().uid {
             return;

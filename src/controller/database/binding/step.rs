@@ -1,4 +1,4 @@
-//! The result of a plan: one step, with all that is needed to carry it out. The reconciler decides nothing.
+//! A planner's result: one step, with everything needed to carry it out. The reconciler makes no decisions.
 
 use std::convert::Infallible;
 use std::ops::ControlFlow;
@@ -46,13 +46,13 @@ pub enum Act {
 /// One write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
-    /// Which step of the protocol it is: the label of metrics and the name of failure points.
+    /// The step's name, used in metrics and failure points.
     pub name: StepName,
     /// The request.
     pub operation: Operation,
-    /// The request is sent as a dry run: it shows whether admission lets it through, and stores nothing.
+    /// Whether to send the request as a dry run, to see if admission accepts it.
     pub is_dry_run: bool,
-    /// The Event to record once the write was done, about the object that is written.
+    /// The Event to record on the object after a successful write.
     pub event: Option<Event>,
 }
 
@@ -133,7 +133,7 @@ pub enum Operation {
     Create {
         /// Which of them.
         resource: Resource,
-        /// The whole object but for its namespace.
+        /// The whole object, without a namespace.
         body: Value,
     },
     /// PUT on the status subresource.
@@ -167,7 +167,7 @@ pub enum Status {
 pub struct Event {
     /// Its reason.
     pub reason: EventReason,
-    /// What a person should know.
+    /// Its message.
     pub message: String,
 }
 
@@ -202,12 +202,12 @@ impl EventReason {
     }
 }
 
-/// The result of a function that always ends in a step. Its checks return `ControlFlow<Step>`, and `?` stops at the first that
-/// asks for a step of its own.
+/// The result of a planner that always returns a step. Its checks return `ControlFlow<Step>`, so `?` returns early with the step
+/// of the first check that needs one.
 pub(super) type Decided = ControlFlow<Step, Infallible>;
 
 impl Step {
-    /// Turns `Idle` into `Wait`, for a blocker whose end would not enqueue the object.
+    /// Turns `Idle` into `Wait`. Use it if no watch event will enqueue the object when the blocker clears.
     pub(super) fn or_wait(self) -> Self {
         if self == Self::Idle { Self::Wait } else { self }
     }

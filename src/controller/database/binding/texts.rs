@@ -1,6 +1,6 @@
-//! What the plans say to a person. A Tenant's text never names another Tenant, and says the same of a Database that does
-//! not exist, is not verified or is not free; a Database's text, which only administrators read, may name Tenants. No text
-//! holds a time, a count that changes by itself, or anything secret, or it would be written again and again.
+//! The messages of conditions and Events. A Tenant's message never names another Tenant, and is the same whether a Database is
+//! missing, unverified or taken. Only administrators read a Database's messages, so those may name Tenants. No message contains a
+//! secret, or a time or counter that would cause endless status writes.
 
 mod database;
 pub(super) mod instance;
@@ -12,22 +12,22 @@ use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::rules::text;
 
-/// How much of a server's text is taken over, in bytes.
+/// The most bytes quoted from a server's message.
 const FOREIGN_BYTES: usize = 512;
 /// How many names are listed.
 const NAMES: usize = 5;
 
-/// The four parts that every conflict tells a person.
+/// The parts of a Conflict message.
 pub(super) struct Conflict<'a> {
-    /// What it is about.
+    /// The object or name in conflict.
     pub(super) target: &'a str,
-    /// Which step cannot be taken.
+    /// The step that is blocked.
     pub(super) step: &'a str,
-    /// What is known.
+    /// The known facts.
     pub(super) sure: &'a str,
-    /// What is not.
+    /// What Covenant cannot determine.
     pub(super) unsure: &'a str,
-    /// What a person can look at.
+    /// What the reader should check.
     pub(super) check: &'a str,
 }
 
@@ -38,12 +38,12 @@ impl Conflict<'_> {
     }
 }
 
-/// A text from elsewhere: without control characters, and cut.
+/// Sanitizes external text: replaces control characters and truncates it.
 pub(super) fn foreign(message: &str) -> String {
     foreign_within(message, FOREIGN_BYTES)
 }
 
-/// The same, of at most `limit` bytes.
+/// Like [`foreign`], with a limit of `limit` bytes.
 pub(super) fn foreign_within(message: &str, limit: usize) -> String {
     let plain: String =
         message.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
@@ -54,7 +54,7 @@ fn database(name: &str) -> String {
     format!("PostgreSQLDatabase \"{name}\"")
 }
 
-/// What a claim is on.
+/// Describes the name that a claim reserves.
 fn claimed(claim: &Claim<'_>) -> String {
     format!("{} \"{}\" on PostgreSQLInstance \"{}\"", claim.kind.as_str(), claim.name, claim.instance)
 }
@@ -70,7 +70,7 @@ fn hand_back_command(name: &str) -> String {
 pub(super) const CRDS_UNREADABLE: &str = "The database is dropped only if Covenant's CustomResourceDefinitions are not being \
     deleted, and they cannot be read. This is retried. If it persists, check that the controller may get customresourcedefinitions.";
 
-// What a Tenant reads.
+// Messages for Tenants.
 
 pub(super) fn kept_from_former_tenant(name: &str) -> String {
     format!(
@@ -97,7 +97,7 @@ pub(super) fn superseded(unused: &str) -> String {
     )
 }
 
-/// The one text for a Database that cannot be bound, whatever the cause.
+/// The message for a Database that cannot be bound. It is the same for every cause.
 pub(super) fn not_bindable(name: &str) -> String {
     format!(
         "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: checking whether it \
@@ -125,8 +125,8 @@ pub(super) fn instance_deleting(name: &str) -> String {
     format!("PostgreSQLInstance \"{name}\" is being deleted and takes no new claims; name another one.")
 }
 
-/// The name of the Lease tells nothing of who has it, and lets an administrator find out. Only who asks for a new database can
-/// choose its names.
+/// Names the Lease, which hides the holder from the team but lets an administrator look it up. Suggests another name only to a
+/// Tenant with `spec.provision`.
 pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let what = claim.kind.as_str();
     let choose = match (target, claim.kind) {
@@ -148,8 +148,8 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     .text()
 }
 
-/// A claim of the Database that the Tenant is bound to is another party's. Its target is fixed, so that only administrators
-/// can do something.
+/// Another Database holds a claim that the Tenant's Database needs. The Tenant's target is frozen, so only an administrator can
+/// fix this.
 pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> String {
     let what = claim.kind.as_str();
     Conflict {
@@ -165,8 +165,8 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
     .text()
 }
 
-/// The records of whose a Tenant's Database is, side by side, where they do not agree: `recorded` is in its status, and `carrying`
-/// are the Databases whose `spec.tenantRef` names it.
+/// Lists the conflicting records of a Tenant's binding. `recorded` is the Database in its status, and `carrying` are those whose
+/// `spec.tenantRef` names it.
 pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> String {
     let recorded = recorded.map_or_else(|| "no PostgreSQLDatabase".to_owned(), database);
     let carrying = match carrying.len() {
@@ -187,7 +187,7 @@ pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> 
     .text()
 }
 
-/// A Database that stands for this Tenant has other content than the Tenant asks for.
+/// The Tenant's Database does not match the Tenant's spec.
 pub(super) fn differs(name: &str, fields: &[&str]) -> String {
     Conflict {
         target: &database(name),
@@ -223,7 +223,7 @@ pub(super) fn identity_changed(instance: &str) -> String {
     )
 }
 
-/// `what` is the step that admission does not let through.
+/// `what` names the step that was rejected.
 pub(super) fn refused(what: &str, message: &str) -> String {
     format!("{what} was refused: {}. It is tried again.", foreign(message))
 }

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow::Break;
 
-use super::{Party, Planner, contested_phase, hand_back, on_record, record_release, releasing};
+use super::{Planner, TenantState, contested_phase, hand_back, on_record, record_release, releasing};
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
@@ -16,34 +16,36 @@ use crate::controller::database::binding::step::{Act, Decided, Step, StepName, d
 use crate::controller::database::binding::texts;
 
 pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
-    let party = planner.party(&tenant.uid);
-    if is_contested(planner, tenant, &party) {
+    let tenant_state = planner.tenant_state(&tenant.uid);
+    if is_contested(planner, tenant, &tenant_state) {
         return Break(planner.stay(contested_phase(planner.database), planner.contradiction()));
     }
     planner.protected()?;
-    match (party, planner.database.release_of(&tenant.uid)) {
+    match (tenant_state, planner.database.release_of(&tenant.uid)) {
         // A release that names a live Tenant is wrong, and is removed from the status.
-        (Party::Live(live), _) => bound(planner, tenant, live),
-        (Party::Deleting(_), Some(_)) => {
+        (TenantState::Live(live), _) => bound(planner, tenant, live),
+        (TenantState::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, planner.database);
             Break(planner.stay(phase, ready))
         }
         // The Tenant's own reconcile records the release.
-        (Party::Deleting(going), None) if going.metadata.has_finalizer(names::TENANT_FINALIZER) => {
+        (TenantState::Deleting(terminating), None)
+            if terminating.metadata.has_finalizer(names::TENANT_FINALIZER) =>
+        {
             Break(Step::Idle)
         }
-        (Party::Deleting(going), None) => {
+        (TenantState::Deleting(terminating), None) => {
             let policy = match (planner.policy_of_release(), planner.context.crds) {
                 (ReclaimPolicy::Retain, _) | (_, Crds::Deleted) => ReclaimPolicy::Retain,
                 (policy, Crds::Installed) => policy,
                 (_, Crds::NotRead) => return Break(Step::Act(Act::ReadCrds)),
                 (_, Crds::Unreadable) => return Break(Step::Wait),
             };
-            released(planner, tenant, policy, Some(going.records(planner.database)))
+            released(planner, tenant, policy, Some(terminating.records(planner.database)))
         }
-        // An absent Tenant need not have been deleted: after a restore it has another UID, or is still to come.
-        (Party::Gone, None) => released(planner, tenant, ReclaimPolicy::Retain, None),
-        (Party::Gone, Some(release)) => gone(planner, tenant, release),
+        // A missing Tenant was not necessarily deleted: after a restore it has a new UID, or has not been restored yet.
+        (TenantState::Gone, None) => released(planner, tenant, ReclaimPolicy::Retain, None),
+        (TenantState::Gone, Some(release)) => gone(planner, tenant, release),
     }
 }
 
@@ -59,15 +61,15 @@ fn released(
 }
 
 /// Whether other records contradict `spec.tenantRef`.
-fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, party: &Party<'_>) -> bool {
+fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &TenantState<'_>) -> bool {
     if tenant.uid.is_empty() || tenant.name.is_empty() || tenant.namespace.is_empty() {
         return true;
     }
     let (graph, database) = (planner.graph, planner.database);
-    match party {
-        Party::Live(found) | Party::Deleting(found) => graph.contradicts(database, found),
+    match tenant_state {
+        TenantState::Live(found) | TenantState::Deleting(found) => graph.contradicts(database, found),
         // A Tenant with this UID may exist under another name than `spec.tenantRef` gives.
-        Party::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
+        TenantState::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }
 
@@ -102,7 +104,7 @@ fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
             (Observation::Unreachable { .. }, _)
                 if is_current(planner) && planner.database.reason() == Some(DatabaseReason::Bound) =>
             {
-                return Break(planner.stands(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
+                return Break(planner.stay_ready(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
             }
             _ => planner.unverified(texts::BOUND_UNVERIFIED),
         }

@@ -1,7 +1,7 @@
 //! A Database that is being deleted. It stays while a Tenant uses it. Then its data is dropped if the policy says so, and the
 //! finalizer is removed.
 
-use super::{Party, Planner, record_release, releasing};
+use super::{Planner, TenantState, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
@@ -27,21 +27,21 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let Some(tenant) = &database.tenant_ref else {
         return if planner.has_referrers() { blocked(planner) } else { finalize(planner) };
     };
-    let (party, release) = (planner.party(&tenant.uid), database.release_of(&tenant.uid));
+    let (tenant_state, release) = (planner.tenant_state(&tenant.uid), database.release_of(&tenant.uid));
     let was_begun = database.status.attempt.is_some();
-    match (party, release) {
-        (Party::Deleting(_), Some(_)) => {
+    match (tenant_state, release) {
+        (TenantState::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, database);
             planner.stay(phase, ready)
         }
         _ if planner.has_referrers() => blocked(planner),
-        (Party::Live(_) | Party::Deleting(_), _) if was_begun => blocked(planner),
-        (Party::Live(live), _) if may_be_bound_to_it(planner, live) => blocked(planner),
-        (Party::Live(live), _) if !has_noticed(live) => Step::Idle,
-        (Party::Gone, None) if was_begun => {
+        (TenantState::Live(_) | TenantState::Deleting(_), _) if was_begun => blocked(planner),
+        (TenantState::Live(live), _) if may_be_bound_to_it(planner, live) => blocked(planner),
+        (TenantState::Live(live), _) if !has_acknowledged_deletion(live) => Step::Idle,
+        (TenantState::Gone, None) if was_begun => {
             record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
         }
-        (Party::Live(_) | Party::Deleting(_) | Party::Gone, _) => finalize(planner),
+        (TenantState::Live(_) | TenantState::Deleting(_) | TenantState::Gone, _) => finalize(planner),
     }
 }
 
@@ -78,7 +78,7 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
 /// Only the Tenant's status can tell a crash just before CompleteBinding from a complete binding. So forging it to Binding lets
 /// the Database object be deleted, and the Tenant binds again. No data is lost that way: once provisioning has begun, the
 /// Database stays until its Tenant is gone.
-fn has_noticed(tenant: &Tenant) -> bool {
+fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }
 
@@ -111,7 +111,7 @@ fn finalize(planner: &Planner<'_>) -> Step {
     if database.is_to_be_dropped() && planner.context.crds != Crds::Deleted {
         return dropped(planner, step);
     }
-    // With the policy Delete, an earlier try may have done a part of the drop.
+    // With the policy Delete, an earlier attempt may have dropped part of it.
     let message = if database.has_policy_delete() && database.has_data() {
         texts::drop_given_up(database)
     } else if database.status.attempt.is_some() || database.is_import() {

@@ -12,7 +12,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::refs::TenantRef;
-use crate::controller::database::binding::claims::Standing;
+use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{EventReason, Operation, Step, StepName, delete};
@@ -63,14 +63,15 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     })
 }
 
-/// Whether the controller has released this very object. A status can come from a backup, but claims with the object's UID
-/// cannot, and none is taken while the annotation is there. So an annotation that the object was created with has no effect.
+/// Whether the controller has released this object, rather than one that it was restored from. A backup can contain the status,
+/// but not claims with the new UID, and no claim is taken while the annotation is set. So the annotation has no effect on an
+/// object that was created with it.
 fn is_released(planner: &Planner<'_>) -> bool {
     let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)
         && database.tenant_ref.as_ref().is_some_and(|former| database.release_of(&former.uid).is_some())
         && !planner.has_referrers()
-        && claims.is_some_and(|claims| claims.iter().all(|claim| claim.standing == Standing::Held))
+        && claims.is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
 }
 
 /// The Tenant of a hand-back that has begun and has not set `spec.tenantRef` yet.

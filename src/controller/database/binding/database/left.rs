@@ -15,8 +15,8 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 
-/// `database` is the one that the deleted Tenant records. Phase and condition are those that the Database's own reconcile would
-/// write, which saves a write.
+/// Plans that write for `database`, which the deleted Tenant's status names. It sets the phase and condition that the Database's
+/// own reconcile would set, which saves a write.
 pub(crate) fn binding_left(
     database: &Database,
     tenant: &TenantRef,
@@ -34,8 +34,8 @@ pub(crate) fn binding_left(
         Some(_) => contested_phase(database),
     };
     let fields = on_record(database, tenant);
-    let told = Database { status: fields.clone(), ..database.clone() };
-    let ready = Ready::no(DatabaseReason::Conflict, texts::records_of_database(&told, graph));
+    let updated = Database { status: fields.clone(), ..database.clone() };
+    let ready = Ready::no(DatabaseReason::Conflict, texts::records_of_database(&updated, graph));
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))
 }
 

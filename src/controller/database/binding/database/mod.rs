@@ -50,7 +50,7 @@ pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestam
 }
 
 /// The state of the Tenant with a given UID.
-enum Party<'a> {
+enum TenantState<'a> {
     /// It exists and is not being deleted.
     Live(&'a Tenant),
     /// It is being deleted.
@@ -69,12 +69,12 @@ struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     /// The state of the Tenant with this UID, looked up by the namespace and name that the Database records.
-    fn party(&self, uid: &str) -> Party<'a> {
+    fn tenant_state(&self, uid: &str) -> TenantState<'a> {
         match self.graph.tenant_of(self.database) {
-            Some(tenant) if tenant.metadata.uid != uid => Party::Gone,
-            Some(tenant) if tenant.metadata.is_deleting => Party::Deleting(tenant),
-            Some(tenant) => Party::Live(tenant),
-            None => Party::Gone,
+            Some(tenant) if tenant.metadata.uid != uid => TenantState::Gone,
+            Some(tenant) if tenant.metadata.is_deleting => TenantState::Deleting(tenant),
+            Some(tenant) => TenantState::Live(tenant),
+            None => TenantState::Gone,
         }
     }
 
@@ -105,8 +105,8 @@ impl<'a> Planner<'a> {
         ))
     }
 
-    /// The Instance, unless it was replaced. That shows in `status.instanceUID` or, if the status was lost, in the claims, whose
-    /// names depend on the Instance's UID.
+    /// The Instance, unless it is missing or was replaced. A replacement shows in `status.instanceUID` or, if the status was
+    /// lost, in the claims, whose names depend on the Instance's UID.
     fn instance(&self) -> Result<&'a Instance, Ready<DatabaseReason>> {
         let instance = self.graph.instance(&self.database.instance).ok_or_else(|| self.no_instance())?;
         let (database, uid) = (self.database, &instance.metadata.uid);
@@ -174,7 +174,7 @@ impl<'a> Planner<'a> {
     /// Whether its Tenant is binding it right now and is not blocked.
     fn is_being_bound(&self) -> bool {
         let bound = self.database.tenant_ref.as_ref();
-        matches!(bound.map(|bound| self.party(&bound.uid)), Some(Party::Live(tenant))
+        matches!(bound.map(|bound| self.tenant_state(&bound.uid)), Some(TenantState::Live(tenant))
             if tenant.phase() == Some(TenantPhase::Binding) && tenant.reason() == Some(TenantReason::Binding))
     }
 
@@ -190,7 +190,7 @@ impl<'a> Planner<'a> {
         Ready::no(DatabaseReason::Conflict, texts::records_of_database(self.database, self.graph))
     }
 
-    /// The status with what was verified of the database on its server.
+    /// Copies the result of a verification into the status.
     fn with_verification(&self, fields: PostgreSQLDatabaseStatus) -> PostgreSQLDatabaseStatus {
         match &self.context.observation {
             Observation::Verified { verification, .. } => PostgreSQLDatabaseStatus {
@@ -208,7 +208,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Why the database does not count as verified. `unobserved` is the message where nothing is known of it.
+    /// The Ready condition of an unverified database. `unobserved` is the message to use if there is no error to report.
     fn unverified(&self, unobserved: &str) -> Ready<DatabaseReason> {
         match &self.context.observation {
             Observation::Failed { reason, message } => Ready::no(*reason, texts::from_server(message)),
@@ -235,7 +235,7 @@ impl<'a> Planner<'a> {
             || self.database.status.login_was_open
     }
 
-    /// A message, with a note on why the new password that was asked for is not set.
+    /// Appends notes to a message: from the verification, on an inherited password, and on why a requested rotation is pending.
     fn with_rotation(&self, message: &str) -> String {
         let mut message = self.context.observation.with_note(message);
         if let Observation::Verified { verification, .. } = &self.context.observation
@@ -256,7 +256,7 @@ impl<'a> Planner<'a> {
     }
 
     /// A verified Database stays Ready while its server is unreachable. Only a pending rotation is reported.
-    fn stands(&self, phase: DatabasePhase, reason: DatabaseReason, message: &str) -> Step {
+    fn stay_ready(&self, phase: DatabasePhase, reason: DatabaseReason, message: &str) -> Step {
         if self.wants_rotation() {
             self.stay(phase, Ready::yes(reason, self.with_rotation(message)))
         } else {
@@ -312,7 +312,7 @@ pub(super) fn record_release(
     database.report(StepName::RecordRelease, phase, fields, ready, now)
 }
 
-/// What a Database shows while its Tenant is being deleted and the release is recorded.
+/// The phase and condition of a Database whose release is recorded while its Tenant is terminating.
 fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<DatabaseReason>) {
     let phase =
         if database.metadata.is_deleting { DatabasePhase::Deleting } else { DatabasePhase::Releasing };

@@ -4,7 +4,7 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
-use super::{Party, Planner, taken_phase};
+use super::{Planner, TenantState, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
@@ -65,7 +65,7 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
         )),
         seen if seen.verifies(planner.database, instance) => available(planner, instance),
         Observation::Unreachable { .. } if is_current(planner, instance) => {
-            Break(planner.stands(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
+            Break(planner.stay_ready(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
         // After a restart the status stays as it is. Binding still waits for a new verification.
         Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
@@ -94,7 +94,7 @@ fn is_current(planner: &Planner<'_>, instance: &Instance) -> bool {
 /// Makes a verified Database Available.
 fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     let fields = reserve(planner, instance)?;
-    if planner.database.becomes_free() && may_still_be_taken(planner) {
+    if planner.database.becomes_free() && may_have_completion_in_flight(planner) {
         return Break(Step::Wait);
     }
     let ready = Ready::yes(DatabaseReason::Available, planner.with_rotation(texts::AVAILABLE));
@@ -109,7 +109,7 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
 
 /// Whether a Tenant's CompleteBinding may still be in flight, which can happen if `spec.tenantRef` was removed without admission.
 /// No read shows such a write, but it fails once the Tenant is back in Pending.
-fn may_still_be_taken(planner: &Planner<'_>) -> bool {
+fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     let name = &planner.database.metadata.name;
     let mut asking =
         planner.graph.tenants_by(Link::Database(name.clone())).filter(|tenant| tenant.names(name));
@@ -117,13 +117,13 @@ fn may_still_be_taken(planner: &Planner<'_>) -> bool {
 }
 
 /// A release without a `spec.tenantRef` means that an administrator has re-opened the Database. The webhook's checks are
-/// repeated, because its cache may have been stale.
+/// repeated, because its cache may have been stale. `status.instanceUID` is kept, to detect a recreated Instance.
 fn reopened(planner: &Planner<'_>, release: &Release) -> Step {
     let released = release.tenant_ref.as_ref();
     let is_free = released.is_some_and(|tenant| {
         ![&tenant.uid, &tenant.namespace, &tenant.name].into_iter().any(String::is_empty)
             && planner.database.recorded_tenant().is_none_or(|record| record == tenant.into())
-            && matches!(planner.party(&tenant.uid), Party::Gone)
+            && matches!(planner.tenant_state(&tenant.uid), TenantState::Gone)
             && !planner.has_referrers()
     });
     if !is_free {

@@ -4,7 +4,7 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
-use super::unbound::{begin, has_fixed};
+use super::unbound::{begin, has_frozen_names};
 use super::{Planner, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
@@ -34,15 +34,15 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
         return Break(planner.contradiction(None));
     }
     if database.status.release.is_some() {
-        // The release is left from a hand-back, or is false. The Database's reconcile removes it.
+        // The release is left over from a hand-back, or forged. The Database's reconcile removes it.
         return Break(Step::Idle);
     }
     refusals(planner)?;
     planner.protected()?;
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
-    // An emptied record is restored directly. Going through Binding would make the binding look as if it had never been complete.
+    // Restore a cleared `status.databaseRef` directly. Going through Binding would make the binding look incomplete.
     let was_bound = was_bound(planner, database);
-    if !was_bound && !has_fixed(planner, name, login_role) {
+    if !was_bound && !has_frozen_names(planner, name, login_role) {
         // Do not begin if a claim is taken. The exception is an unprovisioned Database, which is deleted next: writing Binding
         // first verifies that the Tenant has not changed since it was read.
         return Break(match planner.taken_claim() {
@@ -58,8 +58,9 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(complete(planner, database))
 }
 
-/// Whether the Tenant was bound to this Database before its record was emptied. The signs are its phase, else the Database's
-/// record, else the Database's finalizer and both claims. They can be forged, so they only ever preserve a binding.
+/// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared. The evidence is its phase, the
+/// Database's `status.tenantRef`, or the Database's finalizer with both claims. All can be forged, so they are only used to
+/// preserve a binding.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
@@ -103,8 +104,8 @@ pub(super) fn trusted_instance(
     Continue(())
 }
 
-/// Takes both claims. If one is taken, a Tenant that was bound stays bound. Any other returns to Pending, and its unprovisioned
-/// Database is deleted.
+/// Takes both claims. If another Database holds one, a bound Tenant stays bound. An unbound Tenant returns to Pending, and its
+/// unprovisioned Database is deleted.
 fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
     let Some(claims) = &planner.claims else { return Break(Step::Wait) };
     match hold(claims, database)? {
@@ -162,7 +163,7 @@ pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     step.with_event(EventReason::Bound, message)
 }
 
-/// The fields of a Tenant that is bound.
+/// The status of a Tenant that is bound to this Database.
 pub(super) fn bound_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTenantStatus {
     let record =
         DatabaseIdentity { name: database.metadata.name.clone(), uid: database.metadata.uid.clone() };

@@ -1,5 +1,5 @@
-//! A Tenant whose status names a Database: do both sides still agree? `status.databaseRef` changes only in a hand-back; if
-//! it is wrong otherwise, the way out is to delete the Tenant.
+//! A Tenant with a `status.databaseRef`: checks that the Database still names it, and delivers the Secret. Only a hand-back
+//! changes that reference. If it is wrong for another reason, the Tenant must be deleted.
 
 use std::ops::ControlFlow::Break;
 
@@ -23,9 +23,9 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
             Break(complete(planner, database))
         }
-        // Its data is there, whatever the record names.
+        // A Database still carries the Tenant, so this is a conflict, not a loss.
         (None, [_, ..]) => Break(planner.contradiction(planner.phase_when_bound())),
-        // A UID does not come back.
+        // The recorded Database is gone for good, because UIDs are never reused.
         (None, []) if planner.recorded().is_none() => {
             let message = planner.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
             Break(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
@@ -34,12 +34,12 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     }
 }
 
-/// Both sides name each other. A claim that was lost takes nothing away from the Tenant, but is said.
+/// The Tenant and the Database name each other. A lost claim is reported, but the Tenant keeps its Secret.
 fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
     let name = &database.metadata.name;
     let fields = differences(planner.tenant, database);
     if !fields.is_empty() {
-        // Only where the target was not frozen for a while. Pending lets it be put back; the record stays.
+        // The spec was edited while the target was not frozen. Pending lets the team revert it; the binding is kept.
         return Break(planner.stay(
             TenantPhase::Pending,
             TenantReason::Conflict,
@@ -52,19 +52,19 @@ fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
     }
     planner.protected()?;
     trusted_instance(planner, database, TenantPhase::Bound)?;
-    // What is free is the Database's own reconcile to take again; what another party has is a conflict on both sides.
+    // The Database's reconcile takes a free claim again. If another Database holds it, both objects report a Conflict.
     if let Some(claim) = planner.taken_claim() {
         let message = texts::claim_lost_when_bound(claim, database);
         return Break(planner.stay(TenantPhase::Bound, TenantReason::Conflict, message));
     }
-    Break(served(planner, database))
+    Break(deliver_and_report(planner, database))
 }
 
-/// What a Tenant shows that both sides agree on: how far its database and its Secret are.
+/// Delivers the Secret if that is due, and computes the status of a bound Tenant.
 ///
-/// What was delivered and tried stays Ready while the server is unreachable, or was not asked since this process began; a condition of
-/// its own says so. What was lost stays lost as long.
-fn served(planner: &Planner<'_>, database: &Database) -> Step {
+/// A Ready Tenant stays Ready while the server is unreachable or not yet checked by this process; ServerReachable reports an
+/// outage. DatabaseLost and CredentialRefused are kept during that time too.
+fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let context = planner.context;
     let fields = bound_fields(planner, database);
     let bound = |reason, message: String| {
@@ -72,14 +72,14 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     };
     let was_delivered = planner.tenant.status.binding.is_some();
     if let Observation::Failed { reason, message } = &context.observation
-        && (!was_delivered || ends_service(*reason))
+        && (!was_delivered || breaks_credential(*reason))
     {
-        // The server may refuse only the controller, and the password before this one is gone.
+        // Deliver anyway: the server may reject only the controller, and the previous password no longer works.
         if was_delivered && *reason == DatabaseReason::CredentialRefused && context.delivery == Delivery::Due
         {
             return Step::Act(Act::Deliver);
         }
-        return bound(reason_for_the_team(*reason), texts::from_server(message));
+        return bound(tenant_reason(*reason), texts::from_server(message));
     }
     if let (Observation::NotYet | Observation::Unreachable { .. }, Some(TenantPhase::Bound)) =
         (&context.observation, planner.tenant.phase())
@@ -156,7 +156,7 @@ fn served(planner: &Planner<'_>, database: &Database) -> Step {
     planner.report(StepName::ReportStatus, phase, delivered, ready)
 }
 
-/// Whether the password in the Tenant's Secret is known to have been replaced at once.
+/// Whether the password in the Tenant's Secret is known to have been reset or revoked.
 fn is_replaced(planner: &Planner<'_>, database: &Database) -> bool {
     let status = &planner.tenant.status;
     let is_revoked = matches!(&planner.context.observation, Observation::Verified { verification, .. }
@@ -165,13 +165,13 @@ fn is_replaced(planner: &Planner<'_>, database: &Database) -> bool {
         && (is_revoked || database.status.answered().is_pending(&status.answered_of_database()))
 }
 
-/// Whether the delivered credential is of no use any more. Every other fault leaves a Tenant alone that has one.
-const fn ends_service(reason: DatabaseReason) -> bool {
+/// Whether this error makes the delivered credential useless. Other errors do not affect a Tenant that has its Secret.
+const fn breaks_credential(reason: DatabaseReason) -> bool {
     matches!(reason, DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused)
 }
 
-/// What a fault of the database on its server means for the team that has it.
-const fn reason_for_the_team(reason: DatabaseReason) -> TenantReason {
+/// Maps a Database's failure reason to the one that its Tenant reports.
+const fn tenant_reason(reason: DatabaseReason) -> TenantReason {
     match reason {
         DatabaseReason::DatabaseLost => TenantReason::DatabaseLost,
         DatabaseReason::CredentialRefused => TenantReason::CredentialRefused,

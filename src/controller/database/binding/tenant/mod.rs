@@ -17,7 +17,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 
 use jiff::Timestamp;
 
-use super::claims::{Claim, Claims, Holder, Standing};
+use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
 use super::graph::Graph;
 use super::objects::{Database, Target, Tenant};
@@ -54,7 +54,11 @@ fn decide(planner: &Planner<'_>) -> Decided {
         return Break(step);
     }
     if let Some(fault) = &tenant.fault {
-        return Break(planner.wrong(planner.phase_when_bound(), TenantReason::InvalidSpec, fault.clone()));
+        return Break(planner.report_error(
+            planner.phase_when_bound(),
+            TenantReason::InvalidSpec,
+            fault.clone(),
+        ));
     }
     match (tenant.recorded_database(), planner.carrying.as_slice()) {
         (_, [one]) if planner.graph.is_superseded(one, tenant) => Break(superseded::plan(planner, one)),
@@ -85,12 +89,12 @@ impl<'a> Planner<'a> {
 
     /// The first claim that another Database holds.
     fn taken_claim(&self) -> Option<&Claim<'a>> {
-        self.claims.iter().flatten().find(|claim| matches!(claim.standing, Standing::Taken(_)))
+        self.claims.iter().flatten().find(|claim| matches!(claim.state, ClaimState::Taken(_)))
     }
 
     /// Whether its Database holds both claims.
     fn holds_claims(&self) -> bool {
-        self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.standing == Standing::Held))
+        self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
     }
 
     /// Writes the status, unless it is unchanged.
@@ -130,7 +134,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Reports an error in the given phase, or in Pending.
-    fn wrong(&self, phase: Option<TenantPhase>, reason: TenantReason, message: String) -> Step {
+    fn report_error(&self, phase: Option<TenantPhase>, reason: TenantReason, message: String) -> Step {
         match phase {
             Some(phase) => self.stay(phase, reason, message),
             None => self.pending(reason, message),
@@ -141,13 +145,13 @@ impl<'a> Planner<'a> {
     fn contradiction(&self, phase: Option<TenantPhase>) -> Step {
         let carrying = self.carrying.iter().map(|database| database.metadata.name.as_str());
         let message = texts::records_of_tenant(self.tenant.recorded_database(), carrying.collect());
-        self.wrong(phase, TenantReason::Conflict, message)
+        self.report_error(phase, TenantReason::Conflict, message)
     }
 
     /// Reports a Conflict because another Database has claimed a name.
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
-        let kept = match &claim.standing {
-            Standing::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),
+        let kept = match &claim.state {
+            ClaimState::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),
             _ => None,
         };
         self.pending(

@@ -29,14 +29,14 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     }
     if let Some(message) = NEEDED.into_iter().find_map(|step| context.refusal(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);
-        return going(planner, message).or_wait();
+        return report_releasing(planner, message).or_wait();
     }
     if context.crds == Crds::NotRead {
         return Step::Act(Act::ReadCrds);
     }
     match context.withdrawal {
         Withdrawal::Due => return Step::Act(Act::Withdraw),
-        Withdrawal::Unknown => return going(planner, texts::RELEASING).or_wait(),
+        Withdrawal::Unknown => return report_releasing(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
     // A Database whose records name another Tenant is not released. It reports a Conflict.
@@ -45,7 +45,9 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
             return record(planner, database);
         }
         // If a policy or a missing permission prevents its deletion, it stays Released.
-        if is_half_made(planner, database) && context.refusal(StepName::DeleteDatabase).is_none() {
+        if is_left_by_incomplete_binding(planner, database)
+            && context.refusal(StepName::DeleteDatabase).is_none()
+        {
             return delete(StepName::DeleteDatabase, &database.metadata);
         }
     }
@@ -58,7 +60,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
 }
 
 /// Reports the deletion. Pending and Binding are kept, because the release depends on whether the binding was complete.
-fn going(planner: &Planner<'_>, message: impl Into<String>) -> Step {
+fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
         _ => TenantPhase::Releasing,
@@ -68,7 +70,7 @@ fn going(planner: &Planner<'_>, message: impl Into<String>) -> Step {
 
 /// Whether a Database was created for this Tenant in a binding that was never complete, according to both the release and the
 /// Tenant.
-fn is_half_made(planner: &Planner<'_>, database: &Database) -> bool {
+fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     database.status.release.as_ref().is_some_and(|release| release.completed == Some(false))
         && tenant.recorded_database().is_none()
@@ -95,7 +97,9 @@ fn record(planner: &Planner<'_>, database: &Database) -> Step {
         _ if !is_its_own || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
         Crds::Installed => ReclaimPolicy::Delete,
         Crds::Deleted => ReclaimPolicy::Retain,
-        Crds::NotRead | Crds::Unreadable => return going(planner, texts::CRDS_UNREADABLE).or_wait(),
+        Crds::NotRead | Crds::Unreadable => {
+            return report_releasing(planner, texts::CRDS_UNREADABLE).or_wait();
+        }
     };
     record_release(planner.graph, database, &planner.tenant.identity(), policy, completed, planner.now)
 }

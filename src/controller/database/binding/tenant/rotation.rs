@@ -18,8 +18,8 @@ const IMPORT: &str = "Covenant never changes the password of an imported databas
 
 const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
-/// The conditions of `status`, with RotationComplete as it is now. A Tenant has it only with `spec.rotation`, or until it is
-/// back on its one login.
+/// The conditions of `status`, with RotationComplete updated. A Tenant has that condition while it has `spec.rotation`, and
+/// afterwards until it is back to a single login.
 pub(super) fn conditions(
     planner: &Planner<'_>,
     database: &Database,
@@ -73,7 +73,8 @@ pub(super) fn conditions(
     merged(&status.conditions, [wanted], tenant.metadata.generation, planner.now)
 }
 
-/// A note on a request of the Tenant that has had no effect. The webhook is not asked about annotations, so it cannot warn.
+/// A note about a rotate or revoke request that has had no effect. The webhook does not see annotation changes, so it cannot
+/// warn.
 pub(super) fn note(
     planner: &Planner<'_>,
     database: &Database,

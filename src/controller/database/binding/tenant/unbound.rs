@@ -194,7 +194,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
         return Break(bindable.write.into_dry_run());
     }
     planner.protected()?;
-    if !has_fixed(planner, bindable.name, bindable.login_role) {
+    if !has_frozen_names(planner, bindable.name, bindable.login_role) {
         return Break(begin(planner, &bindable.database, bindable.name, bindable.login_role));
     }
     Break(bindable.write)
@@ -202,7 +202,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
 
 /// Whether the phase Binding was written for these names. A Tenant that has reported DatabaseDeleting must write it again,
 /// because the Database's reconcile relies on that reason to mean that no CompleteBinding follows.
-pub(super) fn has_fixed(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
+pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)
         && tenant.reason() != Some(TenantReason::DatabaseDeleting)

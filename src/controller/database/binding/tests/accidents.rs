@@ -1,7 +1,7 @@
 //! The drop rule, and the hand-back of a kept database.
 
 use super::build::*;
-use super::simulation::{Simulation, Weather};
+use super::simulation::{Simulation, SimulationConfig};
 use super::world::{Referred, TenantWorld, held, rival, world};
 use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
@@ -24,7 +24,7 @@ fn graph(database: &Database) -> Graph {
     graph
 }
 
-/// The policy of the release that a step records, or else the step.
+/// The release policy that a step records, or else a summary of the step.
 fn captured(step: &Step) -> String {
     match step.as_write().map(|write| &write.operation) {
         Some(Operation::ReplaceStatus { status: Status::Database(status), .. }) => {
@@ -60,8 +60,8 @@ fn a_deleted_database_is_dropped_only_while_the_crds_stay() {
     }
 }
 
-const CALM: Weather =
-    Weather { faults: 0, interruptions: 0, tampering: false, verified: true, lagging: false };
+const CALM: SimulationConfig =
+    SimulationConfig { faults: 0, interruptions: 0, tampering: false, verified: true, lagging: false };
 
 fn settle(simulation: &mut Simulation) {
     assert!((0..50).any(|_| !simulation.round()), "{:#?}", simulation.log);
@@ -86,11 +86,11 @@ fn replaced_by(seed: u64, successor: Tenant) -> (Simulation, String) {
 fn a_hand_back_survives_crashes_failed_requests_and_lost_replies() {
     for seed in 0..100 {
         let (mut simulation, name) = replaced_by(seed, tenant());
-        (simulation.weather.faults, simulation.longest_pass) = (15, 1);
+        (simulation.config.faults, simulation.crash_after_writes) = (15, 1);
         for _ in 0..seed % 12 {
             simulation.round();
         }
-        (simulation.weather.faults, simulation.longest_pass) = (0, 16);
+        (simulation.config.faults, simulation.crash_after_writes) = (0, 16);
         settle(&mut simulation);
         let (database, tenant) =
             (&simulation.server.databases[&name], &simulation.server.tenants["team/orders"]);

@@ -1,4 +1,4 @@
-//! Objects for tests, each with as little as it needs.
+//! Builders for minimal test objects.
 
 use jiff::Timestamp;
 
@@ -174,7 +174,7 @@ pub(super) fn with_uid(mut database: Database, uid: &str) -> Database {
     database
 }
 
-/// An imported Database `legacy` with UID d9 that nobody has looked at.
+/// An imported Database `legacy` with UID d9 that was never inspected.
 pub(super) fn legacy() -> Database {
     Database {
         metadata: metadata(Resource::Database, "legacy", "d9"),
@@ -257,7 +257,7 @@ impl DatabaseExt for Database {
     }
 }
 
-/// What a process that has verified `legacy` knows.
+/// The observation after `legacy` was verified.
 pub(super) fn verified() -> Observation {
     Observation::Verified {
         generation: 1,

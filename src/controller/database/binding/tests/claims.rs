@@ -1,4 +1,4 @@
-//! What a claim is to somebody who needs it, and what is said of one that cannot be had.
+//! The states of a claim, and the messages for a claim that another Database holds.
 
 use std::ops::ControlFlow::{Break, Continue};
 
@@ -6,7 +6,7 @@ use super::build::*;
 use super::databases::{self, complete};
 use super::tenants;
 use super::world::*;
-use crate::controller::database::binding::claims::{ClaimKind, Holder, Standing, hold, lease_name};
+use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, hold, lease_name};
 use crate::controller::database::binding::{Database, Graph, Lease, Object, Resource};
 
 /// A Database that exists, and has other names on the server.
@@ -41,7 +41,7 @@ fn renamed(name: &str, database: Database) -> Database {
 }
 
 #[test]
-fn a_holder_is_gone_only_where_it_is_named() {
+fn claim_is_stale_only_if_its_named_holder_is_gone() {
     let held_up = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
         Continue(None) => "both".to_owned(),
         Break(step) => shown(&step),
@@ -54,7 +54,7 @@ fn a_holder_is_gone_only_where_it_is_named() {
     assert_eq!(held_up(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
     assert_eq!(held_up(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
     assert_eq!(held_up(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
-    // Whoever exists keeps what it has.
+    // An existing holder keeps its claim.
     assert_eq!(held_up(by_lease("d5", Some("other"), vec![renamed("other", made())])), r#"Rival("other")"#);
     assert_eq!(held_up(by_lease("d5", Some("legacy"), vec![stranger()])), r#"Stranger("legacy")"#);
     let elsewhere = Database { instance: "second".to_owned(), ..renamed("other", made()) };
@@ -73,15 +73,15 @@ fn claims_that_were_lost_are_not_free_to_newcomers() {
     newcomer.metadata.name = "other".to_owned();
     let claims = graph.tenant_claims(&newcomer).unwrap();
     assert!(
-        claims.iter().all(|claim| claim.standing == Standing::Taken(Holder::Rival("tenant-t1".to_owned())))
+        claims.iter().all(|claim| claim.state == ClaimState::Taken(Holder::Rival("tenant-t1".to_owned())))
     );
     let claims = graph.database_claims(graph.database("tenant-t1").unwrap()).unwrap();
-    assert!(claims.iter().all(|claim| claim.standing == Standing::Free), "to whose they were, they are");
+    assert!(claims.iter().all(|claim| claim.state == ClaimState::Free), "to whose they were, they are");
 }
 
-/// What the Database says that lost its claims so.
-fn told(holder: Holder) -> String {
-    let claims = [Standing::Taken(holder), Standing::Free];
+/// The message of a Database whose claim this holder has.
+fn conflict_message(holder: Holder) -> String {
+    let claims = [ClaimState::Taken(holder), ClaimState::Free];
     let world = DatabaseWorld { claims, ..databases::with(made(), complete()) };
     let text = message(&plan_database(&world, now()));
     let lease = lease_name(ClaimKind::Database, "i1", "orders");
@@ -94,15 +94,15 @@ fn told(holder: Holder) -> String {
 
 #[test]
 fn the_advice_fits_the_holder() {
-    let rival = told(Holder::Rival("other".to_owned()));
+    let rival = conflict_message(Holder::Rival("other".to_owned()));
     assert!(rival.contains("delete the PostgreSQLDatabase that is wrong"), "{rival}");
-    // A Lease that somebody has written costs nobody a Database.
-    let stranger = told(Holder::Stranger("legacy".to_owned()));
+    // For a hand-written Lease, the advice is never to delete a Database.
+    let stranger = conflict_message(Holder::Stranger("legacy".to_owned()));
     assert!(
         stranger.contains("its holder is PostgreSQLDatabase \"legacy\", which has another database"),
         "{stranger}"
     );
-    for text in [stranger, told(Holder::Nameless)] {
+    for text in [stranger, conflict_message(Holder::Nameless)] {
         assert!(
             text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"),
             "{text}"
@@ -112,17 +112,17 @@ fn the_advice_fits_the_holder() {
 
 #[test]
 fn a_tenant_can_tell_the_administrators_which_claim_it_is() {
-    let world = tenants::role_taken(tenants::alone(tenant()), Standing::Free);
+    let world = tenants::role_taken(tenants::alone(tenant()), ClaimState::Free);
     let text = message(&plan_tenant(&world, now()));
     let lease = lease_name(ClaimKind::Role, "i1", "orders");
     assert!(text.contains(&format!("Lease \"{lease}\"")) && !text.contains("rival"), "{text}");
 }
 
 #[test]
-fn who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
+fn database_without_a_recorded_instance_lists_unexpected_leases() {
     let strange = "covenant-claim-0000";
     let world = DatabaseWorld {
-        strange_claims: vec![strange],
+        extra_claims: vec![strange],
         ..databases::observed(databases::unclaimed(databases::alone(available())))
     };
     let mut unverified = world.clone();
@@ -141,7 +141,7 @@ fn who_never_had_an_instance_and_is_named_by_a_strange_lease_is_told_which() {
 
 /// The answer to a write may come after the watch has shown that the object is gone.
 #[test]
-fn what_is_gone_does_not_come_back_by_a_late_answer() {
+fn late_response_does_not_restore_a_deleted_object() {
     let mut graph = Graph::default();
     let object = || Object::Tenant(tenant().into());
     let key = object().metadata().key();

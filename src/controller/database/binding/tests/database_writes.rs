@@ -1,4 +1,4 @@
-//! What the writes of a Database's plan carry, and that each is made once.
+//! The content of the Database planner's writes, and that none is repeated.
 
 use super::build::*;
 use super::databases::{alone, another, complete, done, observed, seen, status, unbound, unclaimed, with};
@@ -18,7 +18,7 @@ fn the_record_holds_the_whole_identity() {
 }
 
 #[test]
-fn the_release_by_the_tenant_is_what_the_database_would_show() {
+fn release_by_the_tenant_matches_the_database_plan() {
     let world = with(made().on_record("t1"), complete().deleting());
     let tenants = super::world::world(complete().deleting(), vec![made().on_record("t1").seen()]);
     let step = plan_tenant(&tenants, now());
@@ -26,7 +26,7 @@ fn the_release_by_the_tenant_is_what_the_database_would_show() {
 }
 
 #[test]
-fn what_a_tenant_leaves_is_what_the_database_would_show() {
+fn record_by_a_deleted_tenant_matches_the_database_plan() {
     for database in [unbound(made()), made().carrying("t2")] {
         let tenants = super::world::world(complete().deleting(), vec![database.clone().seen()]);
         let step = plan_tenant(&tenants, now());
@@ -42,7 +42,7 @@ fn what_a_tenant_leaves_is_what_the_database_would_show() {
 }
 
 #[test]
-fn the_text_names_what_the_webhook_lets_through() {
+fn conflict_message_suggests_a_repair_that_admission_allows() {
     let text = |world| message(&plan_database(&world, now()));
     let recorded = text(with(made().carrying("t2").on_record("t1"), another()));
     let claimed = text(seen(made().seen_with(&["t2"]), Some(tenant())));
@@ -66,7 +66,7 @@ fn the_text_names_what_the_webhook_lets_through() {
 }
 
 #[test]
-fn nothing_is_dropped_where_two_name_one_tenant() {
+fn nothing_is_dropped_if_two_databases_name_one_tenant() {
     let mut database = made().attempted().deleting();
     database.reclaim_policy = ReclaimPolicy::Delete;
     let captured = |siblings| {
@@ -102,7 +102,7 @@ fn the_released_text_prints_the_command_and_fits() {
 }
 
 #[test]
-fn text_from_a_server_is_plain() {
+fn server_messages_are_sanitized() {
     let world = DatabaseWorld {
         observation: Observation::Failed {
             reason: DatabaseReason::Provisioning,
@@ -115,7 +115,7 @@ fn text_from_a_server_is_plain() {
 }
 
 #[test]
-fn an_import_that_goes_is_said_to_be_kept() {
+fn deleted_import_is_reported_as_retained() {
     let step = plan_database(&alone(available().deleting()), now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "DatabaseRetained");
     let step = plan_database(&alone(unbound(made()).deleting()), now());
@@ -123,7 +123,7 @@ fn an_import_that_goes_is_said_to_be_kept() {
 }
 
 #[test]
-fn a_claim_belongs_to_the_database_and_goes_with_it() {
+fn claim_is_owned_by_its_database() {
     let step = plan_database(&unclaimed(with(made(), complete())), now());
     let Operation::Create { resource: Resource::Lease, body } = &write(&step).operation else { panic!() };
     let metadata = &body["metadata"];

@@ -1,9 +1,9 @@
-//! The scenarios that a Database's plan alone decides.
+//! The Database planner's next step in each scenario.
 
 use super::build::*;
 use super::world::*;
 use crate::api::conditions::DatabaseReason;
-use crate::controller::database::binding::claims::Standing;
+use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::{Database, Observation, Operation, Status, Step, Tenant};
 
 macro_rules! scenarios {
@@ -23,7 +23,7 @@ pub(super) fn seen(seen: Referred, tenant: Option<Tenant>) -> DatabaseWorld {
         siblings: vec![],
         instance: Some(instance()),
         claims: held(),
-        strange_claims: vec![],
+        extra_claims: vec![],
         observation: Observation::NotObserved,
     }
 }
@@ -80,16 +80,16 @@ scenarios! {
     first_the_finalizer: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
     then_the_claims: unclaimed(with(made(), tenant())) => "TakeClaim";
     between_the_claims: DatabaseWorld {
-        claims: [Standing::Held, Standing::Free], ..with(made(), complete())
+        claims: [ClaimState::Held, ClaimState::Free], ..with(made(), complete())
     } => "TakeClaim";
     claim_loser: taken(with(made(), tenant().binding())) => "RecordBinding Bound/Conflict";
     its_tenant_takes_the_claims: unclaimed(with(made(), tenant().binding())) => "Idle";
-    unless_something_holds_that_up: unclaimed(with(made(), tenant().binding().phase("Binding", "AdmissionDenied")))
+    takes_the_claims_if_its_tenant_is_blocked: unclaimed(with(made(), tenant().binding().phase("Binding", "AdmissionDenied")))
         => "TakeClaim";
     lease_removed_by_hand: unclaimed(with(made().on_record("t1"), complete())) => "TakeClaim";
     taken_meanwhile: taken(with(made().on_record("t1"), complete())) => "RecordBinding Bound/Conflict";
     holder_gone: DatabaseWorld {
-        claims: [stale(), Standing::Free],
+        claims: [stale(), ClaimState::Free],
         ..unclaimed(with(made(), complete()))
     } => "DropStaleClaim";
 
@@ -99,7 +99,7 @@ scenarios! {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Delete", true)
     }) => "DeleteDatabase";
     a_status_alone_deletes_nothing: alone(made().released("Delete", true)) => "ReportStatus Released/Released";
-    a_status_alone_says_nothing_of_half_a_binding: alone(made().released("Retain", false))
+    incomplete_release_alone_deletes_nothing: alone(made().released("Retain", false))
         => "ReportStatus Released/Released";
     an_unknown_policy_keeps: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Wipe", true)
@@ -116,9 +116,9 @@ scenarios! {
         tenant.metadata.finalizers = vec!["foreign/one".to_owned()];
         tenant
     }) => "RecordRelease Releasing/Releasing";
-    its_tenant_goes_and_never_had_our_finalizer: with(made(), tenant().deleting())
+    terminating_tenant_without_our_finalizer: with(made(), tenant().deleting())
         => "RecordRelease Releasing/Releasing";
-    but_first_its_claims: unclaimed(with(made(), tenant().deleting())) => "TakeClaim";
+    claims_are_taken_before_the_release: unclaimed(with(made(), tenant().deleting())) => "TakeClaim";
     its_tenant_records_the_release_itself: with(made(), tenant().protected().deleting()) => "Idle";
     a_later_policy_does_not_act: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Retain", true)
@@ -135,24 +135,24 @@ scenarios! {
         => "ReportStatus Deleting/DeletionBlocked";
     the_index_does_not_know_the_record_yet: with(made().on_record("t1").deleting(), complete())
         => "ReportStatus Deleting/DeletionBlocked";
-    its_tenant_says_pending_and_the_names_are_held: with(
+    deleted_with_a_pending_tenant_and_both_claims: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Pending", "Conflict")
     ) => "ReportStatus Deleting/DeletionBlocked";
-    its_tenant_says_pending_and_has_noticed: with(
+    deleted_with_a_pending_tenant_that_acknowledged: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Pending", "DatabaseDeleting")
     ) => "ReportStatus Deleting/DeletionBlocked";
-    let_go_for_the_managed_loser: taken(with(
+    finalized_if_its_managed_tenant_lost_a_claim: taken(with(
         made().deleting(), tenant().protected().phase("Pending", "Conflict")
     )) => "RemoveDatabaseFinalizer";
     its_tenant_has_another_one: with(
         made().deleting(), tenant().bound_to("legacy", "d9")
     ) => "RemoveDatabaseFinalizer";
     its_tenant_never_began: with(made().deleting(), tenant()) => "RemoveDatabaseFinalizer";
-    its_tenant_goes: with(made().deleting().released("Retain", true), complete().deleting())
+    deleted_while_its_tenant_terminates: with(made().deleting().released("Retain", true), complete().deleting())
         => "ReportStatus Deleting/Releasing";
     its_tenant_is_gone: alone(made().deleting().released("Retain", true)) => "RemoveDatabaseFinalizer";
     tenant_ref_removed: with(unbound(made().on_record("t1")), complete()) => "ReportStatus Bound/Conflict";
-    also_once_its_tenant_is_gone: alone(unbound(made().on_record("t1"))) => "ReportStatus Bound/Conflict";
+    tenant_ref_removed_and_tenant_gone: alone(unbound(made().on_record("t1"))) => "ReportStatus Bound/Conflict";
     a_phase_that_says_bound_is_enough: alone(unbound(made().phase("Released", "Released")))
         => "ReportStatus Released/Conflict";
     deleted_while_its_tenant_lives: seen(
@@ -181,19 +181,19 @@ scenarios! {
         => "RemoveDatabaseFinalizer";
     work_begun_and_the_tenant_gone: alone(made().attempted().on_record("t1").deleting())
         => "RecordRelease Deleting/Releasing";
-    let_go_once_its_tenant_has_noticed: with(
+    finalized_once_its_tenant_acknowledges: with(
         made().deleting(), tenant().binding().phase("Binding", "DatabaseDeleting")
     ) => "RemoveDatabaseFinalizer";
-    but_not_before: with(made().deleting(), tenant().binding()) => "Idle";
-    let_go_for_the_loser: with(made().deleting(), tenant().phase("Pending", "Conflict"))
+    not_finalized_before_its_tenant_acknowledges: with(made().deleting(), tenant().binding()) => "Idle";
+    finalized_if_its_tenant_lost_a_claim: with(made().deleting(), tenant().phase("Pending", "Conflict"))
         => "RemoveDatabaseFinalizer";
     two_for_one_tenant: DatabaseWorld {
         siblings: vec!["legacy"], ..with(made(), complete())
     } => "RecordBinding Bound/Conflict";
 
     recovery_reopened: alone(unbound(made().released("Retain", true))) => "ArchiveRelease Pending/ServerNotObserved";
-    too_early: with(unbound(made().released("Retain", true)), complete()) => "ReportStatus Releasing/Conflict";
-    while_it_goes: with(unbound(made().released("Retain", true)), complete().deleting())
+    reopened_while_its_tenant_exists: with(unbound(made().released("Retain", true)), complete()) => "ReportStatus Releasing/Conflict";
+    reopened_while_its_tenant_terminates: with(unbound(made().released("Retain", true)), complete().deleting())
         => "ReportStatus Releasing/Conflict";
     reopened_twice: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
     verification_fails: DatabaseWorld {
@@ -210,20 +210,20 @@ scenarios! {
         database.status.instance_uid = Some("i0".to_owned());
         with(database, complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    and_the_record_lost: DatabaseWorld {
-        strange_claims: vec!["covenant-claim-elsewhere"], ..with(made(), complete())
+    instance_recreated_and_status_lost: DatabaseWorld {
+        extra_claims: vec!["covenant-claim-elsewhere"], ..with(made(), complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    the_names_are_kept_on_the_new_one: {
+    claims_are_taken_on_a_recreated_instance: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         unclaimed(with(database, complete()))
     } => "TakeClaim";
-    also_of_one_that_is_free: {
+    unbound_database_takes_claims_on_a_recreated_instance: {
         let mut database = available();
         database.status.instance_uid = Some("i0".to_owned());
         unclaimed(alone(database))
     } => "TakeClaim";
-    taken_on_the_new_one: {
+    claim_is_lost_on_a_recreated_instance: {
         let mut database = made().on_record("t1");
         database.status.instance_uid = Some("i0".to_owned());
         taken(with(database, complete()))
@@ -234,15 +234,15 @@ scenarios! {
         with(database, complete())
     } => "RecordBinding Bound/ServerNotObserved";
     confirmed_and_the_record_lost: DatabaseWorld {
-        strange_claims: vec!["covenant-claim-elsewhere"],
+        extra_claims: vec!["covenant-claim-elsewhere"],
         ..with(confirmed(made(), "i1"), complete())
     } => "RecordBinding Bound/ServerNotObserved";
-    another_one_was_confirmed: {
+    another_instance_was_confirmed: {
         let mut database = confirmed(made().on_record("t1"), "i2");
         database.status.instance_uid = Some("i0".to_owned());
         with(database, complete())
     } => "RecordBinding Bound/InstanceIdentityChanged";
-    released_rests: {
+    released_is_idle: {
         let world = alone(made().released("Retain", true));
         done(world.clone(), &plan_database(&world, now()))
     } => "Idle";
@@ -257,21 +257,21 @@ scenarios! {
     forged_record_over_an_agreement: with(made().on_record("t9"), complete())
         => "RecordBinding Bound/ServerNotObserved";
     forged_release: with(made().released("Delete", true), complete()) => "RecordBinding Bound/ServerNotObserved";
-    n9_status_lost: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
-    n9_status_and_tenant_ref_lost: observed(seen(unbound(made()).seen_with(&["t1"]), None))
+    status_lost: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
+    status_and_tenant_ref_lost: observed(seen(unbound(made()).seen_with(&["t1"]), None))
         => "ReportStatus Pending/Conflict";
-    n9_released_and_status_lost: alone(made()) => "RecordRelease Releasing/Releasing";
+    released_and_status_lost: alone(made()) => "RecordRelease Releasing/Releasing";
 
     new_and_unobserved: unclaimed(alone(legacy())) => "ReportStatus Pending/ServerNotObserved";
     verified_first_the_finalizer: observed(unclaimed(alone(legacy()))) => "AddDatabaseFinalizer";
     verified_then_the_claims: observed(unclaimed(alone(unbound(made())))) => "TakeClaim";
     verified_and_taken: observed(taken(alone(unbound(made())))) => "ReportStatus Pending/Conflict";
     verified_and_free: observed(alone(unbound(made()))) => "ReportStatus Available/Available";
-    n2_not_while_a_completion_may_be_under_way: asked_for_by(tenant().binding()) => "Wait";
-    n2_who_went_back_completes_nothing: asked_for_by(tenant().protected().phase("Pending", "NotAvailable"))
+    not_available_while_a_completion_may_be_in_flight: asked_for_by(tenant().binding()) => "Wait";
+    pending_tenant_does_not_block_available: asked_for_by(tenant().protected().phase("Pending", "NotAvailable"))
         => "ReportStatus Available/Available";
-    n2_nor_does_who_goes: asked_for_by(tenant().binding().deleting()) => "ReportStatus Available/Available";
-    n2_what_is_free_stays_so: observed(with(available(), tenant_for_legacy().binding()))
+    terminating_tenant_does_not_block_available: asked_for_by(tenant().binding().deleting()) => "ReportStatus Available/Available";
+    available_database_stays_available: observed(with(available(), tenant_for_legacy().binding()))
         => "ReportStatus Available/Available";
     restart_before_anything_was_observed: DatabaseWorld {
         observation: Observation::NotYet, ..alone(available())

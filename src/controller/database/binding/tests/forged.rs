@@ -1,44 +1,42 @@
-//! Statuses that were emptied or forged. They never grant more than a new object would get, and cost at most a Database object
-//! that has nothing on a server.
+//! Cleared or forged statuses. They never grant more than a new object would get. At worst, an unprovisioned Database is deleted.
 
 use super::build::*;
 use super::databases::{self, complete};
 use super::tenants::{alone, claimed, role_taken, wanting_legacy, with};
 use super::world::*;
 use crate::api::names;
-use crate::controller::database::binding::claims::Standing;
+use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{Database, Observation, Tenant};
 
-/// Both are as a complete binding leaves them, but for their statuses.
+/// A complete binding with both statuses cleared.
 fn both_emptied() -> TenantWorld {
     claimed(with(tenant().protected(), made()))
 }
 
 #[test]
-fn a_binding_whose_both_statuses_were_emptied_is_put_back_at_once() {
+fn binding_is_restored_directly_if_both_statuses_were_cleared() {
     assert_eq!(tenant_step(&both_emptied()), "CompleteBinding Bound/BindingComplete");
-    // Through Binding it would look as if it had never been complete, and a Database that is deleted just then would go.
+    // Going through Binding would make the binding look incomplete, and would not block a deletion of the Database.
     let gone = TenantWorld { instance: None, ..both_emptied() };
     assert_eq!(
         tenant_step(&gone),
         "BeginBinding Binding/Binding",
         "without an Instance there are no claims to go by"
     );
-    let taken = role_taken(both_emptied(), Standing::Free);
+    let taken = role_taken(both_emptied(), ClaimState::Free);
     assert_eq!(tenant_step(&taken), "BeginBinding Binding/Binding");
 }
 
-/// What a Tenant gets that was bound to a Database that is gone, and whose whole status was emptied then. Nothing is left of the
-/// binding but our finalizer, which a pass leaves too that was killed after AddTenantFinalizer, and which an object has that was restored
-/// from a backup; so it cannot be refused what those get. It gets just what a new Tenant gets that asks for the same, which
-/// whoever made it could make at any time.
+/// The Tenant's Database is gone and its status was cleared, so only the finalizer is left. A crash after AddTenantFinalizer or a
+/// restore leaves the same state, so the Tenant is treated as new. That grants nothing: its owner could create a new Tenant at
+/// any time.
 #[test]
 fn an_emptied_tenant_gets_what_a_new_one_would_get() {
     let free_legacy = || available().seen();
     let worlds: [fn(Tenant) -> TenantWorld; 10] = [
         alone,
-        |tenant| role_taken(alone(tenant), Standing::Free),
+        |tenant| role_taken(alone(tenant), ClaimState::Free),
         |tenant| TenantWorld { instance: None, ..alone(tenant) },
         |tenant| TenantWorld { is_terminating: true, ..alone(tenant) },
         |tenant| with(tenant, Database { tenant_ref: None, ..made() }),
@@ -59,16 +57,15 @@ fn an_emptied_tenant_gets_what_a_new_one_would_get() {
         };
         assert_eq!(emptied, new, "world {number}");
     }
-    // While a trace is left, on either side, it gets nothing.
+    // While either side still records the binding, the Tenant gets no other Database.
     let owed = world(tenant().protected().asking_for_legacy(), vec![free_legacy()]);
     assert_ne!(tenant_step(&owed), "BindDatabase");
 }
 
-/// A Tenant that is bound, and whose status somebody makes look as if its binding had not got that far while its Database is being
-/// deleted: this is what a crash before CompleteBinding leaves, when that Database has to go. So the object goes. What was begun
-/// on a server does not: it is recorded, and then only the end of the Tenant lets it go.
+/// A bound Tenant's status is forged to Binding while its Database is being deleted. That looks like a crash before
+/// CompleteBinding, so the Database is deleted, unless provisioning has begun. Then it stays until the Tenant is deleted.
 #[test]
-fn a_forged_status_may_cost_the_object_and_nothing_on_a_server() {
+fn forged_status_can_lose_only_an_unprovisioned_database() {
     let forged = || tenant().binding().phase("Binding", "DatabaseDeleting");
     let step = |database| shown(&plan_database(&databases::with(database, forged()), now()));
     assert_eq!(step(made().on_record("t1").deleting()), "RemoveDatabaseFinalizer");
@@ -79,7 +76,7 @@ fn a_forged_status_may_cost_the_object_and_nothing_on_a_server() {
 fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     let forged = tenant().bound_to("legacy", "d9");
     let own = || made().on_record("t1").seen();
-    // Whether the other one is there or not: the data of this Tenant is, so nothing is lost.
+    // The Tenant's own Database exists, so it is not Lost, whether or not the other one exists.
     for databases in [vec![own()], vec![own(), available().seen_with(&["t1"])]] {
         let step = plan_tenant(&claimed(world(forged.clone(), databases)), now());
         assert_eq!(shown(&step), "ReportStatus Bound/Conflict");
@@ -100,10 +97,10 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     assert!(text.contains("its end releases the database") && text.len() < 1024, "{text}");
 }
 
-/// `spec.tenantRef` was put back past the webhook with the right UID and the names of somebody else. A read at that place finds
-/// nobody; but the Tenant lives.
+/// `spec.tenantRef` was set without admission, with the right UID but the wrong name. A lookup by name finds nothing, although
+/// the Tenant exists.
 #[test]
-fn a_tenant_at_another_place_is_not_gone() {
+fn tenant_ref_with_a_wrong_name_does_not_release() {
     let mut database = made().on_record("t1");
     database.reclaim_policy = ReclaimPolicy::Delete;
     database.tenant_ref.as_mut().unwrap().name = "elsewhere".to_owned();
@@ -115,10 +112,10 @@ fn a_tenant_at_another_place_is_not_gone() {
             && text.len() < 1024,
         "{text}"
     );
-    // Its end is what releases the Database, as its message says.
-    let going = complete().deleting();
-    assert!(going.metadata.has_finalizer(names::TENANT_FINALIZER));
-    let step = plan_tenant(&with(going, database), now());
+    // Deleting the Tenant releases the Database, as the message says.
+    let terminating = complete().deleting();
+    assert!(terminating.metadata.has_finalizer(names::TENANT_FINALIZER));
+    let step = plan_tenant(&with(terminating, database), now());
     assert_eq!(shown(&step), "RecordRelease Releasing/Releasing");
     let world: DatabaseWorld = databases::alone(made().released("Retain", true));
     assert_eq!(shown(&plan_database(&world, now())), "ReportStatus Released/Released");

@@ -58,7 +58,7 @@ fn a_lost_or_deleting_tenant_does_not_block() {
 }
 
 #[test]
-fn it_is_protected_first_and_then_shown_as_it_was_observed() {
+fn instance_gets_its_finalizer_and_then_its_status() {
     assert_eq!(shown(&observed(instance(), InstanceObservation::NotObserved)), "AddInstanceFinalizer");
     assert_eq!(
         shown(&observed(protected(), InstanceObservation::NotObserved)),
@@ -101,7 +101,7 @@ fn another_server_is_not_trusted_before_a_person_confirms_it() {
         "ReportStatus Pending/InstanceIdentityChanged"
     );
     assert_eq!(shown(&observed(known(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
-    // Once doubted, only a look at a server that is known or confirmed ends it.
+    // Only inspecting the recorded or a confirmed server clears InstanceIdentityChanged.
     let stored = |confirmed| {
         let mut instance = known(confirmed);
         instance.status.observed_generation = Some(1);
@@ -120,7 +120,7 @@ fn another_server_is_not_trusted_before_a_person_confirms_it() {
 }
 
 #[test]
-fn what_a_server_calls_itself_is_plain_and_fits_the_definition() {
+fn version_and_identifier_are_sanitized_to_fit_the_crd() {
     let observation = InstanceObservation::Ready {
         generation: 1,
         version: format!("17\u{1b}[2J\n{}", "x".repeat(500)),

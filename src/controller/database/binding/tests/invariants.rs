@@ -17,7 +17,7 @@ fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
 }
 
 impl Simulation {
-    /// The invariants, as far as they bind our writes: what is about to be written to what is stored.
+    /// Checks the invariants for a write that a controller is about to make.
     pub(super) fn check(&self, before: &Server, step: StepName, operation: &Operation) {
         match operation {
             Operation::ReplaceStatus { object, status } => match status {
@@ -74,7 +74,7 @@ impl Simulation {
                 let key = format!("{}/{}", tenant_ref.namespace, tenant_ref.name);
                 let other = before.tenants.get(&key).filter(|found| found.metadata.uid == tenant_ref.uid);
                 assert!(
-                    other.is_none_or(|tenant| tenant.recorded_database().is_none() || self.weather.tampering)
+                    other.is_none_or(|tenant| tenant.recorded_database().is_none() || self.config.tampering)
                 );
             }
             Operation::Delete { object } if object.resource == Resource::Database => {
@@ -95,7 +95,7 @@ impl Simulation {
         }
     }
 
-    /// Notes who is owed a Database: from CompleteBinding on, until a release is recorded.
+    /// Tracks which Tenant is entitled to each Database, from CompleteBinding until a release is recorded.
     pub(super) fn note(&mut self, step: StepName, operation: &Operation) {
         let Operation::ReplaceStatus { object, status } = operation else { return };
         match (step, status) {
@@ -124,8 +124,7 @@ impl Simulation {
         assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");
     }
 
-    /// A Database that carries a living Tenant's identity and was bound to it stays, also where that Tenant's record of it
-    /// was emptied.
+    /// A Database that is bound to a live Tenant is not deleted, even if the Tenant's record was cleared.
     fn check_nobody_alive_is_owed(&self, before: &Server, name: &str) {
         let database = &before.databases[name];
         let Some(bound) = &database.tenant_ref else { return };
@@ -143,9 +142,9 @@ impl Simulation {
         assert!(!tenant.metadata.is_deleting, "bound while being deleted");
         self.check_nobody_is_owed(&record.uid, Some(&tenant.metadata.uid));
         let database = before.databases.get(&record.name).filter(|found| found.metadata.uid == record.uid);
-        if !self.weather.tampering {
+        if !self.config.tampering {
             let Some(database) = database else {
-                // Nothing protects from somebody who takes the finalizer away; it shows as Lost.
+                // Only a forced removal of the finalizer allows this. The Tenant then reports Lost.
                 assert!(self.forced.contains(&record.uid), "bound to a database that is gone");
                 return;
             };

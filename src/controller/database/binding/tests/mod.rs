@@ -1,5 +1,4 @@
-//! The tests of the protocol: one row per scenario that a plan alone decides, and a property test over a model of an API
-//! server.
+//! Tests of the binding protocol: scenarios for each planner, and a property test against a model of the API server.
 
 mod accidents;
 mod build;

@@ -92,7 +92,7 @@ impl Server {
         self.instances.retain(|_, instance| is_kept(&instance.metadata));
     }
 
-    /// Leases whose owner is gone go.
+    /// Deletes the Leases whose owner is gone.
     pub(super) fn collect_garbage(&mut self) {
         let lives = |uid: &str| self.databases.values().any(|database| database.metadata.uid == uid);
         let dead: Vec<String> = self
@@ -106,7 +106,7 @@ impl Server {
         }
     }
 
-    /// Everything, as the watches show it.
+    /// A graph of all objects.
     pub(super) fn graph(&self) -> Graph {
         let mut graph = Graph::default();
         for object in self.objects() {
@@ -127,7 +127,7 @@ impl Server {
         self.objects().find(|object| object.metadata().key() == *key)
     }
 
-    /// Answers a read into a graph.
+    /// Serves a read, and stores the response in `graph`.
     pub(super) fn answer(&self, read: &Read, graph: &mut Graph) {
         match read {
             Read::Object(key) => {
@@ -150,7 +150,7 @@ impl Server {
         }
     }
 
-    /// Whether a step would be done: its preconditions hold.
+    /// Checks the preconditions of a write.
     pub(super) fn admit(&self, operation: &Operation) -> Result<(), Outcome> {
         match operation {
             Operation::Update { object, finalizers, .. } => {
@@ -166,7 +166,7 @@ impl Server {
         }
     }
 
-    /// Does what a step says; its preconditions hold.
+    /// Applies a write whose preconditions hold.
     pub(super) fn apply(&mut self, operation: &Operation) {
         match operation {
             Operation::Update { object, finalizers, tenant_ref: None } => {
@@ -254,7 +254,7 @@ impl Server {
     }
 }
 
-/// Whether a list by this field has the object.
+/// Whether the object matches this field selector.
 fn has(object: &Object, field: &str, value: &str) -> bool {
     let found = match (object, field) {
         (Object::Database(database), "spec.tenantRef.uid") => {

@@ -1,12 +1,12 @@
-//! Any interleaving of two controllers' steps, of faults and of users' edits keeps the invariants, and comes to rest.
+//! Every interleaving of two controllers, failures and user edits keeps the invariants and converges.
 //!
-//! A failure names its seed and prints what happened. `COVENANT_TEST_SCHEDULES` asks for more of those in which records are
-//! tampered with (2,000 for a night's run).
+//! A failure prints its seed and history. `COVENANT_TEST_SCHEDULES` raises the number of schedules with tampering (2,000 for a
+//! nightly run).
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::simulation::{Simulation, Weather};
+use super::simulation::{Simulation, SimulationConfig};
 use crate::controller::database::binding::{Step, StepName};
 
 fn schedules() -> u64 {
@@ -14,15 +14,15 @@ fn schedules() -> u64 {
 }
 
 /// Runs schedules; a failure in one is shown with its history.
-fn run(weather: Weather, seeds: u64, things: u64) -> BTreeSet<StepName> {
+fn run(config: SimulationConfig, seeds: u64, things: u64) -> BTreeSet<StepName> {
     let mut steps = BTreeSet::new();
     for seed in 1..=seeds {
-        let mut simulation = Simulation::new(seed, weather);
+        let mut simulation = Simulation::new(seed, config);
         let result = catch_unwind(AssertUnwindSafe(|| {
             for _ in 0..things {
                 simulation.anything();
             }
-            comes_to_rest(&mut simulation);
+            assert_converges(&mut simulation);
         }));
         steps.extend(simulation.steps.iter().copied());
         if result.is_err() {
@@ -33,11 +33,11 @@ fn run(weather: Weather, seeds: u64, things: u64) -> BTreeSet<StepName> {
     steps
 }
 
-/// Without further faults and edits everything settles, in few writes, and a plan after the plans' own effects is Idle.
-fn comes_to_rest(simulation: &mut Simulation) {
-    simulation.weather.faults = 0;
-    simulation.weather.interruptions = 0;
-    simulation.weather.lagging = false;
+/// Once failures and edits stop, the controllers converge in a few writes.
+fn assert_converges(simulation: &mut Simulation) {
+    simulation.config.faults = 0;
+    simulation.config.interruptions = 0;
+    simulation.config.lagging = false;
     let before = simulation.writes;
     let mut rounds = 0;
     while simulation.round() {
@@ -56,7 +56,7 @@ fn comes_to_rest(simulation: &mut Simulation) {
     assert_end(simulation);
 }
 
-/// What must be true at rest.
+/// Checks the converged state.
 fn assert_end(simulation: &Simulation) {
     let server = &simulation.server;
     for (key, tenant) in &server.tenants {
@@ -70,8 +70,8 @@ fn assert_end(simulation: &Simulation) {
                     matches!(reason, "DatabaseDeleting" | "InstanceNotFound" | "InstanceIdentityChanged");
                 assert!(waits, "{key}: {reason}");
             }
-            // A record that was emptied is not put back while another Tenant says the Database is its own, while nobody can
-            // say that its Instance is the same, or where no Database carries the Tenant any more.
+            // A cleared record is not restored if another Tenant records the Database, the Instance may have been replaced, or no
+            // Database carries the Tenant any more.
             Some("Bound" | "Lost") => {
                 let waits = matches!(
                     reason,
@@ -105,8 +105,8 @@ fn assert_end(simulation: &Simulation) {
     }
 }
 
-const CALM: Weather =
-    Weather { faults: 0, interruptions: 20, tampering: false, verified: true, lagging: false };
+const CALM: SimulationConfig =
+    SimulationConfig { faults: 0, interruptions: 20, tampering: false, verified: true, lagging: false };
 
 #[test]
 fn interleavings_keep_the_invariants() {
@@ -134,22 +134,22 @@ fn interleavings_keep_the_invariants() {
 
 #[test]
 fn faults_and_lost_replies_keep_the_invariants() {
-    run(Weather { faults: 6, ..CALM }, 400, 60);
-    run(Weather { faults: 6, verified: false, ..CALM }, 150, 60);
+    run(SimulationConfig { faults: 6, ..CALM }, 400, 60);
+    run(SimulationConfig { faults: 6, verified: false, ..CALM }, 150, 60);
 }
 
 #[test]
 fn tampering_keeps_the_invariants_of_our_writes() {
-    run(Weather { faults: 3, tampering: true, ..CALM }, schedules(), 60);
+    run(SimulationConfig { faults: 3, tampering: true, ..CALM }, schedules(), 60);
 }
 
 #[test]
 fn watches_that_lag_keep_the_invariants() {
-    run(Weather { lagging: true, ..CALM }, 400, 60);
-    run(Weather { faults: 6, lagging: true, ..CALM }, 200, 60);
+    run(SimulationConfig { lagging: true, ..CALM }, 400, 60);
+    run(SimulationConfig { faults: 6, lagging: true, ..CALM }, 200, 60);
 }
 
 #[test]
 fn tampering_while_watches_lag_keeps_the_invariants_of_our_writes() {
-    run(Weather { faults: 3, tampering: true, lagging: true, ..CALM }, schedules(), 60);
+    run(SimulationConfig { faults: 3, tampering: true, lagging: true, ..CALM }, schedules(), 60);
 }

@@ -1,5 +1,5 @@
-//! Passes of two controllers over the model of an API server, cut into each other at every read and every write, with
-//! users, faults and lost replies in between; and the invariants, checked at every write of ours.
+//! Simulates two controllers against the model API server. Their reconciles interleave at every read and write, with user edits,
+//! failures and lost replies in between. The invariants are checked at every controller write.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::controller::database::binding::{
     plan_database, plan_instance, plan_tenant,
 };
 
-/// A small generator, so that a failure is repeated by its seed.
+/// A seeded random number generator, so that failures are reproducible.
 pub(super) struct Random(u64);
 
 impl Random {
@@ -43,12 +43,12 @@ impl Random {
 
 /// What may happen in a schedule.
 #[derive(Clone, Copy)]
-pub(super) struct Weather {
+pub(super) struct SimulationConfig {
     /// Percent of reads that fail, writes whose reply is lost, and writes that are refused.
     pub(super) faults: u64,
-    /// Percent of points at which something else happens before it goes on.
+    /// The chance, in percent, of an interruption at each read or write.
     pub(super) interruptions: u64,
-    /// Whether users write past the rules: status and `spec.tenantRef`.
+    /// Whether users bypass admission to edit statuses and `spec.tenantRef`.
     pub(super) tampering: bool,
     /// Whether Databases are verified by a server.
     pub(super) verified: bool,
@@ -61,35 +61,34 @@ pub(super) struct Simulation {
     /// What each of the two controllers knows.
     graphs: [Graph; 2],
     pub(super) random: Random,
-    pub(super) weather: Weather,
+    pub(super) config: SimulationConfig,
     pub(super) writes: u64,
     pub(super) log: Vec<String>,
     pub(super) steps: Vec<StepName>,
-    /// The records that users have forged: they may break what rests on them.
+    /// The forged records, which may break the invariants that depend on them.
     pub(super) forged: Vec<String>,
-    /// The UIDs of Databases whose finalizers somebody took away.
+    /// The UIDs of Databases whose finalizers were removed by force.
     pub(super) forced: Vec<String>,
-    /// The Databases that a Tenant was bound to and was not released from, both by UID: nobody else may have them, whatever
-    /// records are lost meanwhile.
+    /// The unreleased bindings, by UID. No other Tenant may get these Databases, even if records are lost.
     pub(super) owed: BTreeMap<String, String>,
     /// The UIDs of the Tenants that a controller has seen being deleted.
     pub(super) deleted: BTreeSet<String>,
-    /// The Tenants whose passes are under way.
-    passing: Vec<String>,
-    /// After so many writes a pass is killed.
-    pub(super) longest_pass: usize,
+    /// The Tenants that are being reconciled.
+    reconciling: Vec<String>,
+    /// A reconcile crashes after this many writes.
+    pub(super) crash_after_writes: usize,
     depth: u32,
 }
 
 impl Simulation {
-    pub(super) fn new(seed: u64, weather: Weather) -> Self {
+    pub(super) fn new(seed: u64, config: SimulationConfig) -> Self {
         let mut server = Server::default();
         server.create_instance();
         Self {
             server,
             graphs: [Graph::default(), Graph::default()],
             random: Random::new(seed),
-            weather,
+            config,
             writes: 0,
             log: Vec::new(),
             steps: Vec::new(),
@@ -97,37 +96,37 @@ impl Simulation {
             forced: Vec::new(),
             owed: BTreeMap::new(),
             deleted: BTreeSet::new(),
-            passing: Vec::new(),
-            longest_pass: 16,
+            reconciling: Vec::new(),
+            crash_after_writes: 16,
             depth: 0,
         }
     }
 
     fn interrupt(&mut self) {
-        if self.depth < 3 && self.random.chance(self.weather.interruptions) {
+        if self.depth < 3 && self.random.chance(self.config.interruptions) {
             self.depth += 1;
-            // A request may be held up for long, and much is done meanwhile.
+            // Sometimes a request is delayed while many other things happen.
             let things = if self.random.chance(2) { 30 } else { 1 };
             (0..things).for_each(|_| self.anything());
             self.depth -= 1;
         }
     }
 
-    /// One thing that may happen at any time.
+    /// Runs one random event.
     pub(super) fn anything(&mut self) {
-        if self.weather.lagging && self.random.chance(25) {
+        if self.config.lagging && self.random.chance(25) {
             let controller = usize::from(self.random.chance(50));
             self.watch(controller);
         }
         match self.random.below(10) {
             0 | 1 => self.user(),
-            2 if self.weather.tampering => self.tamper(),
+            2 if self.config.tampering => self.tamper(),
             3 => self.server.collect_garbage(),
             _ => self.any_pass(),
         }
     }
 
-    /// The watches show a controller everything.
+    /// Brings a controller's graph up to date.
     pub(super) fn watch(&mut self, controller: usize) {
         self.graphs[controller] = self.server.graph();
     }
@@ -139,7 +138,7 @@ impl Simulation {
         }
     }
 
-    /// Every object once. Whether anything was written.
+    /// Reconciles every object once. Returns whether anything was written.
     pub(super) fn round(&mut self) -> bool {
         let before = self.writes;
         self.server.collect_garbage();
@@ -151,11 +150,11 @@ impl Simulation {
 
     fn fails(&mut self) -> bool {
         self.interrupt();
-        self.random.chance(self.weather.faults)
+        self.random.chance(self.config.faults)
     }
 
     fn observation(&self, generation: i64) -> Observation {
-        match self.server.instances.get("main").filter(|_| self.weather.verified) {
+        match self.server.instances.get("main").filter(|_| self.config.verified) {
             Some(instance) => Observation::Verified {
                 generation,
                 instance_uid: instance.metadata.uid.clone(),
@@ -196,21 +195,21 @@ impl Simulation {
         self.pass(&(Resource::Database, ObjectName::new("", name)))
     }
 
-    /// One pass of one of the controllers, as the real one makes it; its last step.
+    /// Runs one reconcile like the real controller, and returns its last step.
     fn pass(&mut self, key: &ObjectKey) -> Step {
         let place = format!("{}/{}", key.1.namespace, key.1.name);
-        self.passing.push(place);
+        self.reconciling.push(place);
         let controller = usize::from(self.random.chance(50));
         let step = self.steps_of(controller, key);
-        self.passing.pop();
+        self.reconciling.pop();
         step
     }
 
     fn steps_of(&mut self, controller: usize, key: &ObjectKey) -> Step {
         let (mut reads, mut tried, mut refused) = (LiveReads::new(key.clone()), None, None);
         let mut writes = 0;
-        while writes < self.longest_pass {
-            if !self.weather.lagging {
+        while writes < self.crash_after_writes {
+            if !self.config.lagging {
                 self.watch(controller);
             }
             let step = self.plan(&self.graphs[controller], key, tried.clone());
@@ -233,7 +232,7 @@ impl Simulation {
             writes += 1;
             match self.execute(&write) {
                 None => {
-                    self.take_in(controller, &write);
+                    self.store_response(controller, &write);
                     reads.written(&write, &self.graphs[controller]);
                     (tried, refused) = (None, None);
                 }
@@ -249,8 +248,8 @@ impl Simulation {
         Step::Wait
     }
 
-    /// The answer to a write goes into the graph of the controller that has made it.
-    fn take_in(&mut self, controller: usize, write: &Write) {
+    /// Stores a write's response in the graph of the controller that sent it.
+    fn store_response(&mut self, controller: usize, write: &Write) {
         let key = match &write.operation {
             Operation::Update { object, .. }
             | Operation::HandBack { object, .. }
@@ -261,19 +260,19 @@ impl Simulation {
         self.server.answer(&Read::Object(key), &mut self.graphs[controller]);
     }
 
-    /// Whether a Tenant will still see what happens to its Database now: it is there, and no pass of it has looked already.
-    pub(super) fn will_look(&self, uid: &str) -> bool {
+    /// Whether the Tenant will notice a change to its Database: it exists, and no reconcile of it is in progress.
+    pub(super) fn will_notice(&self, uid: &str) -> bool {
         let mut tenants = self.server.tenants.iter();
-        tenants.any(|(key, tenant)| tenant.metadata.uid == uid && !self.passing.contains(key))
+        tenants.any(|(key, tenant)| tenant.metadata.uid == uid && !self.reconciling.contains(key))
     }
 
-    /// Does a step, or loses it, or loses the reply. Says what came of a write that was not done, as far as it is known.
+    /// Applies a write, or loses the request or the reply. Returns the outcome of a write that did not succeed.
     fn execute(&mut self, write: &Write) -> Option<Outcome> {
         self.interrupt();
-        if self.random.chance(self.weather.faults) {
+        if self.random.chance(self.config.faults) {
             return Some(Outcome::Unavailable);
         }
-        if self.random.chance(self.weather.faults) {
+        if self.random.chance(self.config.faults) {
             return Some(Outcome::Refused { message: "quota".to_owned() });
         }
         if write.is_dry_run {
@@ -289,7 +288,7 @@ impl Simulation {
         self.check(&self.server, write.name, &write.operation);
         self.note(write.name, &write.operation);
         self.server.apply(&write.operation);
-        self.random.chance(self.weather.faults).then_some(Outcome::Unavailable)
+        self.random.chance(self.config.faults).then_some(Outcome::Unavailable)
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the writes of a Tenant's plan carry, and that each is made once.
+//! The content of the Tenant planner's writes, and that none is repeated.
 
 use super::build::*;
 use super::tenants::{after, alone, bound, claimed, other, refused, role_taken, wanting_legacy, with};
@@ -6,13 +6,13 @@ use super::world::*;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::DatabaseIdentity;
 use crate::api::{Kind, names};
-use crate::controller::database::binding::claims::Standing;
+use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::{
     Database, Delivery, Observation, Operation, Outcome, Resource, Status, Step, StepName, Withdrawal,
 };
 use crate::rules::Installation;
 
-/// The status that the step writes, put into the Tenant of the world.
+/// Applies the step's status write to the world's Tenant.
 fn done(mut world: TenantWorld, step: &Step) -> TenantWorld {
     let Operation::ReplaceStatus { status, .. } = &write(step).operation else { panic!("{step:?}") };
     let Status::Tenant(status) = status else { panic!("{step:?}") };
@@ -33,7 +33,7 @@ fn the_finalizer_is_in_the_list_once_and_others_stay() {
 }
 
 #[test]
-fn the_names_that_are_fixed_are_those_of_the_spec_that_was_read() {
+fn begin_binding_freezes_the_names_that_were_read() {
     let mut tenant = tenant().binding();
     tenant.status.database = Some("before".to_owned());
     let world = alone(tenant);
@@ -75,7 +75,7 @@ fn the_text_names_the_fields_and_nothing_is_written_to_the_squatter() {
 }
 
 #[test]
-fn a_refusal_that_was_said_is_not_written_again() {
+fn reported_refusal_is_not_written_again() {
     let world = after(StepName::CreateDatabase, refused(), alone(tenant().binding()));
     let step = plan_tenant(&world, now());
     assert!(message(&step).contains("exceeded quota"));
@@ -86,7 +86,7 @@ fn a_refusal_that_was_said_is_not_written_again() {
 }
 
 #[test]
-fn the_binding_is_guarded_by_the_version_that_was_judged() {
+fn binding_is_guarded_by_the_planned_version() {
     let step = plan_tenant(&wanting_legacy(tenant_for_legacy().binding(), available()), now());
     let Operation::Update { object, tenant_ref: Some(bound), finalizers } = &write(&step).operation else {
         panic!()
@@ -115,8 +115,8 @@ fn the_binding_for_a_new_database_carries_everything_in_its_first_write() {
 }
 
 #[test]
-fn the_conflict_is_said_once_and_names_nobody() {
-    let world = role_taken(with(tenant().binding(), made().deleting()), Standing::Free);
+fn conflict_is_reported_once_and_names_no_other_tenant() {
+    let world = role_taken(with(tenant().binding(), made().deleting()), ClaimState::Free);
     let step = plan_tenant(&world, now());
     let text = message(&step);
     for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: "] {
@@ -124,10 +124,14 @@ fn the_conflict_is_said_once_and_names_nobody() {
     }
     assert!(!text.contains("d5") && text.contains("spec.provision.loginRole"), "{text}");
     let existing = with(tenant().binding().asking_for_legacy(), legacy().carrying("t1").deleting());
-    let text = message(&plan_tenant(&role_taken(existing, Standing::Free), now()));
+    let text = message(&plan_tenant(&role_taken(existing, ClaimState::Free), now()));
     assert!(!text.contains("spec.provision") && text.contains("ask the platform's administrators"), "{text}");
     let pending = done(world, &step).tenant;
-    assert_eq!(tenant_step(&role_taken(alone(pending), Standing::Free)), "Idle", "once the Database is gone");
+    assert_eq!(
+        tenant_step(&role_taken(alone(pending), ClaimState::Free)),
+        "Idle",
+        "once the Database is gone"
+    );
 }
 
 /// The release that the step records: policy and whether the binding was complete, where that is known.
@@ -142,7 +146,7 @@ fn release(step: &Step) -> (String, Option<bool>) {
 }
 
 #[test]
-fn what_the_release_captures() {
+fn release_records_policy_and_completion() {
     let policy = |reclaim_policy, database: Database| Database { reclaim_policy, ..database };
     let complete = tenant().bound_to("tenant-t1", "d1").deleting();
     let half = tenant().binding().deleting();
@@ -151,11 +155,11 @@ fn what_the_release_captures() {
         (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
         (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
         (&half, policy(ReclaimPolicy::Delete, made()), ("Delete", Some(false))),
-        // The Database's own record keeps it where the Tenant's status says that the binding had not got that far.
+        // The Database's `status.tenantRef` outweighs a Tenant's status that says the binding was incomplete.
         (&half, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", None)),
-        // Rule 10: what existed before is released, whatever its policy, where the Tenant never had it.
+        // An existing Database that the Tenant never got is retained, whatever its policy.
         (&half_of_legacy, policy(ReclaimPolicy::Delete, legacy().carrying("t1")), ("Retain", Some(false))),
-        // The record names another Database: nothing of this one was clearly the Tenant's.
+        // The Tenant records another Database, so it is unclear whether this one was its own.
         (
             &tenant().bound_to("tenant-t1", "d0").deleting(),
             policy(ReclaimPolicy::Delete, made()),
@@ -168,7 +172,7 @@ fn what_the_release_captures() {
 }
 
 #[test]
-fn only_the_database_on_record_is_ever_deleted() {
+fn only_the_recorded_database_is_deleted() {
     let delete = |database: Database| Database { reclaim_policy: ReclaimPolicy::Delete, ..database };
     let tenant = tenant().bound_to("tenant-t1", "d1").deleting();
     let (other, own) = (delete(legacy().carrying("t1")), delete(made()));
@@ -201,9 +205,9 @@ fn removing_a_delivery_leaves_a_half_made_binding_half_made() {
 }
 
 #[test]
-fn a_refused_step_of_the_release_is_said_once() {
-    let going = || tenant().bound_to("tenant-t1", "d1").phase("Releasing", "Releasing").deleting();
-    let world = || with(going(), made().released("Retain", true));
+fn refused_release_step_is_reported_once() {
+    let terminating = || tenant().bound_to("tenant-t1", "d1").phase("Releasing", "Releasing").deleting();
+    let world = || with(terminating(), made().released("Retain", true));
     assert_eq!(tenant_step(&after(StepName::RemoveTenantFinalizer, Outcome::Unavailable, world())), "Wait");
     let refused = after(StepName::RemoveTenantFinalizer, refused(), world());
     let step = plan_tenant(&refused, now());
@@ -212,7 +216,7 @@ fn a_refused_step_of_the_release_is_said_once() {
 }
 
 #[test]
-fn what_was_delivered_goes_before_the_release() {
+fn delivery_is_withdrawn_before_the_release() {
     let world = with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"));
     let step = |withdrawal| tenant_step(&TenantWorld { withdrawal, ..world.clone() });
     assert_eq!(step(Withdrawal::Due), "Act(Withdraw)");
@@ -221,7 +225,7 @@ fn what_was_delivered_goes_before_the_release() {
 }
 
 #[test]
-fn one_text_whatever_the_cause() {
+fn unbindable_database_has_one_message_for_every_cause() {
     let text = |world: &TenantWorld| message(&plan_tenant(world, now()));
     let missing = text(&alone(tenant_for_legacy()));
     assert!(missing.starts_with(
@@ -237,8 +241,8 @@ fn one_text_whatever_the_cause() {
 }
 
 #[test]
-fn who_is_bound_is_told_what_can_be_done() {
-    let taken = role_taken(bound(), Standing::Held);
+fn bound_tenant_gets_advice_that_it_can_follow() {
+    let taken = role_taken(bound(), ClaimState::Held);
     let lost = message(&plan_tenant(&taken, now()));
     // The target is fixed, so that no other name can be chosen.
     assert!(lost.contains("role \"orders\"") && !lost.contains("choose another name"), "{lost}");
@@ -255,7 +259,7 @@ fn who_is_bound_is_told_what_can_be_done() {
 }
 
 #[test]
-fn what_was_lost_stays_lost_while_nobody_can_look() {
+fn database_lost_is_kept_while_the_server_is_unobserved() {
     for reason in ["DatabaseLost", "CredentialRefused"] {
         for observation in [Observation::NotYet, Observation::Unreachable { message: "no answer".to_owned() }]
         {
@@ -294,7 +298,7 @@ fn the_settled_states_are_idle() {
     for world in vec![
         alone(tenant().protected().phase("Bound", "BindingComplete")),
         alone(tenant().protected().phase("Lost", "DatabaseLost")),
-        role_taken(bound(), Standing::Held),
+        role_taken(bound(), ClaimState::Held),
         claimed(with(tenant().protected().phase("Pending", "Conflict"), made().on_record("t1").deleting())),
         alone(tenant_for_legacy()),
         wanting_legacy(tenant_for_legacy(), other()),

@@ -1,8 +1,8 @@
-//! The scenarios that a Tenant's plan alone decides: a world as a crash, a race or an edit leaves it, and the one step.
+//! The Tenant planner's next step in each state that a crash, a race or an edit can leave.
 
 use super::build::*;
 use super::world::*;
-use crate::controller::database::binding::claims::Standing;
+use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::{Database, Outcome, StepName, Tenant, Withdrawal};
 
 macro_rules! scenarios {
@@ -31,8 +31,8 @@ pub(super) fn claimed(world: TenantWorld) -> TenantWorld {
     TenantWorld { claims: held(), ..world }
 }
 
-/// The role is somebody else's, who lives; the database is ours or free.
-pub(super) fn role_taken(world: TenantWorld, database: Standing) -> TenantWorld {
+/// Another Database holds the role's claim. `database` is the state of the other claim.
+pub(super) fn role_taken(world: TenantWorld, database: ClaimState) -> TenantWorld {
     TenantWorld { claims: [database, rival()], ..world }
 }
 
@@ -52,13 +52,13 @@ pub(super) fn bound() -> TenantWorld {
     claimed(with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1")))
 }
 
-/// The Tenant t1 goes, and has d1 recorded.
-pub(super) fn going() -> Tenant {
+/// The Tenant t1, terminating and bound to d1.
+pub(super) fn terminating() -> Tenant {
     tenant().bound_to("tenant-t1", "d1").deleting()
 }
 
-/// `spec.tenantRef` was taken off past the rules.
-pub(super) fn taken_off(database: Database) -> Database {
+/// Removes `spec.tenantRef` without admission.
+pub(super) fn without_tenant_ref(database: Database) -> Database {
     Database { tenant_ref: None, ..database }
 }
 
@@ -86,19 +86,19 @@ scenarios! {
     own_but_deleting: claimed(with(tenant().binding(), made().deleting())) => "ReportStatus Binding/DatabaseDeleting";
     binding_refused: after(StepName::CreateDatabase, refused(), alone(tenant().binding()))
         => "BackToPending Pending/AdmissionDenied";
-    next_pass_probes: alone(tenant().protected().phase("Pending", "AdmissionDenied")) => "dry CreateDatabase";
-    probe_passes: after(
+    refused_binding_is_retried_as_a_dry_run: alone(tenant().protected().phase("Pending", "AdmissionDenied")) => "dry CreateDatabase";
+    dry_run_passes: after(
         StepName::CreateDatabase, Outcome::Admitted, alone(tenant().protected().phase("Pending", "AdmissionDenied"))
     ) => "BeginBinding Binding/Binding";
-    probe_unanswered: after(
+    dry_run_is_unanswered: after(
         StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().protected().phase("Pending", "AdmissionDenied"))
     ) => "Wait";
     deleted_before_the_completion_is_begun_again: alone(tenant().binding().phase("Binding", "DatabaseDeleting"))
         => "BeginBinding Binding/Binding";
-    a_notice_is_taken_back_before_the_completion: claimed(
+    acknowledged_deletion_is_cleared_before_completion: claimed(
         with(tenant().binding().phase("Binding", "DatabaseDeleting"), made())
     ) => "BeginBinding Binding/Binding";
-    the_record_fails_for_ever: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
+    completion_does_not_wait_for_the_database_status: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
     only_what_is_stored_counts: with(tenant().binding(), Database { database: "x".to_owned(), ..made() })
         => "BackToPending Pending/Conflict";
     by_hand_first_the_finalizer: with(tenant_for_legacy(), legacy().carrying("t1")) => "AddTenantFinalizer";
@@ -131,7 +131,7 @@ scenarios! {
         with(tenant().binding(), database)
     } => "ReportStatus Binding/InstanceIdentityChanged";
     live_read_decides: wanting_legacy(tenant_for_legacy().binding(), other()) => "BackToPending Pending/Conflict";
-    made_for_somebody_else: {
+    created_for_another_tenant: {
         let mut tenant = tenant_for_legacy();
         tenant.target = crate::controller::database::binding::Target::Existing { name: "tenant-t2".to_owned() };
         let mut database = made().carrying("t2");
@@ -140,16 +140,16 @@ scenarios! {
     } => "ReportStatus Pending/Conflict";
     deleted_during_the_binding: with(tenant_for_legacy().binding(), available().carrying("t1").deleting())
         => "ReportStatus Binding/DatabaseDeleting";
-    a_definite_loss_unfreezes: wanting_legacy(tenant_for_legacy().binding(), other())
+    lost_race_returns_to_pending: wanting_legacy(tenant_for_legacy().binding(), other())
         => "BackToPending Pending/Conflict";
-    judged_first: role_taken(alone(tenant()), Standing::Free) => "ReportStatus Pending/Conflict";
+    claims_are_checked_before_any_write: role_taken(alone(tenant()), ClaimState::Free) => "ReportStatus Pending/Conflict";
     loser_deletes_what_was_never_used: role_taken(
-        with(tenant().binding(), made()), Standing::Held
+        with(tenant().binding(), made()), ClaimState::Held
     ) => "DeleteDatabase";
-    loser_goes_back: role_taken(with(tenant().binding(), made().deleting()), Standing::Free)
+    loser_goes_back: role_taken(with(tenant().binding(), made().deleting()), ClaimState::Free)
         => "BackToPending Pending/Conflict";
-    loser_with_work_begun_deletes_nothing: role_taken(
-        with(tenant().binding(), made().attempted()), Standing::Held
+    loser_keeps_a_database_once_provisioning_began: role_taken(
+        with(tenant().binding(), made().attempted()), ClaimState::Held
     ) => "BackToPending Pending/Conflict";
     two_carry_the_uid: world(tenant().binding(), vec![made().seen(), legacy().carrying("t1").seen()])
         => "BackToPending Pending/Conflict";
@@ -159,14 +159,14 @@ scenarios! {
 
     before_the_claims: with(tenant().binding(), made()) => "TakeClaim";
     between_the_claims: TenantWorld {
-        claims: [Standing::Held, Standing::Free], ..with(tenant().binding(), made())
+        claims: [ClaimState::Held, ClaimState::Free], ..with(tenant().binding(), made())
     } => "TakeClaim";
     after_the_claims: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
     stale_claim: TenantWorld {
-        claims: [stale(), Standing::Free], ..with(tenant().binding(), made())
+        claims: [stale(), ClaimState::Free], ..with(tenant().binding(), made())
     } => "DropStaleClaim";
     stale_claim_does_not_block: TenantWorld {
-        claims: [stale(), Standing::Free], ..alone(tenant())
+        claims: [stale(), ClaimState::Free], ..alone(tenant())
     } => "AddTenantFinalizer";
 
     release_before_the_finalizer: alone(tenant().deleting()) => "Idle";
@@ -175,7 +175,7 @@ scenarios! {
     half_bound: with(tenant().binding().deleting(), made()) => "RecordRelease Releasing/Releasing";
     half_bound_and_recorded: with(tenant().binding().deleting(), made().released("Retain", false))
         => "DeleteDatabase";
-    half_bound_and_going: with(tenant().binding().deleting(), made().released("Retain", false).deleting())
+    half_bound_and_database_terminating: with(tenant().binding().deleting(), made().released("Retain", false).deleting())
         => "RemoveTenantFinalizer";
     half_bound_existing: with(
         tenant_for_legacy().binding().deleting(), available().carrying("t1").released("Retain", false)
@@ -190,35 +190,35 @@ scenarios! {
         StepName::DeleteDatabase, refused(),
         with(tenant().binding().deleting(), made().released("Retain", false))
     ) => "RemoveTenantFinalizer";
-    admission_is_away: after(
+    release_while_admission_is_unavailable: after(
         StepName::DeleteDatabase, Outcome::Unavailable,
         with(tenant().binding().deleting(), made().released("Retain", false))
     ) => "Wait";
     the_binding_landed_late: with(tenant().protected().deleting(), made()) => "RecordRelease Releasing/Releasing";
-    deletion_its_record_was_emptied: with(
+    cleared_record_and_terminating_database: with(
         tenant().protected().phase("Bound", "BindingComplete"), made().on_record("t1").deleting()
     ) => "CompleteBinding Bound/DatabaseDeleting";
     its_status_was_emptied: with(tenant().protected(), made().deleting())
         => "CompleteBinding Bound/DatabaseDeleting";
-    it_says_pending_and_goes_on_to_say_so: claimed(with(
+    pending_tenant_stays_pending_while_its_database_terminates: claimed(with(
         tenant().protected().phase("Pending", "Conflict"), made().on_record("t1").deleting()
     )) => "ReportStatus Pending/DatabaseDeleting";
-    n9_an_emptied_status_is_put_back_at_once: claimed(with(tenant().protected(), made().on_record("t1")))
+    cleared_status_is_restored_directly: claimed(with(tenant().protected(), made().on_record("t1")))
         => "CompleteBinding Bound/BindingComplete";
-    n9_an_emptied_status_while_its_instance_is_away: TenantWorld {
+    cleared_status_and_missing_instance: TenantWorld {
         instance: None, ..claimed(with(tenant().protected(), made().on_record("t1")))
     } => "ReportStatus Bound/InstanceNotFound";
-    n9_an_emptied_status_and_a_lost_claim: role_taken(
-        with(tenant().protected(), made().on_record("t1")), Standing::Held
+    cleared_status_and_lost_claim: role_taken(
+        with(tenant().protected(), made().on_record("t1")), ClaimState::Held
     ) => "ReportStatus Bound/Conflict";
-    n9_an_emptied_record_is_put_back_at_once: claimed(with(
+    cleared_record_is_restored_directly: claimed(with(
         tenant().protected().phase("Bound", "BindingComplete"), made().on_record("t1")
     )) => "CompleteBinding Bound/BindingComplete";
-    a_claim_of_a_bound_one_is_somebody_elses: role_taken(
+    bound_tenant_with_a_lost_claim: role_taken(
         with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1")),
-        Standing::Held
+        ClaimState::Held
     ) => "ReportStatus Bound/Conflict";
-    a_claim_of_a_bound_one_is_free: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1"))
+    bound_tenant_with_a_free_claim: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1"))
         => "ReportStatus Bound/BindingComplete";
     release_bound: with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
         => "RecordRelease Releasing/Releasing";
@@ -242,7 +242,7 @@ scenarios! {
     database_deleting: with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1").deleting())
         => "ReportStatus Bound/DatabaseDeleting";
     deletion_lost: alone(tenant().bound_to("tenant-t1", "d1")) => "ReportStatus Lost/DatabaseLost";
-    deletion_its_record_was_emptied_again: alone(tenant().protected().phase("Bound", "BindingComplete"))
+    cleared_record_and_no_database: alone(tenant().protected().phase("Bound", "BindingComplete"))
         => "ReportStatus Bound/Conflict";
     its_record_was_emptied_by_a_later_version: alone(tenant().protected().phase("Later", "BindingComplete"))
         => "ReportStatus Bound/Conflict";
@@ -251,12 +251,12 @@ scenarios! {
     }) => "ReportStatus Bound/InvalidSpec";
     it_was_lost_and_its_record_was_emptied: alone(tenant().protected().phase("Lost", "DatabaseLost"))
         => "ReportStatus Lost/DatabaseLost";
-    what_comes_back_is_put_on_record: claimed(
+    restored_tenant_ref_is_recorded_again: claimed(
         with(tenant().protected().phase("Lost", "DatabaseLost"), made().on_record("t1"))
     ) => "CompleteBinding Bound/BindingComplete";
-    a_phase_that_was_never_ours_holds_nothing_up: alone(tenant().phase("Bound", "BindingComplete"))
+    bound_phase_without_the_finalizer_is_ignored: alone(tenant().phase("Bound", "BindingComplete"))
         => "AddTenantFinalizer";
-    deletion_its_record_was_emptied_again_again: wanting_legacy(
+    cleared_record_does_not_bind_an_available_database: wanting_legacy(
         tenant_for_legacy().protected().phase("Lost", "DatabaseLost"), available()
     ) => "ReportStatus Lost/DatabaseLost";
     the_name_is_not_the_database: wanting_legacy(
@@ -267,31 +267,31 @@ scenarios! {
     tenant_ref_removed: with(
         tenant().bound_to("tenant-t1", "d1"), Database { tenant_ref: None, ..made().on_record("t1") }
     ) => "ReportStatus Bound/Conflict";
-    before_the_record_its_tenant_goes: with(going(), taken_off(made())) => "RecordBinding Bound/Conflict";
-    on_record_its_tenant_goes: with(going(), taken_off(made().on_record("t1"))) => "RemoveTenantFinalizer";
-    on_record_for_another: with(going(), taken_off(made().on_record("t2"))) => "RemoveTenantFinalizer";
-    another_release_is_no_word_about_this_one: {
-        let mut database = taken_off(made().released("Retain", true));
+    deleted_tenant_records_itself_if_no_record_is_left: with(terminating(), without_tenant_ref(made())) => "RecordBinding Bound/Conflict";
+    deleted_tenant_is_already_recorded: with(terminating(), without_tenant_ref(made().on_record("t1"))) => "RemoveTenantFinalizer";
+    on_record_for_another: with(terminating(), without_tenant_ref(made().on_record("t2"))) => "RemoveTenantFinalizer";
+    release_of_another_tenant_is_not_a_record: {
+        let mut database = without_tenant_ref(made().released("Retain", true));
         database.status.tenant_ref = None;
         database.status.release.as_mut().unwrap().tenant_ref.as_mut().unwrap().uid = "t0".to_owned();
-        with(going(), database)
+        with(terminating(), database)
     } => "RecordBinding Releasing/Conflict";
     released_and_opened_again: {
-        let mut database = taken_off(made().released("Retain", true));
+        let mut database = without_tenant_ref(made().released("Retain", true));
         database.status.tenant_ref = None;
         database.status.last_release = database.status.release.take();
-        with(going(), database)
+        with(terminating(), database)
     } => "RemoveTenantFinalizer";
     another_database_of_that_name: with(
-        tenant().bound_to("tenant-t1", "d0").deleting(), taken_off(made())
+        tenant().bound_to("tenant-t1", "d0").deleting(), without_tenant_ref(made())
     ) => "RemoveTenantFinalizer";
-    the_database_goes_too: with(going(), taken_off(made()).deleting()) => "RemoveTenantFinalizer";
-    named_otherwise: with(going().asking_for_legacy(), taken_off(made())) => "RecordBinding Bound/Conflict";
-    replaced_before_the_record_the_old_goes: with(going(), made().carrying("t2")) => "RecordBinding Bound/Conflict";
-    replaced_on_record_the_old_goes: with(going(), made().carrying("t2").on_record("t1"))
+    database_is_terminating_too: with(terminating(), without_tenant_ref(made()).deleting()) => "RemoveTenantFinalizer";
+    named_otherwise: with(terminating().asking_for_legacy(), without_tenant_ref(made())) => "RecordBinding Bound/Conflict";
+    unrecorded_tenant_is_deleted_after_tenant_ref_was_replaced: with(terminating(), made().carrying("t2")) => "RecordBinding Bound/Conflict";
+    recorded_tenant_is_deleted_after_tenant_ref_was_replaced: with(terminating(), made().carrying("t2").on_record("t1"))
         => "RemoveTenantFinalizer";
     a_forged_record_does_not_outweigh_two_that_agree: world(
-        going(), vec![made().carrying("t2").seen_with(&["t2"])]
+        terminating(), vec![made().carrying("t2").seen_with(&["t2"])]
     ) => "RemoveTenantFinalizer";
     tenant_ref_replaced_the_old: with(tenant().bound_to("tenant-t1", "d1"), made().carrying("t2"))
         => "ReportStatus Bound/Conflict";
@@ -316,7 +316,7 @@ scenarios! {
     reopened_but_not_archived: wanting_legacy(
         tenant_for_legacy(), Database { tenant_ref: None, ..available().released("Retain", true) }
     ) => "ReportStatus Pending/NotAvailable";
-    a_restored_database_holds_the_name: role_taken(alone(tenant()), Standing::Free)
+    a_restored_database_holds_the_name: role_taken(alone(tenant()), ClaimState::Free)
         => "ReportStatus Pending/Conflict";
     restored_status: with(tenant().bound_to("tenant-t1", "d0"), Database { tenant_ref: None, ..made() })
         => "ReportStatus Lost/DatabaseLost";
@@ -326,7 +326,7 @@ scenarios! {
         with(tenant().bound_to("tenant-t1", "d1"), database)
     } => "ReportStatus Bound/InstanceIdentityChanged";
 
-    webhook_away: after(StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().binding()))
+    webhook_unavailable: after(StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().binding()))
         => "ReportStatus Binding/AdmissionUnavailable";
     webhook_back: alone(tenant().binding().phase("Binding", "AdmissionUnavailable")) => "CreateDatabase";
     verb_missing: after(
@@ -340,16 +340,16 @@ scenarios! {
     status_alone_is_no_proof: TenantWorld {
         observation: crate::controller::database::binding::Observation::NotYet, ..wanting_legacy(tenant_for_legacy(), available())
     } => "ReportStatus Pending/NotAvailable";
-    nor_without_claims: TenantWorld { claims: free(), ..wanting_legacy(tenant_for_legacy(), available()) }
+    database_without_claims_is_not_available: TenantWorld { claims: free(), ..wanting_legacy(tenant_for_legacy(), available()) }
         => "ReportStatus Pending/NotAvailable";
-    role_of_another: role_taken(alone(tenant()), Standing::Free) => "ReportStatus Pending/Conflict";
+    role_of_another: role_taken(alone(tenant()), ClaimState::Free) => "ReportStatus Pending/Conflict";
     undecodable_spec: alone(Tenant {
         target: crate::controller::database::binding::Target::Invalid, fault: Some("spec: bad".to_owned()), ..tenant()
     }) => "ReportStatus Pending/InvalidSpec";
-    n9_status_lost_and_spec_changed: with(
+    status_lost_and_spec_changed: with(
         Tenant { target: tenant_for_legacy().target, ..tenant() }.protected(), made().on_record("t1")
     ) => "ReportStatus Pending/Conflict";
-    n9_a_record_of_another_blocks: TenantWorld {
+    record_of_another_tenant_blocks: TenantWorld {
         claims: held(), observation: verified(),
         ..world(tenant_for_legacy(), vec![available().seen_with(&["t2"])])
     } => "ReportStatus Pending/NotAvailable";

@@ -1,17 +1,17 @@
-//! Without faults: the writes that a binding takes, one after the other, and many parties at once.
+//! Simulations without failures: the order of a binding's writes, and competing Tenants.
 
 use super::build::{legacy, tenant, tenant_for_legacy};
 use super::model::{Server, delete};
-use super::simulation::{Simulation, Weather};
+use super::simulation::{Simulation, SimulationConfig};
 
 fn quiet(verified: bool) -> Simulation {
-    let weather = Weather { faults: 0, interruptions: 0, tampering: false, verified, lagging: false };
-    let mut simulation = Simulation::new(1, weather);
+    let config = SimulationConfig { faults: 0, interruptions: 0, tampering: false, verified, lagging: false };
+    let mut simulation = Simulation::new(1, config);
     settle(&mut simulation);
     simulation
 }
 
-/// Rounds until nothing is written; what was written to Tenants and Databases, in order.
+/// Reconciles until nothing changes. Returns the writes to Tenants and Databases, in order.
 fn settle(simulation: &mut Simulation) -> Vec<String> {
     simulation.log.clear();
     let mut rounds = 0;
@@ -50,14 +50,14 @@ fn an_available_database_takes_five_writes_and_a_release_three() {
 }
 
 #[test]
-fn a_half_made_database_leaves_nothing_behind() {
+fn incomplete_binding_leaves_nothing_behind() {
     let mut simulation = quiet(false);
     simulation.server.create_tenant(tenant());
-    simulation.longest_pass = 1;
+    simulation.crash_after_writes = 1;
     while simulation.server.databases.is_empty() {
         simulation.pass_tenant("team/orders");
     }
-    simulation.longest_pass = 16;
+    simulation.crash_after_writes = 16;
     simulation.server.edit_tenant("team/orders", |tenant| delete(&mut tenant.metadata));
     settle(&mut simulation);
     let Server { tenants, databases, leases, .. } = &simulation.server;
@@ -115,15 +115,15 @@ fn two_tenants_for_one_name_on_the_server() {
     second.metadata.namespace = "other".to_owned();
     simulation.server.create_tenant(tenant());
     simulation.server.create_tenant(second);
-    // Both judge before either has claimed, and before any watch shows the other's Database.
+    // Both plan before either has claimed the name, and before a watch shows the other's Database.
     (0..2).for_each(|controller| simulation.watch(controller));
-    (simulation.weather.lagging, simulation.longest_pass) = (true, 1);
+    (simulation.config.lagging, simulation.crash_after_writes) = (true, 1);
     for _ in 0..3 {
         simulation.pass_tenant("team/orders");
         simulation.pass_tenant("other/orders");
     }
     assert_eq!(simulation.server.databases.len(), 2);
-    (simulation.weather.lagging, simulation.longest_pass) = (false, 16);
+    (simulation.config.lagging, simulation.crash_after_writes) = (false, 16);
     settle(&mut simulation);
     let reasons: Vec<&str> = simulation
         .server

@@ -1,4 +1,4 @@
-//! What users do: by the rules, and past them.
+//! Simulated user edits, with and without admission.
 
 use super::build::{TenantExt as _, legacy, tenant, tenant_for_legacy};
 use super::model::{Server, delete};
@@ -13,7 +13,7 @@ const TENANTS: [&str; 4] = ["a/orders", "a/bills", "b/orders", "b/mail"];
 const DATABASES: [&str; 2] = ["legacy", "other"];
 
 impl Simulation {
-    /// Something that users may do by the rules.
+    /// Makes a random edit that admission allows.
     pub(super) fn user(&mut self) {
         let key = self.random.pick(&TENANTS).unwrap();
         let name = self.random.pick(&self.server.databases.keys().cloned().collect::<Vec<_>>());
@@ -76,7 +76,7 @@ impl Simulation {
         }
     }
 
-    /// A Database from a backup: its Tenant's UID is nobody's.
+    /// Restores a Database from a backup. No Tenant has the UID that it names.
     fn restore(&mut self) {
         self.log.push("somebody restores a database".to_owned());
         let mut database = legacy();
@@ -129,8 +129,7 @@ impl Simulation {
         }
     }
 
-    /// What an administrator does to a `spec.tenantRef` that another record contradicts, as the webhook lets it through: it is
-    /// taken off, or put back as it is recorded.
+    /// Repairs a contradicted `spec.tenantRef` as the webhook allows: removes it, or restores the recorded value.
     fn repair(&mut self, name: &str) {
         let Some(database) = self.server.databases.get(name) else { return };
         let record = database.status.tenant_ref.clone().filter(|record| !record.uid.is_empty());
@@ -169,7 +168,7 @@ impl Simulation {
         })
     }
 
-    /// Somebody takes away a Tenant's own record or its finalizer: it can leave no word of its Database.
+    /// The Tenant has lost its record or finalizer, so it can no longer protect its Database.
     fn forget(&mut self, key: &str) {
         if let Some(tenant) = self.server.tenants.get(key) {
             self.owed.retain(|_, uid| *uid != tenant.metadata.uid);
@@ -192,7 +191,7 @@ impl Simulation {
         })
     }
 
-    /// Something that users do past the rules.
+    /// Makes a random edit that bypasses admission.
     pub(super) fn tamper(&mut self) {
         let key = self.random.pick(&TENANTS).unwrap();
         let name = self.random.pick(&self.server.databases.keys().cloned().collect::<Vec<_>>());
@@ -207,8 +206,8 @@ impl Simulation {
                 self.server.edit_tenant(key, |tenant| tenant.status = PostgreSQLTenantStatus::default());
             }
             1 => {
-                // Where no record is left that a pass could still see, nothing can be asked for.
-                if self.owed.get(&uid).is_some_and(|tenant| !self.will_look(tenant)) {
+                // If no reconcile can still see a record of the binding, the invariant cannot hold.
+                if self.owed.get(&uid).is_some_and(|tenant| !self.will_notice(tenant)) {
                     self.owed.remove(&uid);
                 }
                 self.server
@@ -250,11 +249,11 @@ impl Simulation {
                 .server
                 .edit_tenant(key, |tenant| *tenant = tenant.clone().phase("Bound", "BindingComplete")),
         }
-        self.forget_what_is_nowhere();
+        self.untrack_unrecorded_bindings();
     }
 
-    /// Of a binding that no record tells of any more nobody can know.
-    fn forget_what_is_nowhere(&mut self) {
+    /// Stops tracking bindings of which no record is left.
+    fn untrack_unrecorded_bindings(&mut self) {
         let Server { databases, tenants, .. } = &self.server;
         self.owed.retain(|database, tenant| {
             let by_database =

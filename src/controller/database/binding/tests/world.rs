@@ -1,16 +1,16 @@
-//! What a scenario says about one Tenant or one Database, and the graph that has the objects for it.
+//! Describes a scenario for one Tenant or Database, and builds its graph.
 
 use jiff::Timestamp;
 
 use super::build::{DatabaseExt as _, TenantExt as _, instance, legacy, metadata, tenant};
-use crate::controller::database::binding::claims::{ClaimKind, Holder, Standing, lease_name};
+use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, lease_name};
 use crate::controller::database::binding::{
     self, Context, Crds, Database, Delivery, Graph, Instance, Lease, Object, Observation, Resource, Step,
     Tenant, Tried, Withdrawal,
 };
 
-/// How the claims on the database and the role `orders` of the Instance i1 stand.
-pub(super) type Claims = [Standing; 2];
+/// The states of the claims on the database and role `orders` of the Instance i1.
+pub(super) type Claims = [ClaimState; 2];
 
 /// A Database, and the UIDs of further Tenants that have recorded it.
 #[derive(Clone)]
@@ -41,26 +41,26 @@ pub(super) struct DatabaseWorld {
     pub(super) instance: Option<Instance>,
     pub(super) claims: Claims,
     /// The names of further Leases that the Database holds.
-    pub(super) strange_claims: Vec<&'static str>,
+    pub(super) extra_claims: Vec<&'static str>,
     pub(super) observation: Observation,
 }
 
 pub(super) fn held() -> Claims {
-    [Standing::Held, Standing::Held]
+    [ClaimState::Held, ClaimState::Held]
 }
 
 pub(super) fn free() -> Claims {
-    [Standing::Free, Standing::Free]
+    [ClaimState::Free, ClaimState::Free]
 }
 
-/// Another Database that needs it has a claim.
-pub(super) fn rival() -> Standing {
-    Standing::Taken(Holder::Rival("rival".to_owned()))
+/// A claim that is held by another Database that needs it.
+pub(super) fn rival() -> ClaimState {
+    ClaimState::Taken(Holder::Rival("rival".to_owned()))
 }
 
 /// The holder of a claim is gone.
-pub(super) fn stale() -> Standing {
-    Standing::Stale(metadata(Resource::Lease, "x", "lease-x"))
+pub(super) fn stale() -> ClaimState {
+    ClaimState::Stale(metadata(Resource::Lease, "x", "lease-x"))
 }
 
 pub(super) fn world(tenant: Tenant, databases: Vec<Referred>) -> TenantWorld {
@@ -97,15 +97,14 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
 }
 
 pub(super) fn plan_database(world: &DatabaseWorld, now: Timestamp) -> Step {
-    let DatabaseWorld { seen, tenant, siblings, instance, claims, strange_claims, observation } =
-        world.clone();
+    let DatabaseWorld { seen, tenant, siblings, instance, claims, extra_claims, observation } = world.clone();
     let database = seen.database.clone();
     let mut graph = graph_of(instance, tenant, vec![seen]);
     put_claims(&mut graph, claims, Some(&database));
     for name in siblings {
         graph.put(Object::Database(other(name, "orders").carrying("t1").into()));
     }
-    for name in strange_claims {
+    for name in extra_claims {
         put_lease(&mut graph, name, Some(&database));
     }
     binding::plan_database(
@@ -143,17 +142,17 @@ fn other(name: &str, on_server: &str) -> Database {
 }
 
 fn put_claims(graph: &mut Graph, claims: Claims, own: Option<&Database>) {
-    for (kind, standing) in [ClaimKind::Database, ClaimKind::Role].into_iter().zip(claims) {
-        let holder = match &standing {
-            Standing::Free => continue,
-            Standing::Held => Some(own.expect("a Database holds the claim").clone()),
-            Standing::Stale(_) => Some(other("gone", "orders")),
-            Standing::Taken(Holder::Rival(name)) => Some(other(name, "orders")),
-            Standing::Taken(Holder::Stranger(name)) => Some(other(name, "goods")),
-            Standing::Taken(Holder::Nameless) => None,
+    for (kind, state) in [ClaimKind::Database, ClaimKind::Role].into_iter().zip(claims) {
+        let holder = match &state {
+            ClaimState::Free => continue,
+            ClaimState::Held => Some(own.expect("a Database holds the claim").clone()),
+            ClaimState::Stale(_) => Some(other("gone", "orders")),
+            ClaimState::Taken(Holder::Rival(name)) => Some(other(name, "orders")),
+            ClaimState::Taken(Holder::Stranger(name)) => Some(other(name, "goods")),
+            ClaimState::Taken(Holder::Nameless) => None,
         };
         put_lease(graph, &lease_name(kind, "i1", "orders"), holder.as_ref());
-        if let (Standing::Taken(_), Some(holder)) = (standing, holder) {
+        if let (ClaimState::Taken(_), Some(holder)) = (state, holder) {
             graph.put(Object::Database(holder.into()));
         }
     }

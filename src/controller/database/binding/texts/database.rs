@@ -1,4 +1,4 @@
-//! What an administrator reads at a Database. These texts may name Tenants.
+//! Messages for Databases. Only administrators read them, so they may name Tenants.
 
 use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, hand_back_command, tenant};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
@@ -36,7 +36,7 @@ pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> Strin
     )
 }
 
-/// It holds claims that are not on its own names on the Instance as it is now, and records no Instance.
+/// The Database records no Instance, and holds claims that do not match its names on the current one.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
         "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
@@ -76,7 +76,7 @@ pub(crate) fn password_is_inherited(name: &str) -> String {
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being made.";
 pub(crate) const DROP_BEGINS: &str = "The server has not been inspected yet.";
 
-/// A text that was made with words of a server.
+/// Sanitizes a message that quotes a server.
 pub(crate) fn from_server(message: &str) -> String {
     foreign_within(message, MAX_MESSAGE_BYTES)
 }
@@ -89,7 +89,7 @@ fn abandon_command(database: &Database) -> String {
     )
 }
 
-/// The server cannot be asked, so it is not known how far an earlier try has come.
+/// The server is unavailable, so the progress of an earlier attempt is unknown.
 pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
     format!(
         "The drop of the database \"{}\" waits, and its password may still work: {}. If its PostgreSQL server will not come back, \
@@ -125,7 +125,7 @@ pub(crate) fn drop_given_up(database: &Database) -> String {
     )
 }
 
-/// What a complete drop has left on the server.
+/// Lists what a completed drop has kept on the server.
 pub(crate) fn not_dropped(database: &Database, kept_role: Option<&str>, kept_database: bool) -> String {
     let Database { database: name, instance, .. } = database;
     let text = if kept_database {
@@ -168,7 +168,7 @@ pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
     .text()
 }
 
-/// The records of whose a Database is, side by side, where they do not agree.
+/// Lists the conflicting records of which Tenant has a Database.
 pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String {
     let (spec, status) = (&contested.tenant_ref, &contested.status);
     let (found, siblings) = (graph.tenant_of(contested), graph.siblings(contested));

@@ -1,4 +1,4 @@
-//! What an administrator reads at an Instance.
+//! Messages for Instances.
 
 use super::NAMES;
 use crate::api::names;
@@ -30,7 +30,7 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
     )
 }
 
-/// Another server answers than the recorded one; both identities are bounded and plain.
+/// The endpoint leads to a different server than the recorded one. Both identifiers must already be sanitized.
 pub(crate) fn another_server(name: &str, known: &str, found: &str) -> String {
     format!(
         "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as recorded: it is another server, \
