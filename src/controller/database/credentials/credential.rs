@@ -1,4 +1,4 @@
-//! A login role's credential, and what is known with it.
+//! A login role's credential and its rotation state.
 
 use std::fmt;
 
@@ -11,17 +11,17 @@ use super::StoreError;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::rotation::Rotation;
 
-/// What a random password is made of: nothing that a shell, a URI or a configuration file would have to escape.
+/// The alphabet of random passwords. No character needs escaping in a shell, a URI or a configuration file.
 const LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-/// Letters of a random password: 238 bits.
+/// The length of a random password, which gives 238 bits.
 const LENGTH: usize = 40;
 
-/// A password. It is overwritten when dropped, and `Debug` shows nothing of it.
+/// A password. It is zeroed when dropped, and `Debug` redacts it.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Password(Zeroizing<String>);
 
 impl Password {
-    /// Takes over a password that exists.
+    /// Wraps an existing password.
     pub fn new(text: String) -> Self {
         Self(Zeroizing::new(text))
     }
@@ -34,7 +34,7 @@ impl Password {
             rand::fill(bytes.as_mut_slice()).map_err(|_| {
                 StoreError::Unavailable("the system gives no random numbers for a password".to_owned())
             })?;
-            // Every letter has four values of a byte; what is left over is not used, so that all are equally likely.
+            // Discard bytes from 248 (4 * 62) up, so that all characters are equally likely.
             let letters = bytes.iter().filter(|byte| **byte < 248);
             let letters = letters.filter_map(|byte| LETTERS.get(usize::from(byte % 62)));
             let missing = LENGTH - password.len();
@@ -43,7 +43,7 @@ impl Password {
         Ok(Self(password))
     }
 
-    /// The password, to log in with it or to hand it on.
+    /// The password in clear text.
     pub fn expose(&self) -> &str {
         &self.0
     }
@@ -62,26 +62,26 @@ pub struct Credential {
     pub username: String,
     /// The password that is in use.
     pub password: Password,
-    /// The password that takes its place, while a rotation is under way.
+    /// The next password, during a rotation.
     pub next: Option<Password>,
-    /// Which requests were answered, and how far a rotation is.
+    /// The fulfilled requests and the progress of a rotation.
     pub rotation: Rotation,
-    /// What identifies the database on its server, from the moment it was first seen whole.
+    /// The database's identity on its server, recorded at the first verification.
     pub evidence: Option<ServerIdentity>,
     /// When `password` came into use.
     pub changed_at: Timestamp,
 }
 
 impl Rotation {
-    /// The two texts that it is stored as. The Database's `rotate` request stands apart, where every release reads it. The rest is
-    /// JSON, and absent as long as there is nothing to say.
+    /// Serializes the state as two strings. The Database's `rotate` request is separate, because earlier releases read it there.
+    /// The rest is JSON, or `None` if it is empty.
     pub(super) fn to_record(&self) -> (Option<String>, Option<String>) {
         let mut rest = self.clone();
         let request = rest.database.rotate.take();
         (request, (rest != Self::default()).then(|| json!(rest).to_string()))
     }
 
-    /// Reads back what [`Self::to_record`] gave. None if the JSON is damaged.
+    /// The inverse of [`Self::to_record`]; `None` if the JSON is invalid.
     pub(super) fn of_record(request: Option<String>, rest: Option<&str>) -> Option<Self> {
         let mut rotation: Self = serde_json::from_str(rest.unwrap_or("{}")).ok()?;
         rotation.database.rotate = request;
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_random_password_is_long_plain_and_new() {
+    fn random_passwords_are_long_alphanumeric_and_distinct() {
         let (one, other) = (Password::random().unwrap(), Password::random().unwrap());
         assert_eq!(one.expose().len(), LENGTH);
         assert!(one.expose().bytes().all(|byte| byte.is_ascii_alphanumeric()));

@@ -9,7 +9,7 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::rules::facts::Lookup;
 
-/// The mount that stands for the cluster itself.
+/// The mount name that selects a Kubernetes Secret instead of OpenBao.
 pub const CLUSTER_MOUNT: &str = "kubernetes";
 
 impl CredentialStore {

@@ -13,7 +13,7 @@ pub(crate) struct Metadata<'a> {
     pub(crate) deletion_timestamp: Option<String>,
     pub(crate) owner_references: Vec<Value>,
     pub(crate) labels: BTreeMap<String, String>,
-    /// Borrowed, so that only those are copied that are asked for: an annotation may hold the whole Secret.
+    /// Borrowed, so that only the annotations that are read get copied: one of them may hold the whole Secret.
     #[serde(borrow)]
     annotations: BTreeMap<String, &'a RawValue>,
 }

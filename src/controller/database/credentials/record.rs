@@ -1,4 +1,4 @@
-//! How a credential is written down in its Secret, so that a person with kubectl understands it.
+//! The format of a credential in a Secret. It is meant to be readable with kubectl.
 
 use serde_json::{Value, json};
 
@@ -17,7 +17,7 @@ const USERNAME: &str = "username";
 const PASSWORD: &str = "password";
 const NEXT_PASSWORD: &str = "next-password";
 
-/// The keys with their values; one without a value is to be taken out.
+/// The Secret's keys and values. `None` removes a key.
 pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 3] {
     [
         (USERNAME, Some(credential.username.as_bytes())),
@@ -26,7 +26,7 @@ pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 3
     ]
 }
 
-/// The annotations that go with a credential; null where there is nothing to say.
+/// A credential's annotations. Unused ones are null.
 pub(super) fn annotations(credential: &Credential) -> Value {
     let evidence = credential.evidence.as_ref();
     let (request, state) = credential.rotation.to_record();
@@ -58,7 +58,7 @@ pub(super) fn metadata(database: &Owner<'_>, credential: &Credential) -> Value {
     })
 }
 
-/// Reads a credential back. The error says what is wrong with the Secret, and nothing of its content.
+/// Parses a credential. Errors never quote the Secret's content.
 pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
     let metadata: Metadata<'_> = secret.metadata().ok_or("has metadata that cannot be understood")?;
     let rotated_at = metadata.annotation(names::ROTATED_AT_ANNOTATION);
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_has_damaged_is_not_taken_for_nothing() {
+    fn corrupt_credential_is_an_error() {
         let to_error = |change: fn(&mut Value)| read(&stored(&credential(), change)).unwrap_err();
         let oid =
             to_error(|secret| secret["metadata"]["annotations"][names::ROLE_OID_ANNOTATION] = json!("x"));
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_person_can_tell_whose_credential_it_is() {
+    fn metadata_names_the_database() {
         let metadata = metadata(&Owner { name: "shop", uid: "d-uid" }, &credential());
         assert_eq!(metadata["annotations"][names::DATABASE_NAME_ANNOTATION], "shop");
         assert_eq!(metadata["labels"][names::DATABASE_UID_LABEL], "d-uid");

@@ -13,7 +13,7 @@ use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::rules::facts::{Lookup, ReadFailure};
 
-/// Keeps the first credential of a PostgreSQLDatabase.
+/// Stores the first credential of a PostgreSQLDatabase.
 pub(super) async fn create(
     client: &Client,
     database: &Owner<'_>,
@@ -37,7 +37,7 @@ pub(super) async fn create(
     stored(secret.map_err(|refusal| to_error(database.uid, "created", &refusal))?)
 }
 
-/// Puts `credential` in place of exactly the one that was read.
+/// Replaces the credential, unless the Secret has changed since it was read.
 pub(super) async fn replace(
     client: &Client,
     secret: &StoredSecret,
@@ -49,7 +49,7 @@ pub(super) async fn replace(
     stored(changed)
 }
 
-/// Forgets exactly the credential that was read.
+/// Deletes the Secret, unless it has changed since it was read.
 pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(), StoreError> {
     let path = format!("/api/v1/namespaces/{}/secrets", names::CREDENTIALS_NAMESPACE);
     match objects::delete(client, &path, secret.name(), &secret.uid, &secret.resource_version).await {
@@ -120,15 +120,15 @@ fn to_error(uid: &str, done: &str, refusal: &RequestError) -> StoreError {
 
 fn of_refusal(what: &str, refusal: &RequestError) -> StoreError {
     let text = format!("{what}: {}", refusal.message);
-    if is_passing(refusal) { StoreError::Unavailable(text) } else { StoreError::Refused(text) }
+    if is_transient(refusal) { StoreError::Unavailable(text) } else { StoreError::Refused(text) }
 }
 
-/// Whether the same request may succeed a moment later, without anybody doing something.
-pub(crate) fn is_passing(refusal: &RequestError) -> bool {
+/// Whether the error is transient.
+pub(crate) fn is_transient(refusal: &RequestError) -> bool {
     matches!(refusal.code(), None | Some(429 | 500..))
 }
 
-/// What to do where the controller may not reach a namespace's Secrets.
+/// The remedy for a controller that lacks access to a namespace's Secrets.
 pub(crate) fn binding_is_missing(namespace: &str) -> String {
     format!(
         "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding \

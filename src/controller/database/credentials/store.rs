@@ -1,7 +1,7 @@
 //! Where credentials are stored: in Secrets of the cluster, or in OpenBao.
 //!
-//! A credential that is being moved is in both places for a moment, and then the Secret counts. So one write to the API server
-//! decides each move, and a credential in the cluster can be read while OpenBao is down.
+//! During a move, a credential is briefly in both stores, and the Secret takes precedence. So one write to the API server decides
+//! each move, and a credential in the cluster can be read while OpenBao is down.
 
 use kube::Client;
 
@@ -29,7 +29,7 @@ pub struct Owner<'a> {
     pub uid: &'a str,
 }
 
-/// A credential as one read gave it. A change names it, so that a concurrent change is not overwritten.
+/// A credential with the version that was read. Writes use that version as a precondition.
 #[derive(Debug)]
 pub struct Stored {
     /// The credential.
@@ -58,16 +58,16 @@ impl Stored {
     }
 }
 
-/// Why something was not read or not written. The texts name the object and say what to do.
+/// Why a read or write failed. The messages name the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
     /// It was changed concurrently: read it again.
     #[error("the credential was changed meanwhile")]
     Conflict,
-    /// It stays so until a person does something.
+    /// A permanent error that an administrator must fix.
     #[error("{0}")]
     Refused(String),
-    /// It may work a moment later. A write may have been done.
+    /// A transient error. A write may have been applied.
     #[error("{0}")]
     Unavailable(String),
 }
@@ -128,7 +128,7 @@ impl CredentialStore {
         Ok(credential.map(|credential| Stored { credential, origin: Origin::Entry(entry) }))
     }
 
-    /// Keeps the first credential of a PostgreSQLDatabase, or the first after it was lost.
+    /// Stores the first credential of a PostgreSQLDatabase, or replaces a lost one.
     pub async fn create(&self, owner: &Owner<'_>, credential: &Credential) -> Result<Stored, StoreError> {
         match self.place {
             StoreKind::Cluster => secrets::create(&self.client, owner, credential).await,
@@ -139,7 +139,7 @@ impl CredentialStore {
         }
     }
 
-    /// Puts `credential` in place of exactly the one that was read.
+    /// Replaces the credential, unless it has changed since it was read.
     pub async fn replace(
         &self,
         owner: &Owner<'_>,
@@ -162,8 +162,8 @@ impl CredentialStore {
         Ok(Stored { credential: credential.clone(), origin: Origin::Entry(entry) })
     }
 
-    /// Moves a credential to the place for new passwords, and leaves nothing in the other. Called again, it completes a move that
-    /// was interrupted. Gives the credential in its new place, if it has one.
+    /// Moves a credential to the store for new passwords, and deletes it from the other. Calling it again completes an
+    /// interrupted move. Returns the credential if it was moved.
     pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreError> {
         let Some(openbao) = &self.openbao else { return Ok(None) };
         match (self.place, &stored.origin) {
@@ -181,7 +181,7 @@ impl CredentialStore {
         }
     }
 
-    /// Forgets the credential of the PostgreSQLDatabase with this UID, in both places.
+    /// Deletes the credential of the PostgreSQLDatabase with this UID from both stores.
     pub async fn remove(&self, uid: &str) -> Result<(), StoreError> {
         if let Some(openbao) = &self.openbao {
             openbao.remove(uid).await?;
@@ -210,7 +210,7 @@ impl CredentialStore {
         Ok(found.and_then(|database| raw::text(database.get("metadata"), "name")).map(str::to_owned))
     }
 
-    /// Forgets the credential that was stored under a former UID, once its `successor` was verified: where both are for the same database
+    /// Deletes the credential of a former UID after its `successor` was verified. Does so only if both are for the same database
     /// on the server, and no PostgreSQLDatabase has that UID any more.
     pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };

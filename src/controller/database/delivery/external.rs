@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::content::Piece;
 use super::guard::check_policy;
-use super::secret::{Step, TYPE, is_owned};
+use super::secret::{SecretStep, TYPE, is_owned};
 use super::write::{read_secret, to_error};
 use super::{Delivery, DeliveryError};
 use crate::api::{Kind, names, raw};
@@ -45,7 +45,7 @@ pub struct ExternalSecret<'a> {
 }
 
 impl ExternalSecret<'_> {
-    /// Has the operator deliver the password in `entry`; succeeds once it has.
+    /// Asks the operator to deliver the password in `entry`. Succeeds only once the Secret holds it.
     pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryError> {
         let data = self.delivery.data()?;
         let secret = read_secret(client, self.delivery).await?;
@@ -57,7 +57,7 @@ impl ExternalSecret<'_> {
             )));
         }
         // The operator would take over a Secret that is not ours.
-        if let Step::Leave(why) = self.delivery.step(secret.as_ref(), &data)
+        if let SecretStep::Leave(why) = self.delivery.step(secret.as_ref(), &data)
             && !secret
                 .as_ref()
                 .zip(found.as_ref())
@@ -132,7 +132,7 @@ impl ExternalSecret<'_> {
         written.map(drop).map_err(|refusal| to_error(&self.to_string(), &refusal))
     }
 
-    /// Tries what the admission policy forbids to the controller, as a dry run.
+    /// Checks the admission policy with a dry run of a write that it must reject.
     async fn check_policy(&self, client: &Client) -> Result<(), DeliveryError> {
         let forbidden = json!({
             "apiVersion": API_VERSION,
@@ -215,8 +215,8 @@ fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
     raw::text(object.get("metadata"), field).unwrap_or_default()
 }
 
-/// What is `wanted`, with the labels, annotations, finalizers and owners that others have added. Nothing of the spec that was found
-/// stays: a team may have written it, and its references would now be read from our store.
+/// Merges `wanted` with the labels, annotations, finalizers and owners that others have added. The existing spec is discarded: a
+/// team may have written it, and its references would now be read from our store.
 fn updated(found: &Value, wanted: &Value) -> Value {
     let fields = |pointer| -> Map<_, _> {
         [found, wanted]
@@ -243,7 +243,7 @@ fn is_current(found: &Value, wanted: &Value) -> bool {
         && exact.iter().all(|map| found.pointer(map) == wanted.pointer(map))
 }
 
-/// Whether `found` has all that is `wanted`. It has more, because the API server fills in defaults.
+/// Whether `wanted` is a subset of `found`, which also has the API server's defaults.
 fn contains(found: &Value, wanted: &Value) -> bool {
     match (found, wanted) {
         (Value::Object(found), Value::Object(wanted)) => {

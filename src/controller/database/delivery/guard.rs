@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::DeliveryError;
 use crate::cluster::objects;
-use crate::controller::database::credentials::secrets::is_passing;
+use crate::controller::database::credentials::secrets::is_transient;
 
 /// How the API server names an admission policy or webhook that has refused a request or could not be called.
 const ADMISSION: [&str; 3] = ["' with binding '", "admission webhook \"", "failed calling webhook \""];
@@ -49,5 +49,5 @@ pub(super) async fn check_policy(
     }
     let text =
         format!("whether the admission policy {policy} is in force cannot be found out: {}", refusal.message);
-    Err(if is_passing(&refusal) { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
+    Err(if is_transient(&refusal) { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
 }

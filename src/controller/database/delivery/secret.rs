@@ -53,8 +53,8 @@ struct DeliveredMetadata {
 
 /// What to do next about the Secret.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    /// It is as it must be.
+pub(super) enum SecretStep {
+    /// It is up to date.
     Keep,
     /// There is none.
     Create,
@@ -62,7 +62,7 @@ pub(super) enum Step {
     Change,
     /// It differs and cannot be changed: it is deleted, and recreated.
     Renew,
-    /// It is on its way out.
+    /// It is being deleted.
     Wait,
     /// It is not ours, for this reason.
     Leave(String),
@@ -159,18 +159,20 @@ impl Delivery<'_> {
     }
 
     /// What to do about the Secret that was found under the name.
-    pub(super) fn step(&self, found: Option<&StoredSecret>, data: &Data<'_>) -> Step {
-        let Some(found) = found else { return Step::Create };
+    pub(super) fn step(&self, found: Option<&StoredSecret>, data: &Data<'_>) -> SecretStep {
+        let Some(found) = found else { return SecretStep::Create };
         let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
         let label = |name| metadata.labels.get(name).map(String::as_str);
         let is_labelled = label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY);
         let is_for_tenant = is_labelled && label(names::TENANT_UID_LABEL) == Some(self.tenant_uid);
         let is_ours = is_labelled && self.is_recipient(label(names::TENANT_UID_LABEL));
         if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_ours) {
-            return Step::Leave(self.why_not_ours(is_labelled && label(names::TENANT_UID_LABEL).is_some()));
+            return SecretStep::Leave(
+                self.why_not_ours(is_labelled && label(names::TENANT_UID_LABEL).is_some()),
+            );
         }
         if metadata.deletion_timestamp.is_some() {
-            return Step::Wait;
+            return SecretStep::Wait;
         }
         let is_same = is_for_tenant
             && label(names::DATABASE_UID_LABEL) == Some(self.database_uid)
@@ -180,10 +182,10 @@ impl Delivery<'_> {
             && metadata.annotation(names::DELIVERED_METADATA_ANNOTATION) == self.record()
             && self.is_held_by(found, data);
         match (is_same, found.immutable) {
-            (true, false) => Step::Keep,
-            (false, false) => Step::Change,
-            // The Secret is missing for a moment: better now than when the password changes.
-            (_, true) => Step::Renew,
+            (true, false) => SecretStep::Keep,
+            (false, false) => SecretStep::Change,
+            // Recreating leaves a short gap. Better now than when the password changes.
+            (_, true) => SecretStep::Renew,
         }
     }
 

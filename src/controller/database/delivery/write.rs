@@ -4,14 +4,14 @@
 use kube::Client;
 
 use super::content::Data;
-use super::secret::{Delivery, Step, TYPE};
+use super::secret::{Delivery, SecretStep, TYPE};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
-use crate::controller::database::credentials::secrets::{binding_is_missing, is_passing};
+use crate::controller::database::credentials::secrets::{binding_is_missing, is_transient};
 use crate::rules::facts::Lookup;
 
-/// Why the Secret is not as it must be. The texts name the object and say what to do.
+/// Why a delivery failed. The messages name the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DeliveryError {
     /// There is a Secret of that name that is not ours. It is never touched.
@@ -20,10 +20,10 @@ pub enum DeliveryError {
     /// The External Secrets Operator has not written it yet.
     #[error("{0}")]
     Pending(String),
-    /// It stays so until a person does something.
+    /// A permanent error that a user must fix.
     #[error("{0}")]
     Refused(String),
-    /// It may work a moment later.
+    /// A transient error.
     #[error("{0}")]
     Unavailable(String),
 }
@@ -39,21 +39,23 @@ pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<boo
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
     let written = match (delivery.step(found.as_ref(), &data), &found) {
-        (Step::Keep, _) => return Ok(false),
-        (Step::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
-        (Step::Wait, _) => {
+        (SecretStep::Keep, _) => return Ok(false),
+        (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
+        (SecretStep::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it holds that up");
             return Err(DeliveryError::Unavailable(text));
         }
-        (Step::Change, Some(found)) => change(client, delivery, &data, found).await,
-        (Step::Renew, Some(found)) => match delete(client, delivery, found).await {
+        (SecretStep::Change, Some(found)) => change(client, delivery, &data, found).await,
+        (SecretStep::Renew, Some(found)) => match delete(client, delivery, found).await {
             Ok(()) => create(client, delivery, &data).await,
             Err(refusal) => Err(refusal),
         },
-        (Step::Create | Step::Change | Step::Renew, _) => create(client, delivery, &data).await,
+        (SecretStep::Create | SecretStep::Change | SecretStep::Renew, _) => {
+            create(client, delivery, &data).await
+        }
     };
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
-    if delivery.step(Some(&stored), &data) == Step::Keep {
+    if delivery.step(Some(&stored), &data) == SecretStep::Keep {
         return Ok(true);
     }
     Err(DeliveryError::Refused(format!(
@@ -61,7 +63,7 @@ pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<boo
     )))
 }
 
-/// The Secret that has the name to deliver.
+/// Reads the Secret with the delivery's name, if it exists.
 pub(super) async fn read_secret(
     client: &Client,
     delivery: &Delivery<'_>,
@@ -108,7 +110,7 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
 pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
     match refusal.code() {
         Some(404 | 409) => DeliveryError::Unavailable(format!("{place} was changed meanwhile")),
-        _ if is_passing(refusal) => {
+        _ if is_transient(refusal) => {
             DeliveryError::Unavailable(format!("{place} cannot be written: {}", refusal.message))
         }
         _ => DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message)),

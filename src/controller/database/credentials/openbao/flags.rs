@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_private_and_bare() {
+    fn address_needs_tls_and_has_no_user_or_query() {
         for right in
             ["https://bao.example.com", "https://bao:8200", "http://127.0.0.1:8200", "http://[::1]:1"]
         {
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_stays_in_its_place() {
+    fn path_cannot_escape_its_mount() {
         assert_eq!(path("teams/kv/").as_deref(), Ok("teams/kv"));
         for wrong in ["", "/", "a//b", "a/../b", "a?b"] {
             assert!(path(wrong).is_err(), "{wrong}");

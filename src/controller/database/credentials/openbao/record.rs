@@ -1,6 +1,6 @@
-//! How a credential is written down in its entry. All of it is in the data, so that one check-and-set covers it.
+//! The format of a credential in OpenBao. Everything is in the entry's data, so that one check-and-set covers it.
 //!
-//! An error says what is wrong with the entry, and nothing of its content.
+//! Errors never quote the entry's content.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -38,7 +38,7 @@ pub(super) fn owner(secret: &Value) -> Option<(String, String)> {
     required(secret, "database-name").ok().zip(required(secret, "database-uid").ok())
 }
 
-/// Name and password of an entry that anybody may have written.
+/// Reads the user name and password from an entry that Covenant may not have written.
 pub(super) fn login(secret: &Value) -> Result<Credential, String> {
     let text = |key| {
         let text: String = required(secret, key)?;

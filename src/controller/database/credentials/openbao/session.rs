@@ -28,7 +28,8 @@ use crate::rules::text;
 const TIMEOUT: Duration = Duration::from_secs(15);
 const CONNECTIONS: usize = 8;
 const REPLY_BYTES: usize = 1 << 20;
-/// A token that is refused at this age lacks a permission. Without this limit each refusal would cost the server a new token.
+/// A token that is rejected while younger than this lacks a permission. Without this limit, every rejection would cause a new
+/// login.
 const FRESH: Duration = Duration::from_secs(5);
 
 type AnyError = Box<dyn Error + Send + Sync>;
@@ -48,14 +49,14 @@ struct Token {
     lease: Duration,
 }
 
-/// What the server answered. The body is null where it is not JSON.
+/// The server's response. The body is null if it is not JSON.
 pub(super) struct Reply {
     pub(super) status: u16,
     pub(super) body: Value,
 }
 
 impl Session {
-    /// Asks the server nothing yet: the controller must start while it is down.
+    /// Sends no request, because the controller must start even if the server is down.
     pub(super) fn new(address: &str, flags: &OpenBaoFlags) -> Result<Self, StartError> {
         let tls = tls(flags.ca_file.as_deref()).map_err(|error| {
             let remedy = "name a file with the CA that signed the server's certificate, in PEM";
@@ -93,7 +94,7 @@ impl Session {
         reply.map_err(|_| self.unreachable(&format!("no answer within {} s", TIMEOUT.as_secs())))?
     }
 
-    /// The token, renewed if half of its lease is over. One that cannot be renewed is replaced by a login.
+    /// The token, renewed after half of its lease. Logs in again if the renewal fails.
     async fn token(&self) -> Result<Password, StoreError> {
         let mut held = self.token.lock().await;
         if let Some(old) = held.take_if(|token| token.since.elapsed() >= token.lease / 2) {

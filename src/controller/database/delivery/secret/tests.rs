@@ -95,18 +95,21 @@ fn manual_changes_are_reverted() {
     let delivery = delivery(&credential);
     let step =
         |change: fn(&mut Value)| delivery.step(Some(&stored(&delivery, change)), &delivery.data().unwrap());
-    assert_eq!(step(|_| ()), Step::Keep);
-    assert_eq!(step(|secret| secret["metadata"]["labels"]["team"] = json!("shop")), Step::Keep);
-    assert_eq!(step(|secret| secret["data"]["password"] = json!("eA==")), Step::Change);
-    assert_eq!(step(|secret| secret["data"]["more"] = json!("")), Step::Change);
-    assert_eq!(step(|secret| drop(secret["data"].as_object_mut().unwrap().remove("uri"))), Step::Change);
-    assert_eq!(step(|secret| secret["metadata"]["annotations"] = json!({})), Step::Change);
-    assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), Step::Change);
-    assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), Step::Change);
-    assert_eq!(step(|secret| secret["immutable"] = json!(true)), Step::Renew);
+    assert_eq!(step(|_| ()), SecretStep::Keep);
+    assert_eq!(step(|secret| secret["metadata"]["labels"]["team"] = json!("shop")), SecretStep::Keep);
+    assert_eq!(step(|secret| secret["data"]["password"] = json!("eA==")), SecretStep::Change);
+    assert_eq!(step(|secret| secret["data"]["more"] = json!("")), SecretStep::Change);
+    assert_eq!(
+        step(|secret| drop(secret["data"].as_object_mut().unwrap().remove("uri"))),
+        SecretStep::Change
+    );
+    assert_eq!(step(|secret| secret["metadata"]["annotations"] = json!({})), SecretStep::Change);
+    assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), SecretStep::Change);
+    assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), SecretStep::Change);
+    assert_eq!(step(|secret| secret["immutable"] = json!(true)), SecretStep::Renew);
     let going = |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
-    assert_eq!(step(going), Step::Wait);
-    assert_eq!(delivery.step(None, &Vec::new()), Step::Create);
+    assert_eq!(step(going), SecretStep::Wait);
+    assert_eq!(delivery.step(None, &Vec::new()), SecretStep::Create);
 }
 
 #[test]
@@ -116,7 +119,7 @@ fn a_foreign_secret_is_not_changed() {
     let why = |change: fn(&mut Value)| match delivery
         .step(Some(&stored(&delivery, change)), &delivery.data().unwrap())
     {
-        Step::Leave(why) => why,
+        SecretStep::Leave(why) => why,
         other => panic!("{other:?}"),
     };
     assert!(
