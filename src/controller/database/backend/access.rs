@@ -1,4 +1,4 @@
-//! How a server is reached and managed: the endpoint of an Instance, with what the administrator's Secret holds.
+//! The settings for connecting to a server: the Instance's endpoint and the contents of the administrator's Secret.
 
 use kube::Client;
 
@@ -18,7 +18,7 @@ pub(super) struct Access {
     pub(super) endpoint: Endpoint,
     pub(super) user: String,
     password: Password,
-    /// The database that management connects to.
+    /// The database that the administrator connects to.
     pub(super) database: String,
 }
 
@@ -68,7 +68,7 @@ impl Access {
         let address = is_pinned.then(|| endpoint.hostaddr.parse()).transpose().map_err(|_| {
             not_found(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
         })?;
-        // A word that this version does not know gets the strictest mode.
+        // An unknown value gets the strictest mode.
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
         let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);
         Ok(Self {

@@ -62,7 +62,7 @@ pub struct Change {
     pub message: String,
 }
 
-/// The result of an action, with the changes that were made on the way, also if it failed later.
+/// An action's result and the changes that it made, even if it then failed.
 #[derive(Clone, Debug)]
 pub struct Report<T> {
     /// The result.

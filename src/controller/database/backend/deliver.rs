@@ -37,7 +37,7 @@ impl PostgresBackend {
             Err(error) if self.lacks_secret(tenant).await => {
                 return failed(TenantReason::DeliveryFailed, error.to_string());
             }
-            // The Database has not met this error, so it will not enqueue the Tenant when the error is over.
+            // The Database's reconcile has not seen this error, so it will not enqueue the Tenant when the error clears.
             Err(error) if is_verified => return unavailable(error.to_string()),
             Ok(None) if tenant.status.binding.is_some() && self.lacks_secret(tenant).await => {
                 let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
@@ -83,7 +83,8 @@ impl PostgresBackend {
     ) -> Result<bool, DeliveryError> {
         if let Some(entry) = stored.entry() {
             external.deliver(&self.client, entry).await?;
-            // The operator writes the Secret between two reconciles. The status tells whether the first had to wait for it.
+            // The operator writes the Secret between two reconciles. The status shows whether the previous one was waiting for
+            // it.
             let pending = TenantReason::DeliveryPending.as_str();
             let was_pending = tenant.status.conditions.iter().any(|condition| condition.reason == pending);
             return Ok(was_pending || tenant.status.binding.is_none());
@@ -123,7 +124,7 @@ impl PostgresBackend {
     }
 }
 
-/// What a Tenant gets in the Secret of this name.
+/// Builds the Tenant's delivery into the named Secret.
 pub(super) fn delivery_to<'a>(
     tenant: &'a Tenant,
     secret: &'a str,
@@ -154,14 +155,14 @@ pub(super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
         .unwrap_or_else(|| delivery_name(&instance.metadata.name, &tenant.metadata.name))
 }
 
-/// What the Tenant's status says of a delivered credential: the Database's requests that it answers, and `status.login`.
+/// The rotation fields of the Tenant's status: the requests that the credential fulfils, and `status.login`.
 fn rotation_status(
     tenant: &Tenant,
     database: &Database,
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
     let rotation = current_rotation(&credential.rotation, database, Some(tenant));
-    // A reset records its requests when it begins. Until it ends, the password answers those before.
+    // A reset records its requests when it begins. Until it ends, the password fulfils only the earlier ones.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {
         (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),
         _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),

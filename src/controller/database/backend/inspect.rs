@@ -1,4 +1,4 @@
-//! Inspects a server: whether it can be used, which one it is, and what it has.
+//! Inspects a server: its identity, its contents, and whether Covenant can use it.
 
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ impl PostgresBackend {
 }
 
 async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unusable> {
-    // A session that is kept would outlive an expired certificate, a changed password and changed settings.
+    // Reconnect, because an open session would hide an expired certificate, a changed password or changed settings.
     connection.close().await;
     let session = connection.administrator().await.map_err(refused)?;
     let info = session.server_info().await.map_err(refused)?;

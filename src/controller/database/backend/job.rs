@@ -18,7 +18,7 @@ pub(crate) struct Worker<'a> {
     pub(crate) database: &'a Database,
     pub(super) instance: &'a Instance,
     pub(crate) tenant: Option<&'a Tenant>,
-    /// The requests that the statuses show as answered. They count if the credential is lost.
+    /// The requests that the statuses show as fulfilled. Used if the credential is lost.
     reported: Rotation,
     pool: Arc<Pool>,
     changes: Mutex<Vec<Change>>,
@@ -51,7 +51,7 @@ impl<'a> Worker<'a> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
-    /// Stores `credential` in place of exactly the one that was read.
+    /// Replaces the stored credential, unless it has changed since it was read.
     pub(crate) async fn store(&self, read: &Stored, credential: Credential) -> Result<Stored, Stop> {
         Ok(self.backend.credentials.replace(&self.owner(), read, &credential).await?)
     }
@@ -60,7 +60,7 @@ impl<'a> Worker<'a> {
         credential.username != self.database.login_role
     }
 
-    /// What decides about the rotation of the stored credential. Without one, the statuses say what was answered.
+    /// The rotation planner for a credential. Without a credential, it takes the fulfilled requests from the statuses.
     pub(crate) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
         RotationPlanner {
             database: &self.database.requests,
@@ -103,7 +103,7 @@ impl<'a> Worker<'a> {
         Err(Stop::Unreachable("this controller does not lead any more".to_owned()))
     }
 
-    /// Notes a change on the server. `what` is a sentence without the place.
+    /// Records a change on the server. `what` is a sentence that does not name the Instance.
     pub(crate) fn changed(&self, kind: ChangeKind, what: impl AsRef<str>) {
         self.changed_with_advice(kind, what.as_ref(), "");
     }

@@ -83,7 +83,7 @@ pub struct Job {
 pub struct Inspection {
     /// How the server is reached; `None` if the administrator's Secret could not be read.
     pub endpoint: Option<Endpoint>,
-    /// What the server is.
+    /// The server's details, or why it cannot be used.
     pub result: Result<ServerInfo, Unusable>,
 }
 

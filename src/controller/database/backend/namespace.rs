@@ -1,4 +1,4 @@
-//! What the work on a database reads in its Tenant's namespace: the delivered Secret, and the Pods that take it.
+//! Reads from the Tenant's namespace: the delivered Secret, and the Pods that use it.
 
 use jiff::Timestamp;
 use serde_json::json;
@@ -42,7 +42,7 @@ impl Worker<'_> {
         })
     }
 
-    /// The Pods that take something from the Secret. They are listed when needed: most never matter.
+    /// The Pods that use the Secret. They are listed on demand rather than watched, because they are rarely needed.
     pub(crate) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
         let Some(tenant) = self.tenant else { return Ok(Vec::new()) };
         let (namespace, secret) = (&tenant.metadata.namespace, secret_name(tenant, self.instance));
@@ -86,7 +86,7 @@ impl Worker<'_> {
             match connection.log_in(&Login { user, password, database: &self.database.database }).await {
                 // The owner may have a setting `role` of its own.
                 Ok(_) if user == owner => false,
-                // A twin that cannot act as its owner gets in, and may do nothing.
+                // A twin that cannot act as its owner can log in, but has no permissions.
                 Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
                 Err(error) => is_refusal(error.kind),
             };

@@ -11,7 +11,7 @@ use crate::controller::runtime::fair::{FairSemaphore, Permit};
 
 /// The most connections to a server at once.
 const MAX_CONNECTIONS: usize = 2;
-/// Inspections queue by themselves, under a name that no namespace can have.
+/// Inspections have their own queue, under a name that no namespace can have.
 const INSPECTIONS: &str = "/inspections";
 
 /// The connections to one server. Namespaces take turns.
@@ -28,7 +28,7 @@ struct State {
     access: Option<Arc<Access>>,
     /// The UID of the Instance that was last inspected.
     instance_uid: String,
-    /// Why the last inspection failed. It fails all who wait, so that they do not run into a timeout one by one.
+    /// The error of the last inspection. Waiting callers fail with it at once, instead of timing out one by one.
     error: Option<String>,
 }
 
@@ -81,7 +81,7 @@ impl Pool {
         Connection { pool: self, access, administrator, other: None, _permit: permit }
     }
 
-    /// Takes in the result of an inspection.
+    /// Records the result of an inspection.
     pub(super) fn inspected(&self, instance: &Instance, access: Option<Arc<Access>>, error: Option<String>) {
         let mut state = self.state.lock();
         state.instance_uid.clone_from(&instance.metadata.uid);

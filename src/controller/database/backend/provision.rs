@@ -139,7 +139,7 @@ impl Worker<'_> {
         Ok(self.backend.credentials.read(self.uid()).await?.is_none() && self.is_deleted().await)
     }
 
-    /// Whether a live read shows the Database as gone or being deleted. A read that fails does not.
+    /// Whether a live read shows the Database as gone or being deleted. False if the read fails.
     async fn is_deleted(&self) -> bool {
         let databases = objects::collection(Kind::PostgreSQLDatabase, None);
         match objects::read(&self.backend.client, &databases, &self.database.metadata.name).await {
@@ -198,7 +198,7 @@ impl Worker<'_> {
         }
     }
 
-    /// A credential with a new password, which answers every request.
+    /// A credential with a new password, which fulfils all current requests.
     pub(crate) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
         Ok(Credential {
             username: self.database.login_role.clone(),

@@ -1,4 +1,4 @@
-//! Relates the stored credential to the objects: whose requests it answers, and who may know its password.
+//! Tracks which requests the stored credential fulfils, and whether a former Tenant knows its password.
 
 use super::deliver::{delivery_to, secret_name};
 use super::job::Worker;
@@ -12,7 +12,7 @@ use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{ResetPlanner, Rotation};
 use crate::format::rfc3339;
 
-/// The stored state without the answers that belong to a former Tenant. A Released Database keeps them for a hand-back.
+/// The stored rotation state without a former Tenant's fulfilled requests. A Released Database keeps them for a hand-back.
 pub(super) fn current_rotation(stored: &Rotation, database: &Database, tenant: Option<&Tenant>) -> Rotation {
     match tenant {
         Some(tenant) => stored

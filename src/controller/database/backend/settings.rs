@@ -55,7 +55,7 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// An owner that was created again has lost its members.
+    /// Makes the twin a member of the owner again. Recreating the owner removes its members.
     pub(super) async fn restore_twin_membership(
         &self,
         connection: &mut Connection<'_>,

@@ -11,9 +11,9 @@ use crate::controller::database::provision::Blocker;
 /// Why work ended early.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// The server cannot be used now. What is known of the database stays.
+    /// The server cannot be used now. The database's last observation is kept.
     Unreachable(String),
-    /// The database is not as it should be, or could not be made so.
+    /// The database has a problem, or a change to it failed.
     Failed(DatabaseReason, String),
 }
 
@@ -46,7 +46,7 @@ impl From<StoreError> for Stop {
 }
 
 impl Stop {
-    /// What keeps a database from being created or verified.
+    /// Converts a planner's blocker into a failure.
     pub(super) fn blocker(blocker: Blocker, database: &Database) -> Self {
         match blocker {
             Blocker::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
@@ -63,13 +63,13 @@ impl Stop {
         }
     }
 
-    /// A login with the stored credential failed. Where the password was accepted, the database is what refuses.
+    /// Explains a failed login with the stored credential. If the password was accepted, the database refused the connection.
     pub(super) fn login(error: PgError, database: &Database) -> Self {
         let text = error.message;
         match error.kind {
             PgErrorKind::PasswordRefused => {
                 let remedy = match &database.credential {
-                    // Of an imported database the password is not ours to set.
+                    // Covenant never sets the password of an imported database.
                     Some(place) if place.mount != CLUSTER_MOUNT => format!(
                         "Put the right one into {}/{} in OpenBao; it is tried again by itself",
                         place.mount, place.path

@@ -147,7 +147,7 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// All that can be said without a session. The extensions stay as they were last seen.
+    /// The result when the connection limit prevents a session. It keeps the extensions that were last seen.
     fn at_connection_limit(&self) -> LoginCheck {
         let extensions = self.tenant.map(|tenant| tenant.status.installed_extensions.clone());
         let note = "The password was accepted, but the role or its database is at its connection limit.";

@@ -58,15 +58,15 @@ pub enum PgErrorKind {
     DatabaseClosed,
     /// The connection has ended.
     Closed,
-    /// Anything else; the message has the server's words.
+    /// Any other error. The message quotes the server.
     Other,
 }
 
-/// A failure, with a message for people. It holds no password and no verifier, and it is the same at each try.
+/// An error with a message for users. The message has no password or verifier, and is the same on every attempt.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct PgError {
-    /// What to act on.
+    /// The kind, which decides how to handle the error.
     pub kind: PgErrorKind,
     /// What happened: at most 1 KiB, without control characters.
     pub message: String,
@@ -105,7 +105,7 @@ impl PgError {
         Self { kind, ..error }
     }
 
-    /// The same failure with what was tried in front.
+    /// Prefixes the message with the action that failed.
     pub(super) fn while_trying(self, action: &str) -> Self {
         Self::new(self.kind, &format!("{action}: {}", self.message))
     }
@@ -157,7 +157,7 @@ impl From<tokio_postgres::Error> for PgError {
     }
 }
 
-/// The kind that an SQLSTATE stands for.
+/// Maps an SQLSTATE to a kind.
 fn kind_of(code: &SqlState) -> PgErrorKind {
     match code.code() {
         "28P01" => PgErrorKind::PasswordRefused,

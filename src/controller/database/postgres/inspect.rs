@@ -25,7 +25,7 @@ impl Session {
             let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
             let extensions = client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?;
             let version_number = server.try_get(1)?;
-            // A server that cannot tell is usable all the same.
+            // A failure of this check does not make the server unusable.
             let has_outdated_template = version_number >= 150_000
                 && client
                     .query_typed_one(statements::IS_TEMPLATE_OUTDATED, &[])
@@ -100,7 +100,7 @@ impl Session {
     }
 }
 
-/// What stands under the names; the server's identifier is left empty.
+/// Looks up the database and roles by name. Leaves the server's identifier empty.
 pub(super) async fn find(
     client: &impl GenericClient,
     database: &str,

@@ -117,7 +117,7 @@ impl Session {
         self.texts("cannot read the sessions", statements::CLIENTS_OF_ROLE, &[role]).await
     }
 
-    /// The parameters and attributes that a role brings into its sessions in this database.
+    /// The parameters and attributes that apply to a role's sessions in this database.
     pub async fn role_settings(&self, role: &str, database: &str) -> Result<RoleSettings, PgError> {
         let client = self.client.lock().await;
         let work = async {

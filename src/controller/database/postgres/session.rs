@@ -1,4 +1,4 @@
-//! One login to a server. Every statement has a time limit, and one that is given up is cancelled on the server.
+//! A session on a server. Every statement has a timeout, and an abandoned statement is cancelled on the server.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,9 +17,9 @@ use crate::controller::database::provision::Endpoint;
 
 /// How long a login may take from the first packet on: a wrong address is reported within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);
-/// How long every statement may take but those that copy or delete files.
+/// The timeout for most statements.
 pub(super) const SHORT: Duration = Duration::from_secs(10);
-/// How long a statement may take that copies or deletes files.
+/// The timeout for statements that copy or delete files.
 pub(super) const LONG: Duration = Duration::from_mins(2);
 
 /// A connection that is logged in. It ends when it is dropped.
@@ -37,7 +37,7 @@ pub struct Session {
     peer: SocketAddr,
     cancel: CancelToken,
     connection: JoinHandle<()>,
-    /// Whether a statement was given up.
+    /// Whether a statement timed out or its caller stopped waiting.
     is_abandoned: AtomicBool,
 }
 
@@ -85,7 +85,7 @@ impl Session {
         self.is_abandoned.load(Ordering::Relaxed) || self.connection.is_finished()
     }
 
-    /// Ends the connection, and waits until the server has let it go.
+    /// Closes the connection, and waits until the server has closed its side.
     pub async fn close(self) {
         let Self { client, connection, .. } = self;
         drop(client);
@@ -122,7 +122,7 @@ fn no_answer(limit: Duration) -> PgError {
     PgError::new(PgErrorKind::TimedOut, &format!("no answer within {} seconds", limit.as_secs()))
 }
 
-/// Gives up what is under way when it is dropped too early.
+/// Cancels the running statement if dropped before it completes.
 struct InFlight<'a> {
     session: &'a Session,
     is_done: bool,

@@ -7,9 +7,9 @@ use postgres_protocol::escape::{escape_identifier as name, escape_literal as tex
 use crate::controller::database::provision::{Locale, drop_name, foreign_relations};
 use crate::controller::database::rotation::twin_name;
 
-/// What each session is started with. It holds against the settings that the owner of a role or database has made for it. The
-/// statement timeout is for a statement that can no longer be cancelled. The lock timeout keeps one team's open transaction from
-/// holding a connection that all teams need, and the last one frees the locks of a controller that hangs.
+/// The startup options of every session. They override settings on the role or database. The statement timeout ends a statement
+/// that can no longer be cancelled. The lock timeout keeps one team's open transaction from holding a connection that all teams
+/// need. The last option frees the locks of a controller that hangs.
 pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s -c lock_timeout=2s \
                                    -c idle_in_transaction_session_timeout=30s";
 
@@ -32,7 +32,7 @@ pub const IS_TEMPLATE_OUTDATED: &str = "
 SELECT EXISTS (SELECT FROM pg_database
                 WHERE datname = 'template1' AND datcollversion <> pg_database_collation_actual_version(oid))";
 
-/// The extensions that the server has on offer, as many as the status of an Instance holds.
+/// The server's available extensions, limited to the number that fits in an Instance's status.
 pub const AVAILABLE_EXTENSIONS: &str = "
 SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
   FROM pg_available_extensions e
@@ -273,7 +273,7 @@ pub fn close_database(database: &str) -> String {
     format!("ALTER DATABASE {} ALLOW_CONNECTIONS false", name(database))
 }
 
-/// Takes back what keeps a database from being dropped. Its owner can set it.
+/// Clears `IS_TEMPLATE`, which blocks a drop and which the database's owner can set.
 pub fn clear_template_flag(database: &str) -> String {
     format!("ALTER DATABASE {} IS_TEMPLATE false", name(database))
 }
@@ -308,7 +308,7 @@ pub fn drop_role(role: &str) -> String {
     format!("DROP ROLE IF EXISTS {}", name(role))
 }
 
-/// Adds an extension with those that it needs. Who makes it may update and drop it.
+/// Installs an extension and its dependencies. The installing role may update and drop it.
 pub fn create_extension(extension: &str) -> String {
     format!("SET LOCAL search_path = public; CREATE EXTENSION IF NOT EXISTS {} CASCADE", name(extension))
 }

@@ -27,7 +27,7 @@ use crate::controller::database::provision::Endpoint;
 /// Asks a server for TLS: a length of 8 and a code in place of a protocol version.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
-/// How many bytes say what a server asks for: `R`, a length, a code.
+/// The length of the header of an authentication request: `R`, a length and a code.
 const AUTHENTICATION_REQUEST: usize = 9;
 
 /// How long one of several addresses has to accept the connection before the next one is tried.
@@ -149,8 +149,8 @@ fn client_config(provider: CryptoProvider, verifier: Arc<ServerVerifier>) -> Res
     Ok(config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
 
-/// What RFC 5929 calls `tls-server-end-point`: the certificate under the digest of its signature. Servers do not offer it for
-/// signatures without one of their own, such as Ed25519.
+/// The `tls-server-end-point` channel binding of RFC 5929: the certificate, hashed with its signature's hash function. Servers do
+/// not offer it for signatures that have none, such as Ed25519.
 fn end_point(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let algorithm = match parsed.signature_algorithm.algorithm.to_id_string().as_str() {
@@ -189,7 +189,7 @@ impl AsyncWrite for Stream {
         Pin::new(&mut self.get_mut().transport).poll_flush(context)
     }
 
-    /// Also waits until the server has closed its side: only then is the place of this connection free for another one.
+    /// Also waits until the server has closed its side, because only then is the connection slot free.
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let transport = &mut self.get_mut().transport;
         // It is not an error if the server has already closed the connection.
@@ -234,13 +234,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_server_that_checks_the_password_gets_on() {
+    fn cleartext_and_trust_authentication_are_rejected() {
         for allowed in [b"R\0\0\0\x0c\0\0\0\x05", b"R\0\0\0\x17\0\0\0\x0a", b"E\0\0\0\x50SFAT"] {
             assert!(first_answer(&[allowed]).is_ok());
         }
         assert!(first_answer(&[b"R\0\0\0\x08\0\0\0\0"]).is_err());
         assert!(first_answer(&[b"R\0\0", b"\0\x08\0\0\0", b"\x03"]).is_err(), "in pieces");
-        // After the login the same bytes are the end of it.
+        // The bytes that are rejected as a first message mean success after the SCRAM exchange.
         assert!(first_answer(&[b"R\0\0\0\x17\0\0\0\x0aSCRAM", b"R\0\0\0\x08\0\0\0\0"]).is_ok());
     }
 }

@@ -49,7 +49,7 @@ pub enum DropAction {
     DropTwin,
     /// Drop the role under its drop name.
     DropRole,
-    /// Nothing of it is left on the server; its credential can go.
+    /// Nothing is left on the server, so the credential can be deleted.
     Done,
 }
 

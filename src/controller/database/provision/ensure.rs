@@ -39,16 +39,16 @@ impl StoredState<'_> {
     }
 }
 
-/// The next thing to do. Each is safe to be done again.
+/// The next step of provisioning. Each is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Store a new password: before its role exists, so that none is ever lost.
+    /// Store a new password. This comes before creating the role, so that a crash cannot lose it.
     StoreCredential,
-    /// Make the role with its marker.
+    /// Create the role with its marker.
     CreateRole,
     /// Take over the credential and the marker of the former UID.
     TakeOver,
-    /// Make the database, closed.
+    /// Create the database, closed to connections.
     CreateDatabase,
     /// Open the database to its owner alone.
     Open,
@@ -77,7 +77,7 @@ pub enum Blocker {
     Foreign(String),
     /// The database or its role is gone, or the database has another owner now. Covenant never undoes that.
     Lost(String),
-    /// The password is gone. A new one is set only where that is asked for.
+    /// The password is lost. A new one is set only on request.
     CredentialLost,
 }
 
@@ -176,7 +176,7 @@ pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
     )
 }
 
-/// Those of a Tenant are fixed once binding has begun.
+/// A Tenant's names are frozen once binding has begun.
 const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
 impl FoundDatabase {

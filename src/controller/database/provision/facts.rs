@@ -62,7 +62,7 @@ pub struct FoundDatabase {
     pub is_public: bool,
     /// Whether it is a template.
     pub is_template: bool,
-    /// Whether a drop of it was begun and broke off: it can only be dropped.
+    /// Whether a drop was interrupted. Such a database can only be dropped.
     pub is_half_dropped: bool,
     /// Whether it has a connection limit.
     pub has_connection_limit: bool,
@@ -71,7 +71,7 @@ pub struct FoundDatabase {
 /// What one inspection of a server has found under the names of one PostgreSQLDatabase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
-    /// The system identifier of the server; empty where the server does not tell it.
+    /// The server's system identifier; empty if it cannot be read.
     pub server: String,
     /// The role of that name.
     pub role: Option<FoundRole>,
@@ -95,7 +95,7 @@ impl Found {
     /// Whether the team is not locked out. Either login counts, because after a restore the open one need not be the current one.
     pub fn is_open(&self, uses_twin: bool) -> bool {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
-        // If the twin in use was dropped, it is Covenant that has closed the owner.
+        // If the twin in use was dropped, the owner was closed by Covenant, not by an administrator.
         is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
     }
 
@@ -118,7 +118,7 @@ impl Found {
 /// A whole server, as its administrator sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerInfo {
-    /// The system identifier of the server; empty where the server does not tell it.
+    /// The server's system identifier; empty if it cannot be read.
     pub server: String,
     /// The version, such as `18.6`.
     pub version: String,

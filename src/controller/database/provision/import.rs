@@ -1,9 +1,9 @@
-//! What an imported database must be. Nothing is ever changed on the server for it.
+//! The requirements for importing a database. An import changes nothing on the server.
 
 use super::Found;
 use crate::api::postgresql_database::ServerIdentity;
 
-/// Everything that keeps a database from being imported, for a person; nothing if it can be.
+/// A message for each problem that prevents the import.
 pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Found) -> Vec<String> {
     let mut errors = Vec::new();
     match &found.database {
@@ -57,8 +57,8 @@ pub fn import_note(database: &str, found: &Found) -> Option<String> {
     })
 }
 
-/// Whether an import is still what was seen first. On another server, which an administrator has confirmed by then, the numbers
-/// may differ.
+/// Whether an import still has its recorded identity. The OIDs may differ on another server, which an administrator has confirmed
+/// by then.
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()

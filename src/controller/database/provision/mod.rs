@@ -1,5 +1,4 @@
-//! What a database needs on its server: what was found there goes in, the one next thing to do comes out. No I/O, no clock,
-//! no SQL.
+//! Decides the next provisioning step from what was found on the server. No I/O and no clock.
 //!
 //! Ownership decides, not what the server would permit: a role is ours if its comment is our [`marker`], a database if
 //! such a role owns it. Anything else of that name is not ours and is never changed.

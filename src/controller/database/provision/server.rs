@@ -1,4 +1,4 @@
-//! What a server must be and grant, so that databases can be given out on it.
+//! The requirements that a server must meet to host databases.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ const NEWEST: i32 = 18;
 /// How many names a note lists.
 const NAMES: usize = 5;
 
-/// Everything that keeps a server from being used, each with a text for a person.
+/// A reason and a message for each problem that makes the server unusable.
 pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     let mut errors = Vec::new();
     if server.version_number < OLDEST * 10_000 {
@@ -43,8 +43,8 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     errors
 }
 
-/// What an administrator should know of a server that can be used. `known` are the UIDs of the PostgreSQLDatabases, `before` the
-/// markers of the previous inspection: what was just created may not be known yet.
+/// Warnings about a usable server. `known` has the UIDs of the PostgreSQLDatabases. `before` has the markers of the previous
+/// inspection, because the Database of a new role may not be known yet.
 pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
     let mut notes = Vec::new();
     if server.version_number >= (NEWEST + 1) * 10_000 {

@@ -1,4 +1,4 @@
-//! The decisions as tables: what was found and kept, and the one thing that follows.
+//! Tests of the next step for each state of the server and the stored credential.
 
 #![expect(clippy::unnecessary_wraps, reason = "what is found is given as it is looked for: there, or not")]
 
@@ -39,7 +39,7 @@ fn evidence() -> ServerIdentity {
 }
 
 #[test]
-fn each_step_follows_from_how_far_the_last_one_came() {
+fn provisioning_resumes_after_each_step() {
     let credential = StoredState { has_credential: true, ..StoredState::default() };
     let role_only = Found { database: None, ..whole() };
     let closed = Found {
@@ -63,7 +63,7 @@ fn each_step_follows_from_how_far_the_last_one_came() {
 }
 
 #[test]
-fn what_is_not_ours_is_left_alone() {
+fn foreign_roles_and_databases_are_not_changed() {
     let nobody = |found: Option<FoundRole>| found.map(|role| FoundRole { comment: None, ..role });
     let theirs = |found: Option<FoundDatabase>| {
         found.map(|database| FoundDatabase { owner: "dba".to_owned(), owner_comment: None, ..database })
@@ -84,7 +84,7 @@ fn what_is_not_ours_is_left_alone() {
 }
 
 #[test]
-fn what_was_seen_whole_is_never_made_again() {
+fn verified_database_is_never_recreated() {
     let evidence = evidence();
     let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
     assert_eq!(wanted().next(&kept, &whole()), Ok(Action::LogIn));
@@ -104,7 +104,7 @@ fn what_was_seen_whole_is_never_made_again() {
 }
 
 #[test]
-fn what_an_administrator_has_restored_is_taken_up_and_closed_to_others() {
+fn restored_database_is_adopted_and_closed_to_others() {
     let evidence = evidence();
     let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
     let restored = |is_public| Found {
@@ -151,7 +151,7 @@ fn a_login_that_an_administrator_has_closed_is_not_open() {
 }
 
 #[test]
-fn a_former_uid_takes_over_only_what_agrees() {
+fn takeover_needs_a_matching_former_uid() {
     let restored = Wanted { uid: "8", former_uid: Some("7"), ..wanted() };
     assert_eq!(restored.next(&StoredState::default(), &whole()), Ok(Action::TakeOver));
     let other_owner = Found { database: database("covenant:9"), ..whole() };
@@ -231,7 +231,7 @@ fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
 }
 
 #[test]
-fn an_import_is_told_every_fault_at_once() {
+fn import_reports_all_errors_at_once() {
     assert!(import_faults("shop", "shop", "admin", &whole()).is_empty());
     let found = Found {
         role: role("").map(|role| FoundRole {

@@ -12,7 +12,7 @@ use crate::rules::facts::{Part, Taken, WorkloadFacts};
 const USERNAME: [&str; 3] = ["username", ENCODED_USERNAME, "uri"];
 const PASSWORD: [&str; 3] = ["password", ENCODED_PASSWORD, "uri"];
 
-/// A Pod that takes something from the Secret.
+/// A Pod that uses the Secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consumer {
     /// Its name.
@@ -27,7 +27,7 @@ pub struct Consumer {
 }
 
 impl Consumer {
-    /// Reads a Pod; none if it takes nothing from the Secret.
+    /// Parses a Pod; `None` if it does not use the Secret.
     pub fn of_pod(mut pod: Value, secret: &str, delivery: &DeliverySpec) -> Option<Self> {
         // The items of a list have no kind.
         pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn the_password_alone_is_found_wherever_it_is_taken() {
+    fn password_without_user_name_is_detected_in_every_reference() {
         let all = json!({"envFrom": [{"secretRef": {"name": "db"}}]});
         let fixed_user = json!({"URL": "postgres://shop:${password-encoded}@db/shop"});
         for (container, keys, expected) in [

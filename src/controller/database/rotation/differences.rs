@@ -11,7 +11,7 @@ use crate::rules::text::first_of;
 /// Replaces a value that may be a secret.
 const HIDDEN: &str = "'…'";
 
-/// What a login role brings into its sessions. Other attributes are the owner's after `SET role`.
+/// The settings that apply to a login role's sessions. Its other attributes do not matter after `SET role`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoleSettings {
     /// The name of the role.

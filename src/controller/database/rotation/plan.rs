@@ -26,7 +26,7 @@ pub enum OverlapStep {
     },
 }
 
-/// What is asked for and what is stored: all that decides whether a password changes.
+/// The requests and the stored state, which together decide whether a password changes.
 #[derive(Clone, Copy, Debug)]
 pub struct RotationPlanner<'a> {
     /// The requests on the Database.
@@ -101,7 +101,7 @@ impl RotationPlanner<'_> {
         self.policy?.due_time(changed_at)
     }
 
-    /// The next step with overlap. Requests that come while the old login is open wait, and then become one.
+    /// The next step of a rotation with overlap. Requests that arrive while the old login is open wait, and are merged into one.
     pub fn overlap_step(&self, changed_at: Timestamp, now: Timestamp) -> OverlapStep {
         let Some(tenant) = self.tenant else { return OverlapStep::Done };
         let is_due = match self.policy {

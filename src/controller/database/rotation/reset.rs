@@ -2,7 +2,7 @@
 
 use super::{Method, Rotation, RotationPlanner};
 
-/// How far a reset is.
+/// The progress of a reset.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Reset {
     /// None is asked for.

@@ -16,9 +16,9 @@ pub struct Retirement<'a> {
     pub previous: &'a str,
     /// When the new one was delivered.
     pub delivered_at: Timestamp,
-    /// How long the overlap lasts at least and at most.
+    /// The minimum and maximum duration of the overlap.
     pub limits: OverlapLimits,
-    /// The present.
+    /// The current time.
     pub now: Timestamp,
 }
 
@@ -43,7 +43,7 @@ impl Retirement<'_> {
             |deadline| format!("It is closed at {} in any case.", time(deadline)),
         );
         let polled = next_check(delivered_at, now);
-        // What the team can act on comes first.
+        // Report first the causes that the team can fix.
         let (reason, message, until) = if !outdated.is_empty() {
             let message = format!(
                 "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, unless a \

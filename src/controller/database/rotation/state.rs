@@ -45,7 +45,7 @@ pub enum Method {
 }
 
 impl Default for Method {
-    /// What a next password means that was stored without a method.
+    /// The method of a next password that was stored without one.
     fn default() -> Self {
         Self::Reset { ends_sessions: false, opens_owner: false }
     }

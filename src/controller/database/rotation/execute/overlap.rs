@@ -54,7 +54,7 @@ impl Worker<'_> {
         twin_tables_note(owner, &connection.login_session()?.foreign_owners(owner).await.ok()?)
     }
 
-    /// Takes the steps that are possible now, and returns what the next one waits for. `stored` follows them.
+    /// Takes the steps that are possible now, updating `stored`. Returns what the next step waits for.
     async fn advance_rotation(
         &self,
         connection: &mut Connection<'_>,

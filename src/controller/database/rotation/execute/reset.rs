@@ -76,7 +76,7 @@ impl Worker<'_> {
             .await
     }
 
-    /// Says how far a reset has come whose password the server did not take.
+    /// Describes the progress of a reset after the server failed to set the password.
     fn password_not_set(&self, mut error: PgError, is_closed: bool) -> Stop {
         if is_closed {
             error.message = half_done(&error.message);

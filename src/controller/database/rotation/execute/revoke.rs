@@ -33,7 +33,7 @@ impl Worker<'_> {
         let twin = found.own_twin().map(|_| twin_name(owner));
         let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
         self.close(&mut connection, &roles, None).await?;
-        // This is repeated until the store is back, and only the first time is news.
+        // This repeats until the store is back, so report it only the first time.
         if found.role.iter().chain(found.own_twin()).any(|role| role.can_login) {
             self.revoked(&roles);
         }
