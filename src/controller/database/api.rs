@@ -1,5 +1,5 @@
-//! The live reads and the writes of one reconcile. Every answer goes into the store. The object, content and preconditions of a
-//! write come from the plan.
+//! The live reads and writes of one reconcile. Every response goes into the store. The plan supplies a write's object, content
+//! and preconditions.
 
 use std::collections::HashMap;
 
@@ -36,7 +36,7 @@ impl<'a> Api<'a> {
         let is_uninstalled = |failure| failure == ReadFailure::Status(404) && context.crds == Crds::Deleted;
         match read {
             Read::Object(key @ (resource, ObjectName { namespace, name })) => {
-                // An object that is created while the request is under way is not gone.
+                // Note the UID first, so that an object created during the request is not removed from the store.
                 let known = shared.store.lock().graph().get(key).map(|known| known.metadata().uid.clone());
                 // A reference may hold a namespace that cannot exist, and that would change the path.
                 let is_possible = *resource != Resource::Tenant || objects::is_segment(namespace);
@@ -144,7 +144,7 @@ impl<'a> Api<'a> {
         Ok(())
     }
 
-    /// The path of a collection. An empty `namespace` stands for all.
+    /// The path of a collection. An empty `namespace` means all namespaces.
     fn path(&self, resource: Resource, namespace: &str) -> String {
         match resource.kind() {
             Some(kind) => objects::collection(kind, Some(namespace).filter(|name| !name.is_empty())),
@@ -161,7 +161,7 @@ fn unreadable(what: &str, failure: ReadFailure) -> RequestError {
     RequestError::new(failure, format!("cannot read {what}: {failure}"))
 }
 
-/// As much of an object as an Event needs to refer to it.
+/// The fields that an Event needs to refer to an object.
 pub(super) fn reference(object: &Metadata) -> Value {
     let Metadata { resource, namespace, name, uid, .. } = object;
     json!({
@@ -177,7 +177,7 @@ fn remove_field(object: &mut Value, parent: &str, field: &str) {
     }
 }
 
-/// The object as it was `read`, if the plan was made from that version. Otherwise a conflict, so that it is read again.
+/// Returns `read` if it is the version that the plan used. Otherwise returns a conflict, so that the object is read again.
 fn planned_version<'a>(read: Option<&'a Value>, planned: &Metadata) -> Result<&'a Value, RequestError> {
     let read = read.filter(|read| {
         let text = |pointer| read.pointer(pointer).and_then(Value::as_str);
@@ -196,7 +196,7 @@ fn updated(
 ) -> Result<Value, RequestError> {
     let mut body = planned_version(read, planned)?.clone();
     if let Some(Value::Object(metadata)) = body.get_mut("metadata") {
-        // Left out, they stay as they are.
+        // The API server keeps managedFields if they are omitted.
         metadata.remove("managedFields");
         metadata.insert("finalizers".to_owned(), json!(finalizers));
     }
@@ -211,7 +211,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_what_was_read_with_one_change() {
+    fn update_keeps_the_other_fields() {
         let read = json!({"apiVersion": "a/v1", "kind": "K", "metadata": {"name": "orders", "uid": "u", "resourceVersion": "7",
             "managedFields": [{"manager": "m"}], "labels": {"a": "b"}}, "spec": {"later": {"field": 1}}});
         let planned = Metadata::of_object(Resource::Database, &read).unwrap();

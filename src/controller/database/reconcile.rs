@@ -12,7 +12,7 @@ use super::binding::{
     Tried, Write,
 };
 use super::controller::Shared;
-use super::store::{Action, Plan};
+use super::store::{BackendCall, Plan};
 use crate::api::Kind;
 use crate::cluster::events::Importance;
 use crate::cluster::request::RequestError;
@@ -107,7 +107,7 @@ impl<'a> Reconcile<'a> {
                 Plan::ReadCrds => self.read_crds().await,
                 Plan::Run(action) => Box::pin(self.run_action(*action)).await,
                 Plan::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
-                // A write rests on live reads. Each may change the plan, so the plan is made again after it.
+                // A write needs live reads first. Each read may change the plan, so plan again after it.
                 Plan::Write(write) => match self.next_read().await {
                     None => self.write(&write).await,
                     Some(read) => {
@@ -131,7 +131,7 @@ impl<'a> Reconcile<'a> {
     /// Ends a reconcile that cannot go on now.
     fn back_off(self) -> Result<Next, RequestError> {
         let (mut store, now) = (self.shared.store.lock(), Instant::now());
-        // An object that was enqueued during the backoff of a write does not prolong it.
+        // A reconcile during a write's backoff does not extend that backoff.
         let is_backing_off = self.error.is_none()
             && self.failed_write.is_some()
             && store.failed_write(&self.key, now) == self.failed_write;
@@ -142,7 +142,7 @@ impl<'a> Reconcile<'a> {
         self.error.map_or(Ok(Next::After(pause)), Err)
     }
 
-    /// Takes a permit for the API server. Namespaces take turns; a Database counts for that of its Tenant.
+    /// Takes a permit for the API server. Namespaces take turns; a Database counts towards its Tenant's namespace.
     async fn acquire_permit(&mut self) {
         if self.permit.is_none() {
             let namespace = match self.shared.store.lock().graph().get(&self.key) {
@@ -219,26 +219,26 @@ impl<'a> Reconcile<'a> {
     }
 
     /// Runs an action on the backend, and records its result in the store.
-    async fn run_action(&mut self, action: Action) {
+    async fn run_action(&mut self, action: BackendCall) {
         let (shared, backend) = (self.shared, &self.shared.controller.backend);
         self.steps += 1;
-        // An action may wait long for a server. Others get the permit meanwhile, and what was read grows old.
+        // An action may wait a long time for a server. Release the permit meanwhile, and expire the live reads.
         self.permit = None;
         self.reads.expire();
         match action {
-            Action::Inspect(instance) => {
+            BackendCall::Inspect(instance) => {
                 let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
                 shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
             }
-            Action::Provision(job) => {
+            BackendCall::Provision(job) => {
                 let observation = self.announce(&job.database.metadata, backend.provision(&job).await);
                 shared.update(|store| store.record_observation(&job, observation, Instant::now()));
             }
-            Action::Drop(job) => {
+            BackendCall::Drop(job) => {
                 let observation = self.announce(&job.database.metadata, backend.drop_database(&job).await);
                 shared.update(|store| store.record_observation(&job, observation, Instant::now()));
             }
-            Action::Deliver { tenant, job, is_verified, epoch } => {
+            BackendCall::Deliver { tenant, job, is_verified, epoch } => {
                 let report = backend.deliver(&tenant, &job, is_verified).await;
                 self.delivery = Some(match self.announce(&tenant.metadata, report) {
                     Ok(delivery) => shared.store.lock().record_delivery(&tenant, &job, epoch, delivery),
@@ -248,7 +248,7 @@ impl<'a> Reconcile<'a> {
                     }
                 });
             }
-            Action::Withdraw(tenant) => {
+            BackendCall::Withdraw(tenant) => {
                 self.acquire_permit().await;
                 let withdrawn = backend.withdraw(&tenant).await;
                 for result in withdrawn.deletions {

@@ -31,7 +31,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let mut unlisted = HashMap::new();
     while let Some(event) = events.next().await {
         match event {
-            // A list shows only the absence of what was known before it began: a reconcile may create an object meanwhile.
+            // Only objects known before the list began can be missing from it: a reconcile may create one meanwhile.
             Event::Init => {
                 let entry = |object: &Object| (object.metadata().uid.clone(), object.metadata().key());
                 unlisted = shared.store.lock().graph().objects(resource).map(entry).collect();
@@ -82,7 +82,7 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
                     shared.update(|store| store.invalidate_delivery(uid));
                 }
             }
-            // No event tells what happened before the list.
+            // Changes from before the list produce no events.
             Event::InitDone => shared.update(Store::invalidate_all_deliveries),
             Event::Init | Event::InitApply(_) => {}
         }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 
-use super::{Action, Affected, RETRY, Store};
+use super::{Affected, BackendCall, RETRY, Store};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::cluster::backoff;
@@ -38,7 +38,7 @@ pub(super) struct DatabaseState {
     epoch: u64,
 }
 
-/// Everything whose change needs another check.
+/// The inputs of a check. A change in any of them triggers another check.
 #[derive(Debug, PartialEq, Eq)]
 struct Request {
     generation: i64,
@@ -80,7 +80,7 @@ impl DatabaseState {
             || self.last.as_ref().is_none_or(|(last, _)| last != request)
     }
 
-    /// Neither the last delivery nor one that is under way counts any more.
+    /// Invalidates the last delivery, and any that is in progress.
     pub(super) fn invalidate_delivery(&mut self) {
         self.delivery = None;
         self.epoch += 1;
@@ -88,7 +88,7 @@ impl DatabaseState {
 }
 
 impl Store {
-    /// What the plan of a Database gets: `Due` if its server is usable and a check is due.
+    /// The observation to plan with: `Due` if the server is usable and a check is due.
     pub(super) fn observation(&self, database: &Database, now: Instant) -> Observation {
         let is_usable = self.servers.get(&database.instance).is_some_and(|server| server.error().is_none());
         let request = Request::of(database, self.graph.bound_tenant(database));
@@ -177,9 +177,9 @@ impl Store {
         }
     }
 
-    pub(super) fn delivery_action(&self, tenant: &Tenant) -> Option<Action> {
+    pub(super) fn delivery_action(&self, tenant: &Tenant) -> Option<BackendCall> {
         let database = self.graph.database_of(tenant)?;
-        Some(Action::Deliver {
+        Some(BackendCall::Deliver {
             tenant: tenant.clone(),
             job: self.job(database)?,
             is_verified: matches!(self.last_observation(database), Observation::Verified { .. }),
@@ -225,7 +225,7 @@ impl Store {
     }
 }
 
-/// How long a verification stands.
+/// How long a verification stays valid.
 fn verify_interval(database: &Database, verification: &Verification) -> Duration {
     let interval = if verification.missing_extensions.is_some() {
         VERIFY_FIX_INTERVAL

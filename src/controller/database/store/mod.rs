@@ -1,7 +1,6 @@
 //! All that the controller knows of each object: its newest version, what the backend last found, and its backoff.
 //!
-//! The store does no I/O. A method that changes it returns the objects to enqueue. Losing the store costs another inspection,
-//! never a wrong step.
+//! The store does no I/O. A method that changes it returns the objects to enqueue. Losing the store only causes new inspections.
 
 mod database;
 mod server;
@@ -29,7 +28,7 @@ const RETRY: Duration = Duration::from_secs(8);
 /// The objects whose plans may have changed.
 pub(super) type Affected = BTreeSet<ObjectKey>;
 
-/// What a reconcile does next.
+/// What a reconcile does next: a planner's [`Step`], with the inputs of its action or the time to requeue.
 #[derive(Debug)]
 pub(super) enum Plan {
     /// Write an object.
@@ -37,7 +36,7 @@ pub(super) enum Plan {
     /// Find out whether the CRDs are being deleted.
     ReadCrds,
     /// Run an action on the backend.
-    Run(Box<Action>),
+    Run(Box<BackendCall>),
     /// Try again after a backoff.
     Wait,
     /// Nothing is left to do.
@@ -47,7 +46,7 @@ pub(super) enum Plan {
 /// A call of the backend, with copies of the objects that it needs.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "a plan holds it in a box")]
-pub(super) enum Action {
+pub(super) enum BackendCall {
     Inspect(Instance),
     Provision(Job),
     Drop(Job),
@@ -65,7 +64,7 @@ pub(super) enum Action {
 /// The backoff of an object whose last reconcile could not finish.
 #[derive(Clone, Copy)]
 struct Backoff {
-    /// How many reconciles in a row could not.
+    /// The number of consecutive reconciles that could not finish.
     failures: u32,
     /// The write that failed. It is not sent before `until`, whatever enqueues the object.
     failed_write: Option<StepName>,
@@ -100,7 +99,7 @@ impl Store {
         &self.graph
     }
 
-    /// Takes in a version of an object, unless a newer one is known.
+    /// Stores a version of an object, unless a newer one is known.
     pub(super) fn apply(&mut self, object: Object) -> Affected {
         self.graph.put(object)
     }
@@ -166,7 +165,7 @@ impl Store {
             Step::Act(Act::ReadCrds) => Plan::ReadCrds,
             Step::Act(act) => self.action(act, object).map_or(Plan::Wait, |action| Plan::Run(action.into())),
             Step::Wait => Plan::Wait,
-            // An overdue check is one that the planner declines: the database is released, or its server is down.
+            // The planner has skipped an overdue check: the database is released, or its server is down.
             Step::Idle => Plan::Done(match next_check {
                 Some(at) if at > now => Next::After(at - now),
                 _ => Next::Change,
@@ -174,13 +173,13 @@ impl Store {
         }
     }
 
-    fn action(&self, act: Act, object: &Object) -> Option<Action> {
+    fn action(&self, act: Act, object: &Object) -> Option<BackendCall> {
         Some(match (act, object) {
-            (Act::Inspect, Object::Instance(instance)) => Action::Inspect(Instance::clone(instance)),
-            (Act::Provision, Object::Database(database)) => Action::Provision(self.job(database)?),
-            (Act::Drop, Object::Database(database)) => Action::Drop(self.job(database)?),
+            (Act::Inspect, Object::Instance(instance)) => BackendCall::Inspect(Instance::clone(instance)),
+            (Act::Provision, Object::Database(database)) => BackendCall::Provision(self.job(database)?),
+            (Act::Drop, Object::Database(database)) => BackendCall::Drop(self.job(database)?),
             (Act::Deliver, Object::Tenant(tenant)) => self.delivery_action(tenant)?,
-            (Act::Withdraw, Object::Tenant(tenant)) => Action::Withdraw(tenant.metadata.clone()),
+            (Act::Withdraw, Object::Tenant(tenant)) => BackendCall::Withdraw(tenant.metadata.clone()),
             _ => return None,
         })
     }

@@ -58,7 +58,7 @@ impl Store {
         }
     }
 
-    /// Records an inspection, and makes the databases due that it tells something new about.
+    /// Records an inspection, and marks the databases that it affects as due.
     pub(crate) fn record_inspection(
         &mut self,
         instance: &Instance,
@@ -135,7 +135,8 @@ impl Store {
     }
 }
 
-/// Whether the server still has the database that was verified, with the same owner. Any other is due already, or waits for its own retry.
+/// Whether the server still has the verified database, with the same owner. An unverified database is already due, or has its own
+/// retry.
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {

@@ -103,7 +103,7 @@ impl Fixture {
     }
 
     fn epoch(&self) -> u64 {
-        let Some(Action::Deliver { epoch, .. }) = self.store.delivery_action(&self.tenant) else {
+        let Some(BackendCall::Deliver { epoch, .. }) = self.store.delivery_action(&self.tenant) else {
             panic!("no delivery")
         };
         epoch
@@ -245,7 +245,7 @@ fn a_secret_that_changes_during_a_delivery_is_compared_again() {
 }
 
 #[test]
-fn without_a_credential_the_status_stands_unless_it_was_out_of_date() {
+fn without_a_credential_the_status_is_kept_unless_outdated() {
     let Fixture { mut store, job, mut tenant, .. } = Fixture::new();
     let mut report = |status: Value| {
         tenant.status = serde_json::from_value(status).unwrap();
