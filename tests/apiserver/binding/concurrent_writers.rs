@@ -1,4 +1,4 @@
-//! Another client writes what the controllers are about to write, or admission changes it on its way.
+//! Another client makes the controller's write first, or admission mutates the write.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// The Database that is made for `shop`, as the controller makes it.
+/// Name and spec of the Database that the controller would create for `shop`.
 fn made_for_shop(lab: &Lab) -> (String, Value) {
     let shop = uid(&lab.get(TENANT, "shop"));
     let mut spec = Lab::database_spec("shop");
@@ -23,7 +23,7 @@ fn made_for_shop(lab: &Lab) -> (String, Value) {
 #[test]
 #[ignore = "slow"]
 fn the_tenants_own_database_already_exists() {
-    let lab = Arc::new(Lab::running("r12"));
+    let lab = Arc::new(Lab::running("already-exists"));
     let make = just_before(&lab, |lab| {
         let (name, spec) = made_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
@@ -50,7 +50,7 @@ fn the_tenants_own_database_already_exists() {
 #[test]
 #[ignore = "slow"]
 fn the_tenants_own_database_already_exists_and_is_being_deleted() {
-    let lab = Arc::new(Lab::running("p15"));
+    let lab = Arc::new(Lab::running("exists-deleting"));
     let make = just_before(&lab, |lab| {
         let (name, spec) = made_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
@@ -75,7 +75,7 @@ fn the_tenants_own_database_already_exists_and_is_being_deleted() {
 
 #[test]
 fn a_label_that_admission_adds_does_not_block_binding() {
-    let lab = Arc::new(Lab::running("p20-label"));
+    let lab = Arc::new(Lab::running("mutated-label"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["metadata"]["labels"]["cost-centre"] = json!("a"));
     lab.rig.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
@@ -88,8 +88,8 @@ fn a_label_that_admission_adds_does_not_block_binding() {
 
 #[test]
 #[ignore = "slow"]
-fn what_admission_has_changed_counts_as_it_is_stored() {
-    let lab = Arc::new(Lab::running("p20"));
+fn spec_mutated_by_admission_is_a_conflict() {
+    let lab = Arc::new(Lab::running("mutated-spec"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["spec"]["database"] = json!("another"));
     lab.rig.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
@@ -105,14 +105,14 @@ fn what_admission_has_changed_counts_as_it_is_stored() {
 #[test]
 #[ignore = "slow"]
 fn a_database_is_not_bound_if_admission_strips_the_binding() {
-    let lab = with_orders("p20-existing");
+    let lab = with_orders("stripped-binding");
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["spec"].as_object_mut().unwrap().remove("tenantRef");
     });
     let rule = lab.rig.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     eventually("it was changed", || (lab.rig.hits(rule) > 0).then_some(()));
-    // Once nobody changes it any more it is bound; up to then it never says so.
+    // Binding completes once admission stops stripping tenantRef, and not before.
     let shop = lab.until_bound("shop");
     lab.check();
     assert!(ready(&shop).is_some());
@@ -125,7 +125,7 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
 #[test]
 #[ignore = "slow"]
 fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
-    let lab = Arc::new(Lab::running("p02-off"));
+    let lab = Arc::new(Lab::running("stripped-finalizer"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["metadata"].as_object_mut().unwrap().remove("finalizers");
     });

@@ -17,7 +17,7 @@ enum Asks {
     Existing,
 }
 
-/// A lab with everything there but the Tenant `shop`, and no controller yet if `later`.
+/// A running lab with everything except the Tenant `shop`.
 fn lab(id: &str, asks: Asks) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     if matches!(asks, Asks::Existing) {
@@ -35,7 +35,8 @@ fn ask(lab: &Lab, asks: Asks) {
     };
 }
 
-/// A fault at one write; then, after a restart where it killed, the Tenant is bound all the same and nothing is done twice.
+/// Injects a fault at one write and restarts the controllers if it killed them. The Tenant must still bind,
+/// with no duplicate objects.
 fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) -> Fault) {
     let lab = lab(id, asks);
     let fault = fault(&lab);
@@ -48,7 +49,7 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
         lab.start();
     }
     let tenant = lab.until_bound("shop");
-    // RecordBinding may come later than CompleteBinding, where a store was not complete yet.
+    // RecordBinding can follow CompleteBinding if a cache had not synced yet.
     let database = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
     lab.until(DATABASE, database, "Bound", |database| database["status"]["phase"] == "Bound");
     lab.check();
@@ -92,7 +93,7 @@ survives! {
     killed_after_the_claims: New, "claim-role", |lab| lab.kill_at(true);
 }
 
-/// Something happens just before a write reaches the API server.
+/// A fault that runs `act` just before a write reaches the API server.
 pub(super) fn just_before(lab: &Arc<Lab>, act: impl Fn(&Lab) + Send + Sync + 'static) -> Fault {
     let lab = Arc::downgrade(lab);
     Fault::First(Arc::new(move || {
@@ -105,7 +106,7 @@ pub(super) fn just_before(lab: &Arc<Lab>, act: impl Fn(&Lab) + Send + Sync + 'st
 #[test]
 #[ignore = "slow"]
 fn the_target_is_changed_before_binding_begins() {
-    let lab = lab("p04", Asks::New);
+    let lab = lab("target-changed", Asks::New);
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
     });
@@ -121,7 +122,7 @@ fn the_target_is_changed_before_binding_begins() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_labelled_before_the_completion() {
-    let lab = lab("p10", Asks::New);
+    let lab = lab("labelled", Asks::New);
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
     });
@@ -132,7 +133,7 @@ fn the_tenant_is_labelled_before_the_completion() {
     lab.check();
 }
 
-/// The Tenant goes by force just before CompleteBinding; the Database learns of it.
+/// Force-deletes the Tenant just before CompleteBinding, and waits until the Database is Released.
 fn vanishes_before_the_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
     let lab = lab(id, Asks::Existing);
     let vanish = just_before(&lab, move |lab| {
@@ -153,7 +154,7 @@ fn vanishes_before_the_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_gone_before_the_completion() {
-    let (lab, first) = vanishes_before_the_completion("p11", false);
+    let (lab, first) = vanishes_before_the_completion("tenant-gone", false);
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["spec"]["tenantRef"]["uid"], first);
     assert!(lab.find(TENANT, "shop").is_none());
@@ -162,7 +163,7 @@ fn the_tenant_is_gone_before_the_completion() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_recreated_before_the_completion() {
-    let (lab, first) = vanishes_before_the_completion("p12", true);
+    let (lab, first) = vanishes_before_the_completion("tenant-recreated", true);
     let second = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_ne!(uid(&second), first);
     assert!(second["status"]["databaseRef"].is_null());
@@ -171,7 +172,7 @@ fn the_tenant_is_recreated_before_the_completion() {
 
 #[test]
 fn a_foreign_database_has_the_generated_name() {
-    let lab = Arc::new(Lab::new("p14"));
+    let lab = Arc::new(Lab::new("name-taken"));
     lab.instance("main");
     let tenant = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&tenant));
@@ -190,7 +191,7 @@ fn a_foreign_database_has_the_generated_name() {
 #[test]
 #[ignore = "slow"]
 fn admission_denies_the_creation() {
-    let lab = lab("p16", Asks::New);
+    let lab = lab("creation-denied", Asks::New);
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
@@ -212,7 +213,7 @@ fn admission_denies_the_creation() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_completion() {
-    let lab = lab("p17", Asks::New);
+    let lab = lab("database-deleted", Asks::New);
     lab.rig.on(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -232,7 +233,7 @@ fn the_database_is_deleted_before_the_completion() {
 #[test]
 #[ignore = "slow"]
 fn the_status_of_the_database_cannot_be_written() {
-    let lab = lab("p18", Asks::New);
+    let lab = lab("record-forbidden", Asks::New);
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
     ask(&lab, Asks::New);
     lab.until_bound("shop");
@@ -242,7 +243,7 @@ fn the_status_of_the_database_cannot_be_written() {
 #[test]
 #[ignore = "slow"]
 fn a_restart_over_many_bound_pairs_writes_nothing() {
-    let lab = lab("p21", Asks::New);
+    let lab = lab("restart-many", Asks::New);
     for number in 0..50 {
         lab.tenant(&format!("shop{number}"));
     }
@@ -255,7 +256,8 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
     for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes(at), 50, "{at}");
     }
-    // Whose pass comes first claims; on a busy machine both may try.
+    // Count claims, not writes: on a busy machine both the Tenant's and the Database's reconcile may try to
+    // claim.
     assert_eq!(lab.claims().len(), 100);
     lab.restart();
     lab.check();
@@ -264,8 +266,8 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn a_binding_made_by_hand_gets_all_that_it_lacks() {
-    let lab = Arc::new(Lab::new("p22"));
+fn manual_binding_gets_finalizers_and_claims() {
+    let lab = Arc::new(Lab::new("manual-binding"));
     lab.instance("main");
     let tenant = lab.claimant("shop", "orders");
     let mut spec = Lab::database_spec("orders");
@@ -283,7 +285,7 @@ fn a_binding_made_by_hand_gets_all_that_it_lacks() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_deleted_before_the_finalizer() {
-    let lab = lab("p23", Asks::New);
+    let lab = lab("deleted-early", Asks::New);
     let hold = json!({"metadata": {"finalizers": ["example.com/hold"]}});
     let go = just_before(&lab, move |lab| {
         lab.patch(TENANT, "shop", &hold).unwrap();
@@ -302,8 +304,8 @@ fn the_tenant_is_deleted_before_the_finalizer() {
 
 #[test]
 fn two_tenants_race_for_one_name() {
-    let lab = lab("c04", Asks::New);
-    // Both have judged the name free before either has taken it.
+    let lab = lab("name-race", Asks::New);
+    // Both Tenants see the name as free before either claims it.
     lab.rig.on(2, Fault::Delay(std::time::Duration::from_millis(1500)), |write| {
         point(write) == "claim-database"
     });
@@ -336,7 +338,7 @@ fn two_tenants_race_for_one_name() {
 #[test]
 #[ignore = "slow"]
 fn a_claim_that_is_removed_by_hand_comes_back() {
-    let lab = lab("c05", Asks::New);
+    let lab = lab("lease-deleted", Asks::New);
     ask(&lab, Asks::New);
     lab.until_bound("shop");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
@@ -349,10 +351,10 @@ fn a_claim_that_is_removed_by_hand_comes_back() {
 #[test]
 #[ignore = "slow"]
 fn a_claim_whose_holder_is_gone_is_taken_over() {
-    let lab = lab("c06", Asks::New);
+    let lab = lab("stale-lease", Asks::New);
     ask(&lab, Asks::New);
     lab.until_bound("shop");
-    // Nobody collects it: it belongs to nobody any more but in its annotation.
+    // Remove the owner references so that the garbage collector leaves the claims behind.
     for claim in lab.claims() {
         let name = claim["metadata"]["name"].as_str().unwrap();
         let orphan = json!({"metadata": {"ownerReferences": null}});

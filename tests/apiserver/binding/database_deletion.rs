@@ -18,7 +18,7 @@ fn bound(id: &str) -> Arc<Lab> {
 
 #[test]
 fn a_bound_database_is_deleted_past_the_webhook() {
-    let lab = bound("e02");
+    let lab = bound("delete-bound");
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     assert!(!database["metadata"]["deletionTimestamp"].is_null());
@@ -34,7 +34,7 @@ fn a_bound_database_is_deleted_past_the_webhook() {
 #[test]
 #[ignore = "slow"]
 fn a_lost_database_is_not_replaced() {
-    let lab = bound("e03");
+    let lab = bound("database-lost");
     lab.kill();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "orders");
@@ -58,7 +58,7 @@ fn a_lost_database_is_not_replaced() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_recreated_before_the_completion() {
-    let lab = with_orders("e05");
+    let lab = with_orders("database-recreated");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -75,7 +75,7 @@ fn the_database_is_recreated_before_the_completion() {
 #[test]
 #[ignore = "slow"]
 fn an_unused_database_can_be_deleted() {
-    let lab = with_orders("e08");
+    let lab = with_orders("delete-unused");
     lab.delete(DATABASE, "orders");
     lab.until_gone(DATABASE, "orders");
     lab.database("goods");
@@ -93,11 +93,12 @@ fn an_unused_database_can_be_deleted() {
 #[test]
 #[ignore = "slow"]
 fn cached_state_is_confirmed_by_a_live_read() {
-    let lab = bound("e13");
+    let lab = bound("live-read");
     lab.rig.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
-    // A pass over the Tenant that is still under way would read its deletion live, and let it go.
+    // A reconcile of the Tenant that is still running would see the deletion in a live read and remove the
+    // finalizer.
     lab.quiet();
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));
@@ -110,8 +111,8 @@ fn cached_state_is_confirmed_by_a_live_read() {
 
 #[test]
 #[ignore = "slow"]
-fn a_record_that_is_not_cached_yet_counts() {
-    let lab = with_orders("e13-record");
+fn uncached_tenant_record_blocks_deletion() {
+    let lab = with_orders("uncached-record");
     let hold = just_before(&lab, |lab| lab.rig.hold("postgresqltenants"));
     lab.rig.on(1, hold, |write| point(write) == "CompleteBinding");
     lab.claimant("shop", "orders");
@@ -130,7 +131,7 @@ fn a_record_that_is_not_cached_yet_counts() {
 
 #[test]
 fn an_instance_stays_while_it_is_referred_to() {
-    let lab = bound("e14");
+    let lab = bound("instance-in-use");
     lab.claimant("lost", "orders");
     lab.tenant("waits");
     lab.until_bound("waits");
@@ -159,7 +160,7 @@ fn an_instance_stays_while_it_is_referred_to() {
 #[test]
 #[ignore = "slow"]
 fn a_released_import_is_reported_as_retained() {
-    let lab = Arc::new(Lab::running("e09"));
+    let lab = Arc::new(Lab::running("import-retained"));
     lab.verified();
     let mut spec = Lab::database_spec("orders");
     spec["source"] = json!("Import");
@@ -186,8 +187,8 @@ fn a_released_import_is_reported_as_retained() {
 
 #[test]
 #[ignore = "slow"]
-fn the_longest_name_has_events_too() {
-    let lab = Arc::new(Lab::running("e09-long"));
+fn longest_name_still_gets_events() {
+    let lab = Arc::new(Lab::running("longest-name"));
     lab.verified();
     let name = format!("{}.{}", "a".repeat(126), "b".repeat(126));
     let mut spec = Lab::database_spec("orders");
@@ -208,7 +209,7 @@ fn the_longest_name_has_events_too() {
 #[test]
 #[ignore = "slow"]
 fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
-    let lab = Arc::new(Lab::running("e16-waits"));
+    let lab = Arc::new(Lab::running("pending-tenant"));
     lab.tenant("shop");
     lab.until_bound("shop");
     // Both want the role that shop has.
@@ -249,7 +250,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_lost_its_database_holds_no_instance() {
-    let lab = Arc::new(Lab::running("e16"));
+    let lab = Arc::new(Lab::running("lost-tenant"));
     lab.tenant("shop");
     let shop = lab.until_bound("shop");
     let name = shop["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();

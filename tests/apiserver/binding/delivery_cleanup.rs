@@ -1,5 +1,5 @@
-//! What was delivered to a Tenant is deleted with it, whatever has become of the operator that made Secrets of it. The
-//! controllers of a lab deliver nothing, so the tests do it in their place.
+//! Delivered objects are deleted with their Tenant, whatever the state of the External Secrets Operator. A
+//! lab's controllers deliver nothing, so the tests create those objects.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ impl Lab {
         wait_for_definitions(self.plane());
     }
 
-    /// An ExternalSecret without an owner, as one that was orphaned.
+    /// Creates an ExternalSecret without an owner reference, as if it had been orphaned.
     fn external_secret(&self, name: &str, labels: &Value) {
         let object = json!({
             "apiVersion": format!("external-secrets.io/{VERSION}"), "kind": "ExternalSecret",
@@ -36,7 +36,7 @@ impl Lab {
     }
 }
 
-/// A bound Tenant `shop` to which something was delivered, orphaned since.
+/// A bound Tenant `shop` with an orphaned ExternalSecret.
 fn delivered(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
     lab.has_external_secrets();
@@ -46,17 +46,17 @@ fn delivered(id: &str) -> (Arc<Lab>, String) {
     (lab, tenant)
 }
 
-/// The labels of what is delivered to a Tenant.
+/// The labels of objects delivered to a Tenant.
 fn of(uid: &str) -> Value {
     json!({names::MANAGED_BY_LABEL: names::MANAGED_BY, names::TENANT_UID_LABEL: uid})
 }
 
 #[test]
 fn delivered_objects_are_deleted_before_the_tenant() {
-    let (lab, tenant) = delivered("d18");
+    let (lab, tenant) = delivered("cleanup");
     lab.external_secret("of-another", &of("0000"));
     lab.external_secret("of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
-    // Its conversion is away, as when the operator is down.
+    // Reads fail, as they do when the operator's conversion webhook is down.
     let reads = |read: &Write| read.resource().first() == Some(&"externalsecrets");
     let rule = lab.rig.on_reads(usize::MAX, Fault::Answer(500), reads);
     lab.delete(TENANT, "shop");
@@ -79,7 +79,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
 #[test]
 #[ignore = "slow"]
 fn a_forbidden_removal_does_not_block_deletion() {
-    let (lab, tenant) = delivered("d18-refused");
+    let (lab, tenant) = delivered("cleanup-forbidden");
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -91,7 +91,7 @@ fn a_forbidden_removal_does_not_block_deletion() {
 #[test]
 #[ignore = "slow"]
 fn killed_after_the_removal() {
-    let (lab, tenant) = delivered("d08-x2");
+    let (lab, tenant) = delivered("cleanup-crash");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -102,7 +102,7 @@ fn killed_after_the_removal() {
     lab.check();
 }
 
-/// The External Secrets Operator's own admission is asked about deletions too, and nothing passes without an answer.
+/// Registers the External Secrets Operator's webhook for deletions, unreachable and failing closed.
 fn its_admission_is_away(lab: &Lab) {
     let away = json!({
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
@@ -124,7 +124,7 @@ fn its_admission_is_away(lab: &Lab) {
 #[test]
 #[ignore = "slow"]
 fn the_operators_webhook_is_unreachable() {
-    let (lab, tenant) = delivered("d18-away");
+    let (lab, tenant) = delivered("cleanup-no-webhook");
     its_admission_is_away(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -136,7 +136,7 @@ fn the_operators_webhook_is_unreachable() {
 #[test]
 #[ignore = "slow"]
 fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
-    let (lab, _) = delivered("d18-both");
+    let (lab, _) = delivered("cleanup-retries");
     let refused = lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     let unanswered =
         lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");

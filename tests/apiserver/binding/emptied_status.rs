@@ -1,5 +1,5 @@
-//! Records that were emptied or forged past the rules, and what a deletion does then: a Database stays while its Tenant
-//! exists, and is deleted only where its Tenant says that the binding was never complete.
+//! Deletion after a status was emptied or forged. A Database stays while its Tenant exists, and is deleted
+//! only if the Tenant shows that the binding never completed.
 
 use std::sync::Arc;
 
@@ -8,14 +8,15 @@ use serde_json::{Value, json};
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_bound_shop, with_orders};
 use crate::support::eventually;
 
-/// `shop` is bound to the Database that was made for it, and the controllers are stopped.
+/// Binds `shop` to a new Database, then stops the controllers.
 fn bound_to_a_new_one(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_bound_shop(id);
     lab.kill();
     (lab, name)
 }
 
-/// The Database is deleted while its Tenant lives, whose record says this from now on: it stays, and goes with the Tenant.
+/// Deletes the Database while its Tenant exists. The Tenant's databaseRef is restored, and the Database stays
+/// until the Tenant is deleted.
 fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
     let before = uid(&lab.get(DATABASE, name));
     lab.delete(DATABASE, name);
@@ -38,14 +39,14 @@ fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
 #[test]
 #[ignore = "slow"]
 fn database_deleted_while_its_tenants_record_is_empty() {
-    let (lab, name) = bound_to_a_new_one("e02-record");
+    let (lab, name) = bound_to_a_new_one("empty-record");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     stays_until_its_tenant_goes(&lab, &name);
 }
 
 #[test]
 fn database_deleted_while_both_statuses_are_empty() {
-    let (lab, name) = bound_to_a_new_one("e02-both");
+    let (lab, name) = bound_to_a_new_one("empty-statuses");
     lab.patch_status(TENANT, "shop", &Value::Null);
     lab.patch_status(DATABASE, &name, &Value::Null);
     stays_until_its_tenant_goes(&lab, &name);
@@ -53,7 +54,7 @@ fn database_deleted_while_both_statuses_are_empty() {
 
 #[test]
 fn an_emptied_record_is_put_back() {
-    let (lab, name) = bound_to_a_new_one("n9-record");
+    let (lab, name) = bound_to_a_new_one("record-restored");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
     let shop = lab.until(TENANT, "shop", "on record", |tenant| tenant["status"]["databaseRef"].is_object());
@@ -68,8 +69,8 @@ fn an_emptied_record_is_put_back() {
 
 #[test]
 #[ignore = "slow"]
-fn a_tenant_whose_record_was_emptied_keeps_its_database_when_it_goes() {
-    let (lab, name) = bound_to_a_new_one("d04-emptied");
+fn database_is_retained_if_tenant_record_was_emptied() {
+    let (lab, name) = bound_to_a_new_one("empty-retained");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.delete(TENANT, "shop");
     lab.start();
@@ -81,7 +82,7 @@ fn a_tenant_whose_record_was_emptied_keeps_its_database_when_it_goes() {
 #[test]
 #[ignore = "slow"]
 fn a_forged_record_of_release_deletes_nothing() {
-    let (lab, name) = bound_to_a_new_one("d06-forged");
+    let (lab, name) = bound_to_a_new_one("forged-release");
     lab.start();
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -99,11 +100,11 @@ fn a_forged_record_of_release_deletes_nothing() {
     );
 }
 
-/// Nothing of the binding is left but what the Database says, and there is no Instance to compare it with.
+/// Only the Database still records the binding, and there is no Instance to check it against.
 #[test]
 #[ignore = "slow"]
-fn a_tenant_whose_status_was_emptied_keeps_its_database_when_it_goes_without_an_instance() {
-    let (lab, name) = bound_to_a_new_one("d06-emptied");
+fn database_is_retained_without_tenant_status_and_instance() {
+    let (lab, name) = bound_to_a_new_one("empty-no-instance");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
     lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -121,7 +122,7 @@ fn a_tenant_whose_status_was_emptied_keeps_its_database_when_it_goes_without_an_
     assert_eq!(lab.all(DATABASE).len(), 1);
 }
 
-/// The claim on the database of `shop` becomes that of another Database that exists. Its name.
+/// Reassigns the claim on the database name of `shop` to another Database. Returns the Lease's name.
 fn claim_is_taken(lab: &Lab) -> String {
     lab.database("other");
     let other = uid(&lab.get(DATABASE, "other"));
@@ -140,7 +141,7 @@ fn claim_is_taken(lab: &Lab) -> String {
     lease
 }
 
-/// The claim is free again, and `shop` has just what it had.
+/// Deletes the stolen claim, and checks that `shop` recovers with its original Database.
 fn claim_comes_back(lab: &Lab, lease: &str, name: &str, before: &str) {
     lab.delete_lease(lease);
     let shop = lab.until_bound("shop");
@@ -154,8 +155,8 @@ fn claim_comes_back(lab: &Lab, lease: &str, name: &str, before: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn an_emptied_status_and_a_stolen_claim_cost_no_database() {
-    let (lab, name) = bound_to_a_new_one("n9-claim");
+fn database_survives_emptied_status_and_stolen_claim() {
+    let (lab, name) = bound_to_a_new_one("stolen-lease");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
     let lease = claim_is_taken(&lab);
@@ -169,11 +170,11 @@ fn an_emptied_status_and_a_stolen_claim_cost_no_database() {
     claim_comes_back(&lab, &lease, &name, &before);
 }
 
-/// Both sides say it, and the Tenant keeps what it has.
+/// The Tenant stays bound.
 #[test]
 #[ignore = "slow"]
 fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
-    let (lab, name) = bound_to_a_new_one("c05-both");
+    let (lab, name) = bound_to_a_new_one("lease-conflict");
     let before = uid(&lab.get(DATABASE, &name));
     lab.start();
     let lease = claim_is_taken(&lab);
@@ -182,7 +183,7 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
     let told = message(&shop);
     assert!(told.contains("stays bound") && told.contains(&name) && !told.contains("other\""), "{told}");
-    // `other` never took it and has other names: neither of the two has to go.
+    // `other` uses different names and never took the claim, so neither Database has to be deleted.
     let told = message(&lab.until_reason(DATABASE, &name, "Conflict"));
     assert!(told.contains(&lease) && told.contains("its holder is PostgreSQLDatabase \"other\""), "{told}");
     assert!(told.contains("delete that Lease") && !told.contains("delete the PostgreSQLDatabase"), "{told}");
@@ -192,11 +193,11 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
 }
 
-/// Who says Pending is asked what it holds.
+/// The controller checks for a bound Database even if the Tenant's phase is Pending.
 #[test]
 #[ignore = "slow"]
 fn database_deleted_while_its_tenants_status_says_pending() {
-    let (lab, name) = bound_to_a_new_one("e02-pending");
+    let (lab, name) = bound_to_a_new_one("forged-pending");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Pending", "databaseRef": null, "conditions": null}));
     lab.delete(DATABASE, &name);
@@ -215,11 +216,11 @@ fn database_deleted_while_its_tenants_status_says_pending() {
     lab.until_gone(DATABASE, &name);
 }
 
-/// Neither side says any more what it was bound to.
+/// Neither side records the binding any more.
 #[test]
 #[ignore = "slow"]
 fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
-    let (lab, name) = bound_to_a_new_one("e03-emptied");
+    let (lab, name) = bound_to_a_new_one("no-replacement");
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, &name);
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
@@ -231,18 +232,19 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     lab.restart();
     lab.quiet();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
-    // The way out that it names.
+    // Follow the remedy in the message.
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.tenant("shop");
     lab.until_bound("shop");
 }
 
-/// The limit: of a status that was emptied as a whole nothing is left but our finalizer, as after a crash that followed AddTenantFinalizer.
+/// A known limit: wiping the whole status leaves only our finalizer, which looks like a crash after
+/// AddTenantFinalizer.
 #[test]
 #[ignore = "slow"]
-fn a_tenant_whose_whole_status_was_emptied_is_like_one_that_was_killed_after_the_finalizer() {
-    let (lab, name) = bound_to_a_new_one("e03-whole");
+fn tenant_with_wiped_status_is_treated_as_new() {
+    let (lab, name) = bound_to_a_new_one("wiped-status");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, &name);
@@ -257,8 +259,8 @@ fn a_tenant_whose_whole_status_was_emptied_is_like_one_that_was_killed_after_the
 
 #[test]
 #[ignore = "slow"]
-fn a_lost_tenant_whose_record_was_emptied_takes_nothing_of_that_name() {
-    let lab = with_orders("e04-emptied");
+fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
+    let lab = with_orders("lost-and-emptied");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.pardon();
@@ -288,12 +290,12 @@ fn a_lost_tenant_whose_record_was_emptied_takes_nothing_of_that_name() {
     lab.until_bound("shop");
 }
 
-/// Whoever may write statuses makes a bound Tenant look as if its binding had not got that far, and it goes: nobody has asked for
-/// the end of its Database.
+/// A forged status makes a bound Tenant look as if its binding never completed. Deleting the Tenant must not
+/// delete the Database.
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_when_its_tenants_status_was_forged() {
-    let (lab, name) = bound_to_a_new_one("d06-forged");
+    let (lab, name) = bound_to_a_new_one("forged-status");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Binding", "databaseRef": null}));
     lab.delete(TENANT, "shop");
@@ -305,11 +307,11 @@ fn database_is_retained_when_its_tenants_status_was_forged() {
     lab.quiet();
 }
 
-/// A Lease that somebody has written or changed names no Database. The message says so, and the way out that it names works.
+/// A hand-edited Lease names no Database. The message reports that, and its remedy works.
 #[test]
 #[ignore = "slow"]
-fn a_claim_that_names_no_database_holds_things_up_until_it_is_deleted() {
-    let (lab, name) = bound_to_a_new_one("c05-nameless");
+fn claim_without_database_name_blocks_until_deleted() {
+    let (lab, name) = bound_to_a_new_one("nameless-lease");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let edit = json!({
         "metadata": {"annotations": null, "ownerReferences": null},

@@ -14,8 +14,8 @@ fn is_well(lab: &Lab, name: &str) {
 }
 
 #[test]
-fn a_record_that_names_another_database_is_said_on_both_sides() {
-    let (lab, name) = with_bound_shop("h02-both");
+fn wrong_database_ref_is_a_conflict_on_both_sides() {
+    let (lab, name) = with_bound_shop("wrong-record");
     let before = lab.get(TENANT, "shop")["status"]["databaseRef"].clone();
     let other = uid(&lab.database("other"));
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
@@ -30,7 +30,7 @@ fn a_record_that_names_another_database_is_said_on_both_sides() {
         is_well(&lab, &name);
     }
     lab.quiet();
-    // The way out that both name.
+    // Follow the remedy in both messages.
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": {"name": "other", "uid": other}}));
     lab.until_reason(DATABASE, &name, "Conflict");
     lab.delete(TENANT, "shop");
@@ -44,7 +44,7 @@ fn a_record_that_names_another_database_is_said_on_both_sides() {
 #[test]
 #[ignore = "slow"]
 fn a_second_database_is_noticed_by_the_first() {
-    let (lab, name) = with_bound_shop("r17-second");
+    let (lab, name) = with_bound_shop("extra-database");
     let mut spec = Lab::database_spec("goods");
     let shop = uid(&lab.get(TENANT, "shop"));
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": shop});

@@ -1,6 +1,6 @@
-//! The protocol when nothing goes wrong: its order, its budget, its quiet.
+//! The protocol when nothing goes wrong: the order and number of writes, and no writes when idle.
 //!
-//! `COVENANT_TEST_IDLE_SECONDS` makes the quiet longer (600 for a night's run).
+//! `COVENANT_TEST_IDLE_SECONDS` sets the idle time (600 for a nightly run).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     let steps = lab.steps();
     let mut order: Vec<_> =
         steps.iter().filter(|step| *step != "database-status" && !step.starts_with("instance")).collect();
-    // Once both claims are held, the Tenant's pass and the Database's do not wait for each other.
+    // Once both claims are held, the Tenant and the Database are reconciled in either order.
     order[5..].sort();
     assert_eq!(
         order,
@@ -61,7 +61,7 @@ fn nothing_is_written_while_nothing_changes() {
     for number in 0..20 {
         lab.until_bound(&format!("shop{number}"));
     }
-    // Those who wait or are kept are as quiet as those who have what they want.
+    // A waiting Tenant and a retained Database must not cause writes either.
     lab.claimant("nobody", "nothing");
     lab.until_reason(TENANT, "nobody", "NotAvailable");
     lab.delete(TENANT, "shop0");

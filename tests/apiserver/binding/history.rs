@@ -1,4 +1,4 @@
-//! Every version of every Tenant and Database that was ever stored, in the order in which it was.
+//! Records every stored version of every Tenant and Database, in order.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,20 +18,20 @@ use super::lab::{DATABASE, GROUP, TENANT};
 use crate::fault::Write;
 use crate::support::PATIENCE;
 
-/// One stored version of an object, or its end.
+/// One stored version of an object, or its deletion.
 #[derive(Clone, Debug)]
 pub struct Version {
     pub kind: &'static str,
     pub object: Value,
-    /// The object went with this version; it is as it was last.
+    /// Whether this is a deletion; `object` is then the final state.
     pub is_gone: bool,
 }
 
-/// The versions by their resourceVersion: one number counts the changes of the whole store. An end that was only found by
-/// a new list stands behind the last version.
+/// Versions by resourceVersion, which is one counter for all of etcd. A deletion that only a relist detected
+/// sorts after the object's last version.
 type Versions = BTreeMap<(u64, bool), Version>;
 
-/// A record that grows until it is stopped.
+/// Records versions until it is stopped.
 pub struct History {
     versions: Arc<Mutex<Versions>>,
     forges: AtomicBool,
@@ -47,11 +47,11 @@ fn uid(object: &Value) -> String {
     object["metadata"]["uid"].as_str().unwrap_or_default().to_owned()
 }
 
-/// What the watch of one kind writes down.
+/// Records the watch events of one kind.
 struct Follower {
     kind: &'static str,
     versions: Arc<Mutex<Versions>>,
-    /// The UIDs of a list that is under way.
+    /// The UIDs seen so far in the current list.
     listed: HashSet<String>,
 }
 
@@ -64,7 +64,7 @@ impl Follower {
         uid
     }
 
-    /// What exists by the record and was not in the list has gone unseen.
+    /// Records a deletion for each known object that is missing from the list.
     fn end_of_list(&mut self) {
         let mut versions = self.versions.lock().unwrap();
         let gone = last(&versions)
@@ -78,7 +78,7 @@ impl Follower {
     }
 }
 
-/// The last version of everything that exists by the record.
+/// The latest version of each object that has not been deleted.
 fn last(versions: &Versions) -> HashMap<String, (u64, bool)> {
     let mut last = HashMap::new();
     for (at, version) in versions {
@@ -92,7 +92,7 @@ fn last(versions: &Versions) -> HashMap<String, (u64, bool)> {
 }
 
 impl History {
-    /// Follows from now on.
+    /// Starts recording.
     pub fn follow(runtime: &Runtime, client: Client) -> Self {
         let versions = Arc::new(Mutex::new(Versions::new()));
         let (complete, lists) = mpsc::channel();
@@ -135,18 +135,18 @@ impl History {
         self.tasks.iter().for_each(JoinHandle::abort);
     }
 
-    /// From now on the test itself forges or empties records.
+    /// Notes that the test forges or empties binding records from now on.
     pub fn forges(&self) {
         self.forges.store(true, Ordering::Relaxed);
     }
 
-    /// From now on the test itself has written a status.
+    /// Notes that the test has written a status itself.
     pub fn writes_status(&self) {
         self.writes_status.store(true, Ordering::Relaxed);
     }
 
-    /// Checks everything, given the controllers' writes and, where it is known, what was verified. Without their writes it
-    /// checks what holds whoever writes.
+    /// Checks the invariants against the controllers' writes and, if known, the verified Databases. Without
+    /// `requests`, only the invariants that apply to all writers are checked.
     #[track_caller]
     pub fn check(&self, requests: &[Write], verified: Option<&HashSet<Verified>>) {
         let forges = self.forges.load(Ordering::Relaxed);
@@ -163,7 +163,7 @@ impl History {
         self.versions.lock().unwrap().values().cloned().collect()
     }
 
-    /// Whether the versions that exist now, and no others, are the last ones on record.
+    /// Whether the history has caught up with `living`, the objects that exist now.
     pub fn ends_with(&self, living: &[Value]) -> bool {
         let living: HashMap<_, _> =
             living.iter().map(|object| (uid(object), (number(object), false))).collect();

@@ -25,7 +25,7 @@ fn merge(object: &mut Value, changes: &Value) {
     }
 }
 
-/// Objects that change one after the other, as the tests of the judge tell it.
+/// Builds a sequence of object versions for the checker.
 #[derive(Default)]
 struct Story {
     last: HashMap<String, Value>,
@@ -36,7 +36,7 @@ struct Story {
 }
 
 impl Story {
-    /// The next version of an object is the last one with these changes; `own`: the controllers have asked for it.
+    /// Adds a version with these changes. `own` marks it as written by the controllers.
     fn then(mut self, kind: &'static str, uid: &str, changes: Value, own: bool) -> Self {
         let mut object = self.last.get(uid).cloned().unwrap_or_default();
         let path = format!("/apis/{}/v1alpha1/{}s/{uid}", super::lab::GROUP, kind.to_lowercase());
@@ -119,7 +119,7 @@ impl Story {
         self
     }
 
-    /// The invariants that are broken, each once.
+    /// Asserts that exactly these invariants are violated.
     #[track_caller]
     fn breaks(&self, expected: &[&str]) {
         let mut broken = broken(&self.versions, &self.requests, Some(&self.verified), self.forges);
@@ -152,7 +152,7 @@ fn a_binding_by_the_rules_breaks_nothing() {
 }
 
 #[test]
-fn each_invariant_is_seen_to_be_broken() {
+fn checker_detects_each_violation() {
     let bound = || Story::begin().binds("t").records().completes();
     let managed =
         json!({"metadata": {"managedFields": [{"manager": "kubectl-edit", "subresource": "status"}]}});
@@ -211,7 +211,7 @@ fn a_database_is_dropped_only_with_policy_delete() {
 }
 
 #[test]
-fn what_two_records_lost_is_still_owed() {
+fn release_is_required_even_if_database_records_are_lost() {
     let taken_off = json!({"spec": {"tenantRef": null}});
     // RecordBinding was never done.
     let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).goes();
@@ -219,7 +219,8 @@ fn what_two_records_lost_is_still_owed() {
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
     lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
-    // It was emptied while the Tenant was still there; after it, nobody could know.
+    // The status was emptied while the Tenant existed. Once the Tenant is gone, the controller cannot detect
+    // that.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())
@@ -228,6 +229,6 @@ fn what_two_records_lost_is_still_owed() {
         .ends()
         .breaks(&["verified and free"]);
     empty(lost().database(left, true).ends()).available().breaks(&[]);
-    // Nor where the Tenant was forced to go.
+    // Nor can it if the Tenant was force-deleted.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);
 }

@@ -12,8 +12,8 @@
 //! | one status writer | Only the controllers write a status. |
 //! | own objects | The controllers write only Covenant's objects, claims and Events. |
 //!
-//! The first applies to all writers, and so do the next two until a test forges or empties records. The others apply to the
-//! controllers' writes. [`Lab::check`] also waits until the writes have come to an end.
+//! The first applies to all writers, and so do the next two until a test forges or empties records. The
+//! others apply to the controllers' writes. [`Lab::check`] also waits until the writes have stopped.
 //!
 //! [`Lab::check`]: super::lab::Lab::check
 
@@ -29,22 +29,22 @@ use crate::fault::{Write, point};
 /// A Database's UID, its generation and the UID of the Instance that it was verified on.
 pub type Verified = (String, i64, String);
 
-/// What is wrong, each with the name of the invariant. `requests` are the controllers' writes, `verified` is all that was
-/// verified, where that is known, and `forges` says that others than the controllers have written records.
+/// Lists the violations, each prefixed with its invariant. `requests` are the controllers' writes, `verified`
+/// the verified Databases if known, and `forges` is set if the test has written binding records.
 pub fn broken(
     versions: &[Version],
     requests: &[Write],
     verified: Option<&HashSet<Verified>>,
     forges: bool,
 ) -> Vec<String> {
-    let mut judge = Judge { verified, forges, ..Judge::new(requests) };
+    let mut checker = Checker { verified, forges, ..Checker::new(requests) };
     for version in versions {
-        judge.version(version);
+        checker.version(version);
     }
-    judge.broken
+    checker.broken
 }
 
-/// The controllers of the protocol write to nothing but our objects, the claims and Events, and remove what was delivered.
+/// The controllers may only write Covenant's objects, claims and Events, and delete delivered objects.
 pub fn outside(requests: &[Write]) -> Vec<String> {
     let is_ours = |request: &&Write| match request.resource().as_slice() {
         ["postgresqltenants" | "postgresqldatabases" | "postgresqlinstances" | "events", ..] => true,
@@ -55,7 +55,7 @@ pub fn outside(requests: &[Write]) -> Vec<String> {
     strange.map(|request| format!("own objects: {request} is outside")).collect()
 }
 
-/// One component writes the status. To be asked where no test has written one itself.
+/// Lists status writers other than the controller. Only meaningful if the test wrote no status.
 pub fn written_by_others(versions: &[Version]) -> Vec<String> {
     let is_strange =
         |entry: &&Value| entry["subresource"] == "status" && entry["manager"] != names::CONTROLLER;
@@ -68,23 +68,24 @@ pub fn written_by_others(versions: &[Version]) -> Vec<String> {
 
 /// How many of the versions the controllers have written.
 pub fn own(versions: &[Version], requests: &[Write]) -> usize {
-    let mut judge = Judge::new(requests);
-    versions.iter().filter(|version| judge.version(version)).count()
+    let mut checker = Checker::new(requests);
+    versions.iter().filter(|version| checker.version(version)).count()
 }
 
-struct Judge<'a> {
+struct Checker<'a> {
     verified: Option<&'a HashSet<Verified>>,
     /// Whether records were written by others.
     forges: bool,
-    /// The controllers' writes by UID and version of the object that they were made on.
+    /// The controllers' writes, by the UID and resourceVersion that they were based on.
     writes: HashMap<(&'a str, &'a str), Vec<&'a Write>>,
     /// The names of the Databases that the controllers have made.
     made: HashSet<&'a str>,
     /// What exists now, by UID.
     now: HashMap<String, Value>,
-    /// Which Database has ever carried which Tenant.
+    /// Every pair of Database UID and `spec.tenantRef.uid` seen so far.
     carried: HashSet<(String, String)>,
-    /// The Databases that a Tenant was bound to and was not released from, where that can still be known.
+    /// Bindings that still need a release, as Database UID to Tenant UID, while the controller can know of
+    /// them.
     owed: HashMap<String, String>,
     broken: Vec<String>,
 }
@@ -105,12 +106,12 @@ pub(super) fn finalizers(object: &Value) -> Vec<&str> {
     object["metadata"]["finalizers"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
 }
 
-/// The UID of the Tenant that a Database's status has on record.
+/// The Tenant UID in a Database's `status.tenantRef`.
 fn on_record(database: &Value) -> &str {
     text(database, "/status/tenantRef/uid")
 }
 
-impl<'a> Judge<'a> {
+impl<'a> Checker<'a> {
     fn new(requests: &'a [Write]) -> Self {
         let mut writes: HashMap<_, Vec<&Write>> = HashMap::new();
         let mut made = HashSet::new();
@@ -142,7 +143,7 @@ impl<'a> Judge<'a> {
         self.broken.push(what.into());
     }
 
-    /// Judges the next version. Whether the controllers have written it.
+    /// Checks the next version. Returns whether the controllers wrote it.
     fn version(&mut self, version: &Version) -> bool {
         let uid = uid(&version.object).to_owned();
         let before = self.now.get(&uid).cloned();
@@ -163,7 +164,7 @@ impl<'a> Judge<'a> {
         is_own
     }
 
-    /// Whether a write of the controllers was made on the very version before, and says what was stored.
+    /// Whether a controller write was based on the previous version and matches the stored result.
     fn is_own(&self, before: Option<&Value>, version: &Version) -> bool {
         let after = &version.object;
         let Some(before) = before else {
@@ -196,7 +197,7 @@ impl<'a> Judge<'a> {
         if !is_own {
             let owed = self.owed.get(uid).is_some_and(|tenant| !self.now.contains_key(tenant));
             if owed && before["status"] != after["status"] {
-                // No record is left, and nobody who could tell.
+                // The Tenant is gone and the status was overwritten, so the controller cannot know.
                 self.owed.remove(uid);
             }
             return;
@@ -232,7 +233,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Nobody has the Database, and `status` says what was verified.
+    /// Checks that no Tenant holds the Database, and that `status` matches a verification.
     fn free(&mut self, uid: &str, before: &Value, status: &Value) {
         let mut why = Vec::new();
         if !on_record(before).is_empty() || !before["status"]["release"].is_null() {
@@ -261,14 +262,15 @@ impl<'a> Judge<'a> {
             .map(|(uid, _)| uid)
     }
 
-    /// Whether the Tenant that the Database carries lives, and has it on record.
+    /// Whether the Tenant in `spec.tenantRef` exists, is not terminating, and records this Database.
     fn is_in_use(&self, uid: &str, database: &Value) -> bool {
         self.now
             .get(text(database, "/spec/tenantRef/uid"))
             .is_some_and(|tenant| !is_deleting(tenant) && text(tenant, "/status/databaseRef/uid") == uid)
     }
 
-    /// The release captured the leave to delete it, or it was made for a Tenant and never used.
+    /// Deletion is allowed if the release recorded policy Delete, or the Database was created for a Tenant
+    /// and never used.
     fn deleted(&mut self, uid: &str, before: &Value) {
         let status = &before["status"];
         let never_used = text(before, "/metadata/name").starts_with("tenant-")
@@ -282,7 +284,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Nothing that was begun on a server is forgotten where it was to be dropped.
+    /// Checks a finalizer removal: it must not skip a required drop or free a Database in use.
     fn let_go(&mut self, uid: &str, before: &Value) {
         let captured = &before["status"]["release"]["policy"];
         let policy = if captured.is_null() { &before["spec"]["reclaimPolicy"] } else { captured };
@@ -326,7 +328,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// What a Tenant has on record was nothing, or the same, and nobody else has it.
+    /// Checks that databaseRef never changes once set, and that no other Tenant has the same one.
     fn record(&mut self, uid: &str, was: &Value, is: &Value) {
         if !was.is_null() && was != is {
             self.wrong(format!("fixed record: databaseRef went from {was} to {is}"));
@@ -357,7 +359,8 @@ impl<'a> Judge<'a> {
         self.owed.insert(database.to_owned(), uid.to_owned());
     }
 
-    /// RemoveTenantFinalizer: what the Tenant was bound to has its release on record, or at least whose it was.
+    /// RemoveTenantFinalizer: the Tenant's Database must have recorded the release, or at least its former
+    /// Tenant.
     fn released(&mut self, uid: &str) {
         let mut unsaid = Vec::new();
         for (database, _) in self.owed.iter().filter(|(_, tenant)| *tenant == uid) {
@@ -371,7 +374,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Somebody has taken our finalizer off the Tenant: what only its own record said is lost.
+    /// Our finalizer was removed by force, so a binding that only the Tenant recorded is lost.
     fn forced(&mut self, uid: &str) {
         let now = &self.now;
         let says = |database: &Value| {

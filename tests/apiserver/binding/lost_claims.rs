@@ -26,7 +26,7 @@ fn with_rival(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// Deletes every claim while no controller runs, and holds up those of one Database for some seconds afterwards.
+/// Deletes every claim while the controller is down, then delays one Database's attempts to claim again.
 fn lose_claims(lab: &Lab, held_up: &str) {
     lab.quiet();
     lab.kill();
@@ -42,7 +42,7 @@ fn lose_claims(lab: &Lab, held_up: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn a_tenant_that_waits_for_the_names_of_another_does_not_get_them() {
+fn waiting_tenant_does_not_take_over_lost_claims() {
     let (lab, database) = with_rival("lost-names");
     lose_claims(&lab, &database);
     assert!(
@@ -54,7 +54,7 @@ fn a_tenant_that_waits_for_the_names_of_another_does_not_get_them() {
 
 #[test]
 #[ignore = "slow"]
-fn a_database_that_waits_for_the_names_of_another_does_not_become_available() {
+fn waiting_database_does_not_take_over_lost_claims() {
     let lab = with_orders("lost-import");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
@@ -84,7 +84,7 @@ fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     lab.check();
 }
 
-/// With `--cascade=orphan` the claims of a Database stay when it goes, and are nobody's.
+/// With `--cascade=orphan`, a Database's claims outlive it without an owner.
 #[test]
 #[ignore = "slow"]
 fn orphaned_claims_go_to_the_waiting_database() {

@@ -12,16 +12,16 @@ use crate::support::eventually;
 
 #[test]
 fn a_namespace_is_deleted_with_all_its_tenants() {
-    let lab = Arc::new(Lab::running("d13"));
-    lab.another_namespace("d13-going");
+    let lab = Arc::new(Lab::running("namespace"));
+    lab.another_namespace("doomed");
     for number in 0..5 {
-        lab.tenant(&format!("d13-going/shop{number}"));
+        lab.tenant(&format!("doomed/shop{number}"));
     }
     for number in 0..5 {
-        lab.until_bound(&format!("d13-going/shop{number}"));
+        lab.until_bound(&format!("doomed/shop{number}"));
     }
-    lab.delete_namespace("d13-going");
-    lab.until_namespace_gone("d13-going");
+    lab.delete_namespace("doomed");
+    lab.until_namespace_gone("doomed");
     eventually("every Database is released", || {
         let databases = lab.all(DATABASE);
         databases.iter().all(|database| database["status"]["phase"] == "Released").then_some(())
@@ -30,7 +30,8 @@ fn a_namespace_is_deleted_with_all_its_tenants() {
     lab.check();
 }
 
-/// How many Events the controllers have tried to record in a namespace. One that goes takes none, and keeps none.
+/// How many Events the controllers have tried to create in a namespace. A terminating namespace rejects and
+/// deletes Events, so count the requests.
 fn events_sent(lab: &Lab, namespace: &str) -> usize {
     let path = format!("/namespaces/{namespace}/events");
     lab.rig.writes().iter().filter(|write| write.contains(&path)).count()
@@ -39,44 +40,44 @@ fn events_sent(lab: &Lab, namespace: &str) -> usize {
 #[test]
 #[ignore = "slow"]
 fn a_namespace_is_deleted_while_the_controller_is_down() {
-    let lab = Arc::new(Lab::running("d14"));
-    lab.another_namespace("d14-going");
-    lab.tenant("d14-going/bound");
-    lab.until_bound("d14-going/bound");
-    eventually("the binding is told", || (events_sent(&lab, "d14-going") > 0).then_some(()));
+    let lab = Arc::new(Lab::running("controller-down"));
+    lab.another_namespace("doomed-offline");
+    lab.tenant("doomed-offline/bound");
+    lab.until_bound("doomed-offline/bound");
+    eventually("the binding is told", || (events_sent(&lab, "doomed-offline") > 0).then_some(()));
     lab.quiet();
     lab.kill();
-    lab.tenant("d14-going/new");
-    let (events, steps) = (events_sent(&lab, "d14-going"), lab.steps().len());
-    lab.delete_namespace("d14-going");
+    lab.tenant("doomed-offline/new");
+    let (events, steps) = (events_sent(&lab, "doomed-offline"), lab.steps().len());
+    lab.delete_namespace("doomed-offline");
     lab.start();
-    lab.until_namespace_gone("d14-going");
+    lab.until_namespace_gone("doomed-offline");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.check();
     assert_eq!(lab.all(DATABASE).len(), 1, "nothing is begun in a namespace that goes: {:?}", lab.steps());
     assert_eq!(lab.steps()[steps..], ["RecordRelease", "RemoveTenantFinalizer", "released"]);
-    assert_eq!(events_sent(&lab, "d14-going"), events, "and nothing is shouted into it");
+    assert_eq!(events_sent(&lab, "doomed-offline"), events, "and nothing is shouted into it");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_namespace_is_deleted_while_the_webhook_is_down() {
-    let lab = Arc::new(Lab::running("d15"));
-    lab.another_namespace("d15-going");
-    lab.tenant("d15-going/shop");
-    lab.until_bound("d15-going/shop");
+    let lab = Arc::new(Lab::running("webhook-down"));
+    lab.another_namespace("doomed-no-webhook");
+    lab.tenant("doomed-no-webhook/shop");
+    lab.until_bound("doomed-no-webhook/shop");
     lab.quiet();
     let away = lab.admission_away(Narrowing::None);
-    lab.delete_namespace("d15-going");
+    lab.delete_namespace("doomed-no-webhook");
     let tried = |at: &str| lab.steps().iter().filter(|step| *step == at).count();
-    // Were it asked about every write, nothing would end.
+    // If every write went to the webhook, deletion would never finish.
     eventually("RemoveTenantFinalizer is refused again and again", || {
         (tried("RemoveTenantFinalizer") > 2).then_some(())
     });
-    let shop = lab.get(TENANT, "d15-going/shop");
+    let shop = lab.get(TENANT, "doomed-no-webhook/shop");
     assert_eq!(shop["metadata"]["finalizers"], json!([names::TENANT_FINALIZER]));
     away.asks(Narrowing::Shipped);
-    lab.until_namespace_gone("d15-going");
+    lab.until_namespace_gone("doomed-no-webhook");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}});
     let Err(kube::Error::Api(status)) = lab.would_create(TENANT, "late", &spec) else { panic!("it is back") };
@@ -87,30 +88,30 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
 #[test]
 #[ignore = "slow"]
 fn a_namespace_is_gone_before_its_tenants() {
-    let lab = Arc::new(Lab::running("d21"));
-    lab.another_namespace("d21-going");
-    lab.tenant("d21-going/bound");
-    lab.until_bound("d21-going/bound");
-    eventually("the binding is told", || (events_sent(&lab, "d21-going") > 0).then_some(()));
+    let lab = Arc::new(Lab::running("namespace-first"));
+    lab.another_namespace("doomed-first");
+    lab.tenant("doomed-first/bound");
+    lab.until_bound("doomed-first/bound");
+    eventually("the binding is told", || (events_sent(&lab, "doomed-first") > 0).then_some(()));
     lab.quiet();
-    let (events, steps) = (events_sent(&lab, "d21-going"), lab.steps());
+    let (events, steps) = (events_sent(&lab, "doomed-first"), lab.steps());
     lab.rig.hold("postgresqltenants");
-    lab.tenant("d21-going/new");
-    lab.delete_namespace("d21-going");
+    lab.tenant("doomed-first/new");
+    lab.delete_namespace("doomed-first");
     let asked = lab.rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), |read| {
-        read.target.ends_with("/namespaces/d21-going")
+        read.target.ends_with("/namespaces/doomed-first")
     });
     lab.rig.release("postgresqltenants");
-    // The API server lets a namespace go some seconds before the namespace's controller begins with what is in it.
+    // A namespace is terminating for some seconds before the namespace controller deletes its contents.
     eventually("it is asked whether the namespace goes", || (lab.rig.hits(asked) > 0).then_some(()));
-    let new = lab.get(TENANT, "d21-going/new");
+    let new = lab.get(TENANT, "doomed-first/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");
     assert!(
         new["status"]["phase"].is_null() && new["metadata"]["finalizers"].is_null(),
         "nothing is begun: {new:#}"
     );
-    assert_eq!(ready(&lab.get(TENANT, "d21-going/bound")).unwrap().1, "BindingComplete");
-    lab.until_namespace_gone("d21-going");
+    assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
+    lab.until_namespace_gone("doomed-first");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.check();
     assert_eq!(
@@ -118,5 +119,5 @@ fn a_namespace_is_gone_before_its_tenants() {
         ["RecordRelease", "RemoveTenantFinalizer", "released"],
         "no word of the other one"
     );
-    assert_eq!(events_sent(&lab, "d21-going"), events, "and none is shouted into the namespace");
+    assert_eq!(events_sent(&lab, "doomed-first"), events, "and none is shouted into the namespace");
 }

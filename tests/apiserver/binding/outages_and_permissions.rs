@@ -11,7 +11,7 @@ use crate::support::eventually;
 #[test]
 #[ignore = "slow"]
 fn two_replicas_without_an_election_bind_and_release_once() {
-    let lab = Arc::new(Lab::running("g02"));
+    let lab = Arc::new(Lab::running("no-election"));
     let second = lab.second();
     let shop = lab.tenant("shop");
     lab.until_bound("shop");
@@ -27,7 +27,7 @@ fn two_replicas_without_an_election_bind_and_release_once() {
 #[test]
 #[ignore = "slow"]
 fn binding_survives_an_admission_outage() {
-    let lab = Arc::new(Lab::running("g03"));
+    let lab = Arc::new(Lab::running("admission-outage"));
     let rule = lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionUnavailable");
@@ -43,7 +43,7 @@ fn binding_survives_an_admission_outage() {
 #[test]
 #[ignore = "slow"]
 fn admission_denies_the_binding_of_an_existing_database() {
-    let lab = Arc::new(Lab::running("g04"));
+    let lab = Arc::new(Lab::running("binding-denied"));
     lab.verified();
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
@@ -64,8 +64,8 @@ fn admission_denies_the_binding_of_an_existing_database() {
 
 #[test]
 #[ignore = "slow"]
-fn what_an_administrator_reads_does_not_change_by_itself() {
-    let lab = Arc::new(Lab::running("g09"));
+fn idle_objects_are_not_rewritten() {
+    let lab = Arc::new(Lab::running("stable-status"));
     lab.tenant("shop");
     lab.until_bound("shop");
     lab.claimant("waits", "nothing");
@@ -79,7 +79,7 @@ fn what_an_administrator_reads_does_not_change_by_itself() {
 
 #[test]
 fn only_the_controller_creates_a_bound_database() {
-    let lab = Arc::new(Lab::running("h01"));
+    let lab = Arc::new(Lab::running("bind-verb"));
     let mut spec = Lab::database_spec("orders");
     spec["tenantRef"] = json!({"namespace": "a", "name": "b", "uid": "c"});
     let refused =
@@ -93,7 +93,7 @@ fn only_the_controller_creates_a_bound_database() {
 #[test]
 #[ignore = "slow"]
 fn a_forged_record_of_a_tenant_grants_nothing() {
-    let lab = Arc::new(Lab::running("h02"));
+    let lab = Arc::new(Lab::running("forged-record"));
     lab.tenant("shop");
     let bound = lab.until_bound("shop");
     let record = bound["status"]["databaseRef"].clone();
@@ -110,8 +110,8 @@ fn a_forged_record_of_a_tenant_grants_nothing() {
 
 #[test]
 #[ignore = "slow"]
-fn a_forged_status_of_a_database_makes_it_no_more_available() {
-    let lab = Arc::new(Lab::running("h03"));
+fn forged_available_phase_does_not_allow_binding() {
+    let lab = Arc::new(Lab::running("forged-available"));
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "ServerNotObserved");
     let instance = uid(&lab.get(INSTANCE, "main"));
@@ -131,7 +131,7 @@ fn a_forged_status_of_a_database_makes_it_no_more_available() {
 #[test]
 #[ignore = "slow"]
 fn names_cannot_be_probed() {
-    let lab = Arc::new(Lab::running("h05"));
+    let lab = Arc::new(Lab::running("name-probing"));
     lab.verified();
     for name in ["taken", "spare"] {
         lab.database(name);
@@ -160,7 +160,7 @@ fn names_cannot_be_probed() {
 #[test]
 #[ignore = "slow"]
 fn a_conflict_names_the_other_tenant_to_the_administrator() {
-    let lab = Arc::new(Lab::running("h06"));
+    let lab = Arc::new(Lab::running("tenant-column"));
     lab.tenant("shop");
     let bound = lab.until_bound("shop");
     let name = bound["status"]["databaseRef"]["name"].as_str().unwrap();
@@ -171,7 +171,7 @@ fn a_conflict_names_the_other_tenant_to_the_administrator() {
 
 #[test]
 fn a_spec_beyond_its_bounds_is_refused_by_the_crd() {
-    let lab = Arc::new(Lab::running("h08"));
+    let lab = Arc::new(Lab::running("oversized-spec"));
     let many: Vec<String> = (0..1000).map(|number| format!("extension_{number}")).collect();
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}, "extensions": many});
     let Err(kube::Error::Api(status)) = lab.try_create(TENANT, "shop", &spec) else { panic!("it is taken") };
@@ -182,7 +182,7 @@ fn a_spec_beyond_its_bounds_is_refused_by_the_crd() {
 #[test]
 #[ignore = "slow"]
 fn a_role_of_another_database_is_not_given_twice() {
-    let lab = Arc::new(Lab::running("h10"));
+    let lab = Arc::new(Lab::running("role-taken"));
     lab.tenant("shop");
     lab.until_bound("shop");
     let spec =

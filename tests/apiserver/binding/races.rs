@@ -10,7 +10,7 @@ use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orde
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// The Ready reasons of some Tenants, once all of them are settled, as told.
+/// Waits until the Tenants' sorted Ready reasons equal `expected`. Returns them in the Tenants' order.
 fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> {
     eventually(&format!("{tenants:?} are {expected:?}"), || {
         let found: Option<Vec<String>> =
@@ -22,7 +22,8 @@ fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> 
     })
 }
 
-/// Two Tenants, in two namespaces, have both judged `orders` free before either writes. Gives the winner and the loser.
+/// Two Tenants in different namespaces both see `orders` as free before either writes. Returns the winner and
+/// the loser.
 fn race(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
     lab.rig.on(2, Fault::Delay(Duration::from_millis(1200)), |write| point(write) == "BindDatabase");
     let other = format!("{}-b", lab.namespace);
@@ -43,7 +44,7 @@ fn holds_nothing(tenant: &Value) {
 
 #[test]
 fn one_tenant_wins_and_the_other_reports_a_conflict() {
-    let lab = with_orders("r01");
+    let lab = with_orders("one-winner");
     let (winner, loser) = race(&lab, "shop", "store");
     lab.until_bound(&winner);
     let loser_now = lab.get(TENANT, &loser);
@@ -57,7 +58,7 @@ fn one_tenant_wins_and_the_other_reports_a_conflict() {
 #[test]
 #[ignore = "slow"]
 fn deleting_the_loser_leaves_the_database() {
-    let lab = with_orders("r02");
+    let lab = with_orders("loser-deleted");
     let (winner, loser) = race(&lab, "shop", "store");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(TENANT, &loser);
@@ -69,7 +70,7 @@ fn deleting_the_loser_leaves_the_database() {
 
 #[test]
 fn the_loser_gets_the_database_only_once_it_is_reopened() {
-    let lab = with_orders("r03");
+    let lab = with_orders("loser-rebinds");
     let (winner, loser) = race(&lab, "shop", "store");
     let first = uid(&lab.get(TENANT, &winner));
     lab.delete(TENANT, &winner);
@@ -89,7 +90,7 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
 #[test]
 #[ignore = "slow"]
 fn the_winner_is_deleted_with_the_database() {
-    let lab = with_orders("r05");
+    let lab = with_orders("winner-deleted");
     let (winner, loser) = race(&lab, "shop", "store");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(TENANT, &winner);
@@ -102,8 +103,8 @@ fn the_winner_is_deleted_with_the_database() {
 
 #[test]
 #[ignore = "slow"]
-fn a_name_alone_is_no_identity() {
-    let lab = with_orders("r06");
+fn same_name_in_another_namespace_is_a_different_tenant() {
+    let lab = with_orders("same-name");
     let (winner, loser) = race(&lab, "shop", "shop");
     lab.until_bound(&winner);
     holds_nothing(&lab.get(TENANT, &loser));
@@ -112,7 +113,7 @@ fn a_name_alone_is_no_identity() {
 
 #[test]
 fn two_replicas_work_on_one_tenant() {
-    let lab = Arc::new(Lab::running("r07"));
+    let lab = Arc::new(Lab::running("two-replicas"));
     let second = lab.second();
     for number in 0..5 {
         lab.tenant(&format!("shop{number}"));
@@ -133,7 +134,7 @@ fn two_replicas_work_on_one_tenant() {
 #[test]
 #[ignore = "slow"]
 fn the_database_changes_after_it_was_validated() {
-    let lab = with_orders("r08");
+    let lab = with_orders("changed-meanwhile");
     let label = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
     });
@@ -153,7 +154,7 @@ fn the_database_changes_after_it_was_validated() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_no_longer_fits_is_not_bound() {
-    let lab = with_orders("r08-unfit");
+    let lab = with_orders("unverified");
     let change = just_before(&lab, |lab| lab.no_longer_verified("orders"));
     lab.rig.on(1, change, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
@@ -166,7 +167,7 @@ fn a_database_that_no_longer_fits_is_not_bound() {
 #[test]
 #[ignore = "slow"]
 fn the_instance_is_recreated_with_the_same_name() {
-    let lab = with_orders("r10");
+    let lab = with_orders("instance-recreated");
     let renew = just_before(&lab, |lab| {
         lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(INSTANCE, "main");
@@ -183,8 +184,8 @@ fn the_instance_is_recreated_with_the_same_name() {
 
 #[test]
 #[ignore = "slow"]
-fn a_decision_rests_on_live_reads() {
-    let lab = with_orders("r11");
+fn binding_decision_uses_live_reads() {
+    let lab = with_orders("stale-cache");
     lab.rig.hold("postgresqldatabases");
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
     lab.patch(DATABASE, "orders", &stranger).unwrap();
@@ -197,8 +198,8 @@ fn a_decision_rests_on_live_reads() {
 
 #[test]
 #[ignore = "slow"]
-fn a_database_made_for_another_is_bound_from_its_first_moment() {
-    let lab = Arc::new(Lab::running("r13"));
+fn provisioned_database_cannot_be_claimed_by_another_tenant() {
+    let lab = Arc::new(Lab::running("created-bound"));
     lab.rig.on(1, Fault::Delay(Duration::from_secs(2)), |write| point(write) == "CompleteBinding");
     let shop = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&shop));
@@ -212,7 +213,7 @@ fn a_database_made_for_another_is_bound_from_its_first_moment() {
 #[test]
 #[ignore = "slow"]
 fn two_new_databases_want_one_name_on_the_server() {
-    let lab = Arc::new(Lab::running("r16"));
+    let lab = Arc::new(Lab::running("server-name-race"));
     lab.rig.on(2, Fault::Delay(Duration::from_millis(1200)), |write| point(write) == "claim-database");
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders"}});
@@ -228,7 +229,7 @@ fn two_new_databases_want_one_name_on_the_server() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_it_is_bound() {
-    let lab = with_orders("r14");
+    let lab = with_orders("deleted-unbound");
     let delete = just_before(&lab, |lab| lab.delete(DATABASE, "orders"));
     lab.rig.on(1, delete, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
@@ -241,7 +242,7 @@ fn the_database_is_deleted_before_it_is_bound() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_tenant_records_it() {
-    let lab = with_orders("r14-bound");
+    let lab = with_orders("deleted-unrecorded");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -257,7 +258,7 @@ fn the_database_is_deleted_before_the_tenant_records_it() {
 #[test]
 #[ignore = "slow"]
 fn two_databases_name_one_tenant() {
-    let lab = Arc::new(Lab::new("r17"));
+    let lab = Arc::new(Lab::new("two-databases"));
     lab.instance("main");
     let shop = lab.claimant("shop", "orders");
     for name in ["orders", "goods"] {
@@ -283,7 +284,7 @@ fn two_databases_name_one_tenant() {
 #[test]
 #[ignore = "slow"]
 fn fifty_tenants_race_for_one_database() {
-    let lab = with_orders("r18");
+    let lab = with_orders("fifty-tenants");
     let names: Vec<String> = (0..50).map(|number| format!("shop{number}")).collect();
     for name in &names {
         lab.claimant(name, "orders");

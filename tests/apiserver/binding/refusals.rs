@@ -1,4 +1,4 @@
-//! What the API server refuses for good: it is said where a person looks, and is not tried again and again.
+//! Permanent denials by the API server are reported in the status, and are not retried in a tight loop.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::lab::{DATABASE, Lab, TENANT, message, with_orders, with_shop};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// The steps within some seconds, once the first tries are over.
+/// The writes during 20 seconds, after the first retries are over.
 fn late_steps(lab: &Lab) -> Vec<String> {
     std::thread::sleep(Duration::from_secs(10));
     let before = lab.steps().len();
@@ -22,7 +22,7 @@ fn says(database: &Value, words: &str) -> bool {
 
 #[test]
 #[ignore = "slow"]
-fn a_refused_deletion_by_policy_is_said_by_the_database() {
+fn denied_deletion_is_reported_on_the_database() {
     let (lab, name) = with_shop("refused-deletion");
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     let refusal = Fault::Say(403, "deletion of databases needs a ticket".to_owned());
@@ -37,7 +37,7 @@ fn a_refused_deletion_by_policy_is_said_by_the_database() {
 
 #[test]
 #[ignore = "slow"]
-fn a_refused_claim_is_said_by_the_database() {
+fn denied_claim_is_reported_on_the_database() {
     let lab = Lab::running("refused-claim");
     lab.verified();
     let refusal = Fault::Say(403, "exceeded quota: leases".to_owned());
@@ -52,7 +52,7 @@ fn a_refused_claim_is_said_by_the_database() {
 /// Some webhooks let every dry run pass.
 #[test]
 #[ignore = "slow"]
-fn a_refusal_that_no_dry_run_meets_makes_no_storm() {
+fn denial_that_dry_run_misses_causes_no_retry_storm() {
     let lab = Lab::running("refused-dry");
     let refusal = Fault::Say(403, "no cost centre".to_owned());
     lab.rig.on(usize::MAX, refusal, |write| point(write) == "BindDatabase");
@@ -63,10 +63,10 @@ fn a_refusal_that_no_dry_run_meets_makes_no_storm() {
     assert!(tries <= 3, "{late:?}");
 }
 
-/// `spec.tenantRef.uid` may hold any letters, also those that end the value of a field selector.
+/// `spec.tenantRef.uid` may contain characters that are special in a field selector.
 #[test]
 #[ignore = "slow"]
-fn a_uid_of_odd_letters_holds_up_nothing() {
+fn uid_with_special_characters_does_not_block_release() {
     let lab = Lab::running("odd-uid");
     let mut spec = Lab::database_spec("orders");
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": r"kept=, for\shop"});
@@ -75,10 +75,10 @@ fn a_uid_of_odd_letters_holds_up_nothing() {
     lab.check();
 }
 
-/// The claim on the name before a correction is left, and nobody can tell it from one on an Instance that was recreated.
+/// The claim on the old name is left over, and looks the same as a claim on a recreated Instance.
 #[test]
 #[ignore = "slow"]
-fn a_corrected_database_says_which_lease_is_left() {
+fn corrected_database_reports_its_leftover_lease() {
     let lab = with_orders("corrected");
     let mut spec = Lab::database_spec("typo");
     spec["loginRole"] = json!("orders");

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::support::eventually;
 
-/// `orders` is Released; with the UID of the Tenant that had it.
+/// Makes `orders` Released. Also returns the UID of its former Tenant.
 fn released(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
     lab.claimant("shop", "orders");
@@ -28,7 +28,7 @@ fn refused(result: Result<impl std::fmt::Debug, kube::Error>, code: u16) -> Stri
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_asks_for_a_released_database_waits_quietly() {
-    let (lab, _) = released("f01");
+    let (lab, _) = released("wants-released");
     lab.claimant("store", "orders");
     let store = lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(!message(&store).contains("shop"), "{}", message(&store));
@@ -37,7 +37,7 @@ fn a_tenant_that_asks_for_a_released_database_waits_quietly() {
 
 #[test]
 fn a_reopened_database_is_verified_before_it_is_available() {
-    let (lab, first) = released("f02");
+    let (lab, first) = released("reopen-verified");
     let printed = message(&lab.get(DATABASE, "orders"));
     assert!(
         printed.contains("/spec/tenantRef/uid") && printed.contains(&first),
@@ -58,7 +58,7 @@ fn a_reopened_database_is_verified_before_it_is_available() {
 #[test]
 #[ignore = "slow"]
 fn the_reopen_patch_tests_the_tenants_uid() {
-    let (lab, first) = released("f03");
+    let (lab, first) = released("reopen-uid");
     let text = refused(lab.reopen("orders", "another"), 422);
     assert!(text.contains("the server rejected our request"), "{text}");
     lab.reopen("orders", &first).unwrap();
@@ -70,8 +70,8 @@ fn the_reopen_patch_tests_the_tenants_uid() {
 #[test]
 #[ignore = "slow"]
 fn a_live_tenant_keeps_its_database_whatever_was_edited() {
-    // The webhook, which refuses this, is away here.
-    let lab = with_orders("f04");
+    // The webhook would refuse this, but does not run here.
+    let lab = with_orders("reopen-in-use");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.reopen("orders", &uid(&shop)).unwrap();
@@ -83,7 +83,7 @@ fn a_live_tenant_keeps_its_database_whatever_was_edited() {
 
 #[test]
 fn reopening_requires_the_reopen_verb() {
-    let (lab, first) = released("f06");
+    let (lab, first) = released("reopen-verb");
     let edit = json!([
         {"op": "test", "path": "/spec/tenantRef/uid", "value": first},
         {"op": "remove", "path": "/spec/tenantRef"},
@@ -99,7 +99,7 @@ fn reopening_requires_the_reopen_verb() {
 #[test]
 #[ignore = "slow"]
 fn a_reopened_database_that_is_invalid_stays_unavailable() {
-    let (lab, first) = released("f08");
+    let (lab, first) = released("reopen-invalid");
     *lab.observer.verified_mut() = vec!["another instance".to_owned()];
     lab.reopen("orders", &first).unwrap();
     lab.until(DATABASE, "orders", "told", |database| {
@@ -109,14 +109,14 @@ fn a_reopened_database_that_is_invalid_stays_unavailable() {
     assert_ne!(lab.get(DATABASE, "orders")["status"]["phase"], "Available");
 }
 
-/// The object as a backup tool puts it back: everything but what the API server gives.
+/// The part of an object that these tests restore from a backup: its spec.
 fn backup(object: &Value) -> Value {
     object["spec"].clone()
 }
 
 #[test]
 fn objects_come_back_from_a_backup() {
-    let lab = with_orders("f09");
+    let lab = with_orders("backup");
     lab.claimant("shop", "orders");
     let old = uid(&lab.until_bound("shop"));
     lab.tenant("store");
@@ -149,7 +149,7 @@ fn objects_come_back_from_a_backup() {
 #[test]
 #[ignore = "slow"]
 fn a_restored_status_is_not_trusted() {
-    let lab = with_orders("f10");
+    let lab = with_orders("restored-status");
     lab.kill();
     lab.claimant("shop", "orders");
     lab.pardon();
@@ -170,7 +170,7 @@ fn a_restored_status_is_not_trusted() {
 #[test]
 #[ignore = "slow"]
 fn another_instance_of_that_name_is_not_trusted() {
-    let lab = with_orders("f11");
+    let lab = with_orders("new-instance");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.kill();
@@ -181,13 +181,13 @@ fn another_instance_of_that_name_is_not_trusted() {
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
     lab.until_reason(TENANT, "shop", "InstanceIdentityChanged");
     lab.check();
-    // The names stay taken on the new one: whoever asks for them waits.
+    // The names stay taken on the new Instance, so a Tenant that asks for them waits.
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders"}});
     lab.create(TENANT, "store", &spec);
     lab.until_reason(TENANT, "store", "Conflict");
     lab.check();
-    // The way back that the message prints.
+    // Follow the remedy in the message.
     let text = message(&lab.get(DATABASE, "orders"));
     let (_, annotation) = text.rsplit_once(' ').unwrap();
     let (key, value) = annotation.split_once('=').unwrap();
@@ -202,7 +202,7 @@ fn another_instance_of_that_name_is_not_trusted() {
 #[test]
 #[ignore = "slow"]
 fn released_databases_cause_no_requests() {
-    let (lab, _) = released("f14");
+    let (lab, _) = released("released-idle");
     lab.check();
     let before = lab.rig.writes().len();
     std::thread::sleep(std::time::Duration::from_secs(5));
@@ -212,7 +212,7 @@ fn released_databases_cause_no_requests() {
 #[test]
 #[ignore = "slow"]
 fn a_replace_without_the_binding_reopens_too() {
-    let (lab, first) = released("f16");
+    let (lab, first) = released("reopen-by-replace");
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Available");
     assert_eq!(database["status"]["lastRelease"]["tenantRef"]["uid"], first);
@@ -225,7 +225,7 @@ fn a_replace_without_the_binding_reopens_too() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_comes_back_before_the_database() {
-    let lab = Arc::new(Lab::running("f17"));
+    let lab = Arc::new(Lab::running("restore-order"));
     lab.tenant("shop");
     let first = lab.until_bound("shop");
     let name = first["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();

@@ -9,17 +9,17 @@ use crate::support::eventually;
 
 const HOLD: &str = "example.com/hold";
 
-/// `orders` is bound to `shop`; with that one's UID.
+/// Binds `orders` to `shop`. Also returns the Tenant's UID.
 fn bound(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
     lab.claimant("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
-    // It has the binding on its own record too.
+    // Wait until the Database has recorded the binding too.
     lab.until_reason(DATABASE, "orders", "Bound");
     (lab, first)
 }
 
-/// `orders` is Released by `shop`, which is gone; with that one's UID.
+/// Makes `orders` Released by deleting `shop`. Also returns the Tenant's UID.
 fn released(id: &str) -> (Arc<Lab>, String) {
     let (lab, first) = bound(id);
     lab.delete(TENANT, "shop");
@@ -28,7 +28,7 @@ fn released(id: &str) -> (Arc<Lab>, String) {
     (lab, first)
 }
 
-/// The whole identity of `shop`.
+/// A tenantRef for `shop`.
 fn shop(lab: &Lab, uid: &str) -> Value {
     json!({"namespace": lab.namespace, "name": "shop", "uid": uid})
 }
@@ -49,13 +49,13 @@ fn denied(result: Result<(), kube::Error>) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_terminating_tenant_keeps_its_database() {
-    let (lab, first) = bound("f04-going");
+    let (lab, first) = bound("reopen-releasing");
     with_more_finalizers(&lab, TENANT, "shop");
     lab.delete(TENANT, "shop");
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
-    // Admission has judged by an old phase; the controller asks again.
+    // Admission is fooled by a wrong phase, so the controller has to check again.
     lab.kill();
     lab.patch_status(DATABASE, "orders", &json!({"phase": "Released"}));
     lab.reopen("orders", &first).unwrap();
@@ -66,7 +66,7 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(database["status"]["lastRelease"].is_null(), "it was not re-opened");
     lab.check();
-    // Put back, as it says, it is Released once the Tenant is gone.
+    // With tenantRef restored as the message says, the Database is Released once the Tenant is gone.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(TENANT, "shop");
@@ -79,7 +79,7 @@ fn a_terminating_tenant_keeps_its_database() {
 #[test]
 #[ignore = "slow"]
 fn a_terminating_database_is_not_reopened() {
-    let (lab, first) = released("f05");
+    let (lab, first) = released("reopen-deleting");
     with_more_finalizers(&lab, DATABASE, "orders");
     lab.delete(DATABASE, "orders");
     lab.until(DATABASE, "orders", "held by the other alone", |database| {
@@ -98,7 +98,7 @@ fn a_terminating_database_is_not_reopened() {
 
 #[test]
 fn one_of_many_concurrent_reopens_succeeds() {
-    let (lab, first) = released("f07");
+    let (lab, first) = released("reopen-race");
     let results: Vec<_> = std::thread::scope(|scope| {
         let admins: Vec<_> = (0..8).map(|_| scope.spawn(|| lab.reopen("orders", &first))).collect();
         admins.into_iter().map(|admin| admin.join().unwrap()).collect()
@@ -112,7 +112,7 @@ fn one_of_many_concurrent_reopens_succeeds() {
         })
         .collect();
     assert_eq!(codes.len(), 7, "one of them opens it: {results:?}");
-    // The edit quotes the identity, and it is gone; who met a newer version in the middle of it hears that.
+    // The others fail the patch's UID test (422) or hit a conflict (409).
     assert!(codes.iter().all(|code| [409, 422].contains(code)), "{codes:?}");
     lab.until_reason(DATABASE, "orders", "Available");
     lab.check();
@@ -131,7 +131,7 @@ fn one_of_many_concurrent_reopens_succeeds() {
 #[ignore = "slow"]
 fn many_released_databases_are_not_polled() {
     const COUNT: usize = 25;
-    let lab = Arc::new(Lab::running("f14-many"));
+    let lab = Arc::new(Lab::running("many-released"));
     let name = |number: usize| format!("shop{number}");
     for number in 0..COUNT {
         lab.tenant(&name(number));
@@ -155,8 +155,9 @@ fn many_released_databases_are_not_polled() {
 #[test]
 #[ignore = "slow"]
 fn a_database_is_not_reopened_before_its_release_is_recorded() {
-    let (lab, first) = bound("f15");
-    // The Tenant goes by force while nobody looks, and the webhook, which refuses what follows, is away.
+    let (lab, first) = bound("reopen-early");
+    // The Tenant is force-deleted while the controller is down. The webhook, which would refuse the
+    // reopening, does not run.
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");
@@ -169,7 +170,7 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     lab.until_reason(TENANT, "store", "NotAvailable");
     lab.check();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null(), "nobody gets it");
-    // The way out: put it back, and it is released properly.
+    // The remedy: restore tenantRef, and the Database is released properly.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], first);
@@ -181,8 +182,8 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
 
 #[test]
 #[ignore = "slow"]
-fn a_record_with_a_namespace_that_cannot_exist_holds_up_nothing() {
-    let (lab, first) = released("f02-odd");
+fn invalid_namespace_in_record_does_not_block_reopening() {
+    let (lab, first) = released("invalid-namespace");
     lab.kill();
     let record = json!({"namespace": "a b/c"});
     lab.patch_status(DATABASE, "orders", &json!({"release": {"tenantRef": record}, "tenantRef": record}));

@@ -1,7 +1,8 @@
-//! Many at once: what a binding costs, however many there are.
+//! The cost of a binding when many Tenants are created at once.
 //!
-//! `COVENANT_TEST_TENANTS` says how many (1,000 for a night's run). The time is printed, not judged: a busy machine proves
-//! nothing by being slow, and the rig and the judge are in the way. `cargo bar medium binding` judges it on processes as they are shipped.
+//! `COVENANT_TEST_TENANTS` sets the number (1,000 for a nightly run). The time is printed but not asserted,
+//! because machine load, the rig and the checker distort it. `cargo bar medium binding` measures the shipped
+//! processes.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,10 +11,11 @@ use std::time::Instant;
 use super::lab::{Lab, TENANT, ready};
 use crate::support::eventually;
 
-/// How many make Tenants at the same time.
+/// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-/// The reads of one binding, watches apart. Undisturbed there are five: the Tenant, the place of its Database, then the Database
-/// with its Tenant, and a share in reads of the Instance and the namespace. Where a watch lags behind, some are made twice.
+/// The read budget of one binding, excluding watches. Normally there are five: the Tenant, its Database's
+/// name, then the Database with its Tenant, and a share of the Instance and namespace reads. A lagging watch
+/// repeats some.
 const READS: usize = 10;
 
 fn count() -> usize {
@@ -23,13 +25,13 @@ fn count() -> usize {
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a figure for whoever asks with --nocapture")]
-fn a_binding_costs_at_most_six_writes_and_few_reads_however_many_there_are() {
+fn binding_costs_at_most_six_writes_and_ten_reads() {
     let lab = Arc::new(Lab::running("many"));
     let count = count();
     lab.quiet();
     let reads = lab.rig.reads();
     let begun = Instant::now();
-    // As many users at once as a cluster has, so that making them is not what takes the time.
+    // Create them concurrently, so that creation does not dominate the time.
     std::thread::scope(|scope| {
         for user in 0..USERS {
             let lab = &lab;
@@ -57,7 +59,7 @@ fn a_binding_costs_at_most_six_writes_and_few_reads_however_many_there_are() {
         *writes.entry(step).or_default() += 1;
     }
     println!("{reads} reads; writes: {writes:?}");
-    // Claims are Leases and stand apart, as Events do.
+    // Claims are Leases; like Events, they do not count towards the budget.
     let objects: usize =
         writes.iter().filter(|(step, _)| !step.starts_with("claim-")).map(|(_, count)| count).sum();
     assert!(objects <= 6 * count, "{objects} writes for {count} Tenants: {writes:?}");
@@ -65,6 +67,7 @@ fn a_binding_costs_at_most_six_writes_and_few_reads_however_many_there_are() {
     for step in ["AddTenantFinalizer", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes[step], count, "{step}");
     }
-    // A Tenant that waits says why: on a busy machine some wait, and a status that says so looks like BeginBinding from outside.
+    // On a busy machine some Tenants report that they are waiting, and that status write looks like
+    // BeginBinding to the rig.
     assert!(writes["BeginBinding"] >= count, "{writes:?}");
 }

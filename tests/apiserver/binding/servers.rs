@@ -1,5 +1,5 @@
-//! Scenarios about servers that need no real one: another server at the same address, one that never answers, one
-//! that says hostile things. What looks at servers is played by the test, at the port that the data plane will fill.
+//! Scenarios with fake servers: a different server at the same address, a server that never responds, and a
+//! server that returns hostile text.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -21,7 +21,7 @@ use crate::support::running::Running;
 enum Found {
     /// No answer, now or ever.
     Silence,
-    /// A server that cannot be used, and what it says.
+    /// An unusable server, with its error message.
     Fault(String),
     /// A server with this system identifier and version, seen in this generation of the Instance with this UID.
     Server { identifier: String, version: String, generation: i64, uid: String },
@@ -72,9 +72,9 @@ impl FakeServers for Servers {
     }
 }
 
-/// A lab whose controllers look at `Servers`.
+/// A lab whose controllers inspect `Servers`.
 struct World {
-    // First, so that it ends before the lab does.
+    // Declared first, so that it is dropped before the lab.
     controllers: Controllers,
     lab: Arc<Lab>,
 }
@@ -159,7 +159,7 @@ fn with_a_server(id: &str) -> World {
     world
 }
 
-/// What binds each Tenant and Database, without what they show.
+/// The binding fields of each Tenant and Database, without phases and conditions.
 fn bindings(lab: &Lab) -> Vec<Value> {
     let mut all: Vec<Value> = lab
         .all(DATABASE)
@@ -180,7 +180,8 @@ fn bindings(lab: &Lab) -> Vec<Value> {
     all
 }
 
-/// Another server answers: everything on the Instance says so, nothing is moved, and nothing new is begun.
+/// After the server was replaced, every object on the Instance reports it, bindings stay, and no new binding
+/// starts.
 #[track_caller]
 fn nothing_is_trusted(world: &World, before: &[Value]) {
     let lab = &world.lab;
@@ -209,7 +210,7 @@ fn nothing_is_trusted(world: &World, before: &[Value]) {
 
 #[test]
 fn another_server_at_the_endpoint_is_not_trusted() {
-    let world = with_a_server("f12");
+    let world = with_a_server("server-replaced");
     let lab = &world.lab;
     let before = bindings(lab);
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.77"}}})).unwrap();
@@ -218,7 +219,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     assert_eq!(bindings(lab), before, "an edit moves nothing");
     world.seen("main", "7002");
     nothing_is_trusted(&world, &before);
-    // A restart, after which nothing was looked at yet, ends no doubt.
+    // A restart does not clear the error before the server has been inspected again.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
     lab.check();
@@ -237,8 +238,8 @@ fn another_server_at_the_endpoint_is_not_trusted() {
 
 #[test]
 #[ignore = "slow"]
-fn the_same_data_under_another_identity_waits_for_an_administrator() {
-    let world = with_a_server("f13");
+fn new_system_identifier_needs_confirmation() {
+    let world = with_a_server("new-identifier");
     let lab = &world.lab;
     let before = bindings(lab);
     world.seen("main", "7002");
@@ -266,9 +267,9 @@ fn the_same_data_under_another_identity_waits_for_an_administrator() {
 
 #[test]
 #[ignore = "slow"]
-fn an_instance_that_never_answers_holds_up_only_its_own() {
+fn silent_instance_blocks_only_its_own_databases() {
     const COUNT: usize = 30;
-    let world = World::new("g08");
+    let world = World::new("silent-server");
     let lab = &world.lab;
     // A server that takes connections and says nothing.
     let hole = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
@@ -284,7 +285,7 @@ fn an_instance_that_never_answers_holds_up_only_its_own() {
         database(lab, "far", &format!("far{number}"));
         lab.claimant(&format!("far{number}"), &format!("far{number}"));
     }
-    // More than work at once, and all of them wait; these do not.
+    // More Tenants are waiting than there are workers, yet these must not be blocked.
     for number in 0..5 {
         let name = format!("near{number}");
         database(lab, "main", &name);
@@ -301,7 +302,7 @@ fn an_instance_that_never_answers_holds_up_only_its_own() {
         lab.until_reason(TENANT, &name, "NotAvailable");
     }
     lab.check();
-    // A new database is bound without its server; only its making waits.
+    // A new Database binds without its server; only provisioning waits.
     lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
     lab.until_bound("new");
     lab.check();
@@ -325,8 +326,8 @@ fn is_plain(text: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn what_servers_say_is_plain_and_bounded() {
-    let world = World::new("h09");
+fn server_messages_are_sanitized_and_truncated() {
+    let world = World::new("hostile-text");
     let lab = &world.lab;
     lab.instance("main");
     world.found("main", Found::Fault(hostile()));
@@ -338,7 +339,7 @@ fn what_servers_say_is_plain_and_bounded() {
     told(DATABASE, "orders", "no  kind: Secret");
     told(INSTANCE, "main", "no  kind: Secret");
     lab.check();
-    // So is what a server calls itself.
+    // The server's version and identifier are sanitized too.
     let instance = lab.get(INSTANCE, "main");
     let server = Found::Server {
         identifier: format!("70\u{1b}[31m'; rm -rf ~\n{}", "1".repeat(500)),
@@ -352,7 +353,7 @@ fn what_servers_say_is_plain_and_bounded() {
     let identifier = instance["status"]["systemIdentifier"].as_str().unwrap();
     assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
-    // And what stands between us and the API server.
+    // So are messages from admission.
     lab.rig.on(usize::MAX, Fault::Say(403, hostile()), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });

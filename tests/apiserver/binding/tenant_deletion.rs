@@ -11,7 +11,8 @@ use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// The controllers are killed at a write of the binding of `shop` to a new database; the Tenant is deleted; they come back.
+/// Kills the controllers at one write while `shop` binds to a new Database, deletes the Tenant, and restarts
+/// them.
 fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     lab.rig.on(1, lab.kill_at(after), move |write| point(write) == at);
@@ -26,27 +27,27 @@ fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
 
 #[test]
 fn deleted_before_the_finalizer_is_added() {
-    let lab = deleted_after("d01", "AddTenantFinalizer", false);
+    let lab = deleted_after("before-finalizer", "AddTenantFinalizer", false);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_after_the_finalizer_is_added() {
-    let lab = deleted_after("d02", "AddTenantFinalizer", true);
+    let lab = deleted_after("after-finalizer", "AddTenantFinalizer", true);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_after_binding_has_begun() {
-    let lab = deleted_after("d03", "BeginBinding", true);
+    let lab = deleted_after("binding-begun", "BeginBinding", true);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 fn deleted_after_a_new_database_is_bound() {
-    let lab = deleted_after("d04-new", "BindDatabase", true);
+    let lab = deleted_after("bound-new", "BindDatabase", true);
     eventually("the Database that was never used is gone", || lab.all(DATABASE).is_empty().then_some(()));
     eventually("its claims go with it", || lab.claims().is_empty().then_some(()));
 }
@@ -54,7 +55,7 @@ fn deleted_after_a_new_database_is_bound() {
 #[test]
 #[ignore = "slow"]
 fn deleted_after_an_existing_database_is_bound() {
-    let lab = with_orders("d04-existing");
+    let lab = with_orders("bound-existing");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     let shop = lab.claimant("shop", "orders");
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -69,7 +70,7 @@ fn deleted_after_an_existing_database_is_bound() {
 #[test]
 #[ignore = "slow"]
 fn deleted_between_validation_and_binding() {
-    let lab = with_orders("d05");
+    let lab = with_orders("before-binding");
     let delete = just_before(&lab, |lab| lab.delete(TENANT, "shop"));
     lab.rig.on(1, delete, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
@@ -82,7 +83,7 @@ fn deleted_between_validation_and_binding() {
 #[test]
 #[ignore = "slow"]
 fn the_binding_lands_after_its_tenant_is_gone() {
-    let lab = with_orders("d05-gone");
+    let lab = with_orders("late-binding");
     let vanish = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(TENANT, "shop");
@@ -99,7 +100,7 @@ fn the_binding_lands_after_its_tenant_is_gone() {
 
 #[test]
 fn policy_retain_keeps_the_database() {
-    let lab = with_orders("d06");
+    let lab = with_orders("policy-retain");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.delete(TENANT, "shop");
@@ -120,7 +121,7 @@ fn policy_retain_keeps_the_database() {
 
 #[test]
 fn policy_delete_deletes_the_database() {
-    let lab = with_orders("d07");
+    let lab = with_orders("policy-delete");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
     lab.claimant("shop", "orders");
@@ -152,24 +153,24 @@ fn released_over_a_kill(id: &str, at: &'static str) {
 #[test]
 #[ignore = "slow"]
 fn killed_after_the_release() {
-    released_over_a_kill("d08-x3", "RecordRelease");
+    released_over_a_kill("crash-release", "RecordRelease");
 }
 
 #[test]
 fn killed_after_the_tenants_finalizer_is_removed() {
-    released_over_a_kill("d08-x4", "RemoveTenantFinalizer");
+    released_over_a_kill("crash-finalizer", "RemoveTenantFinalizer");
 }
 
 #[test]
 #[ignore = "slow"]
 fn killed_after_the_database_is_deleted() {
-    released_over_a_kill("d08-x5", "DeleteDatabase");
+    released_over_a_kill("crash-deletion", "DeleteDatabase");
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_by_force() {
-    let lab = with_orders("d09");
+    let lab = with_orders("force-deleted");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -185,7 +186,7 @@ fn deleted_by_force() {
 
 #[test]
 fn deleted_and_recreated_with_the_same_name() {
-    let lab = with_orders("d10");
+    let lab = with_orders("recreated");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.tenant("store");
@@ -207,8 +208,8 @@ fn deleted_and_recreated_with_the_same_name() {
 
 #[test]
 #[ignore = "slow"]
-fn the_policy_is_fixed_once_the_release_is_on_record() {
-    let lab = with_orders("d11");
+fn policy_is_frozen_once_the_release_is_recorded() {
+    let lab = with_orders("policy-frozen");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.delete(TENANT, "shop");
@@ -223,8 +224,8 @@ fn the_policy_is_fixed_once_the_release_is_on_record() {
 
 #[test]
 #[ignore = "slow"]
-fn the_last_policy_before_the_record_counts() {
-    let lab = with_orders("d12");
+fn release_records_the_latest_policy() {
+    let lab = with_orders("last-policy");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     let change = just_before(&lab, |lab| {
@@ -240,8 +241,8 @@ fn the_last_policy_before_the_record_counts() {
 #[test]
 #[ignore = "slow"]
 fn a_server_that_is_down_does_not_block_deletion() {
-    // The Instance's address leads nowhere in all of these; here it is gone as well.
-    let lab = with_orders("d17");
+    // The Instance's address is unreachable in all these tests; here the Database is unverified as well.
+    let lab = with_orders("server-down");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
@@ -255,7 +256,7 @@ fn a_server_that_is_down_does_not_block_deletion() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_in_conflict_never_owned_anything() {
-    let lab = with_orders("d19");
+    let lab = with_orders("in-conflict");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.claimant("store", "orders");
@@ -272,8 +273,7 @@ fn a_tenant_in_conflict_never_owned_anything() {
 #[ignore = "slow"]
 fn every_propagation_policy_has_the_same_result() {
     for policy in [PropagationPolicy::Foreground, PropagationPolicy::Orphan] {
-        let lab =
-            with_orders(if policy == PropagationPolicy::Orphan { "d20-orphan" } else { "d20-foreground" });
+        let lab = with_orders(if policy == PropagationPolicy::Orphan { "orphan" } else { "foreground" });
         lab.claimant("shop", "orders");
         lab.until_bound("shop");
         lab.delete_with(
@@ -290,7 +290,7 @@ fn every_propagation_policy_has_the_same_result() {
 #[test]
 #[ignore = "slow"]
 fn two_databases_name_a_deleted_tenant() {
-    let lab = Arc::new(Lab::new("d22"));
+    let lab = Arc::new(Lab::new("ambiguous"));
     lab.instance("main");
     let shop = lab.claimant("shop", "orders");
     for name in ["orders", "goods"] {
@@ -315,8 +315,8 @@ fn two_databases_name_a_deleted_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn only_the_database_on_record_is_deleted() {
-    let lab = with_orders("d22-bound");
+fn only_the_recorded_database_is_deleted() {
+    let lab = with_orders("recorded-only");
     let delete = json!({"spec": {"reclaimPolicy": "Delete"}});
     lab.patch(DATABASE, "orders", &delete).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
@@ -339,7 +339,7 @@ fn only_the_database_on_record_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn a_foreign_finalizer_keeps_the_database_releasing() {
-    let lab = with_orders("x4-foreign");
+    let lab = with_orders("foreign-finalizer");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     let both = json!({"metadata": {"finalizers": [names::TENANT_FINALIZER, "example.com/hold"]}});
@@ -358,8 +358,8 @@ fn a_foreign_finalizer_keeps_the_database_releasing() {
 
 #[test]
 #[ignore = "slow"]
-fn the_release_that_is_refused_keeps_the_tenant() {
-    let lab = with_orders("x3-refused");
+fn failed_release_blocks_tenant_deletion() {
+    let lab = with_orders("release-fails");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");
@@ -376,8 +376,8 @@ fn the_release_that_is_refused_keeps_the_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn a_policy_that_keeps_a_tenant_is_named() {
-    let lab = Arc::new(Lab::running("d08-policy"));
+fn policy_that_blocks_tenant_deletion_is_reported() {
+    let lab = Arc::new(Lab::running("blocking-policy"));
     lab.tenant("shop");
     lab.until_bound("shop");
     let policy = "every object needs the label cost-centre".to_owned();

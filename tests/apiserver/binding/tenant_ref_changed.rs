@@ -1,4 +1,4 @@
-//! `spec.tenantRef` is removed from a bound Database, or moved to another Tenant, past the webhook.
+//! `spec.tenantRef` is removed from a bound Database, or moved to another Tenant, without admission.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ fn bound(id: &str) -> Arc<Lab> {
     lab
 }
 
-/// `shop` is bound to `orders`, whose status was never told so.
+/// `shop` is bound to `orders`, whose status has not recorded the binding.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
     lab.rig.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
@@ -40,7 +40,7 @@ fn identity(lab: &Lab, tenant: &Value) -> Value {
     json!({"namespace": lab.namespace, "name": tenant["metadata"]["name"], "uid": uid(tenant)})
 }
 
-/// `shop` goes. Another one asks for the Database and does not get it.
+/// Deletes `shop`, and checks that another Tenant cannot bind the Database.
 fn its_tenant_goes(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     lab.delete(TENANT, "shop");
@@ -55,7 +55,7 @@ fn its_tenant_goes(lab: &Lab) {
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
 }
 
-/// The way out that the message names: it ends with the next Tenant.
+/// Follows the remedy in the message until the next Tenant is bound.
 fn is_put_back(lab: &Lab) {
     let record = lab.get(DATABASE, "orders")["status"]["tenantRef"].clone();
     carry(lab, &record);
@@ -67,7 +67,7 @@ fn is_put_back(lab: &Lab) {
 
 #[test]
 fn removed_past_the_webhook() {
-    let lab = bound("e06");
+    let lab = bound("ref-removed");
     let whole = carried(&lab);
     carry(&lab, &Value::Null);
     lab.until_reason(TENANT, "shop", "Conflict");
@@ -81,7 +81,7 @@ fn removed_past_the_webhook() {
     lab.check();
 }
 
-/// CompleteBinding is held up until somebody else has the Database, or for as long as its sender waits for the answer.
+/// Delays CompleteBinding until another Tenant has the Database, for at most four seconds.
 fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
     let lab = with_orders(id);
     let taken_off = just_before(&lab, move |lab| {
@@ -108,19 +108,19 @@ fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
 #[test]
 #[ignore = "slow"]
 fn removed_while_the_binding_completes() {
-    taken_off_while_the_completion_is_under_way("e06-under-way", false);
+    taken_off_while_the_completion_is_under_way("removed-in-flight", false);
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_and_status_emptied_while_the_binding_completes() {
-    taken_off_while_the_completion_is_under_way("e06-all-off", true);
+    taken_off_while_the_completion_is_under_way("emptied-in-flight", true);
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_and_the_tenant_is_deleted() {
-    let lab = bound("e06-goes");
+    let lab = bound("removed-deleted");
     carry(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
     its_tenant_goes(&lab);
@@ -130,7 +130,7 @@ fn removed_and_the_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
-    let lab = bound_before_the_record("e06-before-w3");
+    let lab = bound_before_the_record("removed-unrecorded");
     carry(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.rig.clear();
@@ -141,7 +141,7 @@ fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn removed_with_its_record_and_the_tenant_is_deleted() {
-    let lab = bound("e06-emptied");
+    let lab = bound("removed-emptied");
     lab.kill();
     carry(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
@@ -154,12 +154,12 @@ fn removed_with_its_record_and_the_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
-    let lab = bound("e06-unseen");
+    let lab = bound("removed-offline");
     lab.kill();
     carry(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
-    // The last word that it was bound is never lost, wherever it is killed on the way.
+    // The last record of the binding must survive a crash at any point.
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -172,7 +172,7 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
 
 #[test]
 fn cannot_be_moved_to_another_tenant() {
-    let lab = bound("e07");
+    let lab = bound("move-refused");
     let other = json!({"spec": {"tenantRef": {"namespace": "a", "name": "b", "uid": "c"}}});
     let Err(kube::Error::Api(status)) = lab.patch(DATABASE, "orders", &other) else { panic!("it is taken") };
     assert_eq!(status.code, 422);
@@ -180,7 +180,7 @@ fn cannot_be_moved_to_another_tenant() {
     lab.check();
 }
 
-/// In two writes it can be: the administrator may do both. Nobody is served.
+/// An administrator can move tenantRef in two writes. Both Tenants then report a Conflict.
 fn given_to_another(lab: &Lab) {
     let thief = lab.claimant("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
@@ -199,7 +199,7 @@ fn given_to_another(lab: &Lab) {
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null(), "it is not served");
 }
 
-/// The way out where the other record is right: `spec.tenantRef` is removed and put back as it says.
+/// The remedy if `shop` should keep the Database: remove `spec.tenantRef`, then restore it.
 fn is_put_back_to_shop(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     let thief = lab.get(TENANT, "thief");
@@ -215,7 +215,7 @@ fn is_put_back_to_shop(lab: &Lab) {
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null());
 }
 
-/// The way out where the database is to be the other's: the one that has it goes first.
+/// The remedy if the other Tenant should get the Database: delete `shop` first.
 fn shop_goes_first(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
     lab.delete(TENANT, "shop");
@@ -234,7 +234,7 @@ fn shop_goes_first(lab: &Lab) {
 #[test]
 #[ignore = "slow"]
 fn moved_to_another_tenant_and_restored() {
-    let lab = bound("e07-two");
+    let lab = bound("moved-restored");
     given_to_another(&lab);
     is_put_back_to_shop(&lab);
 }
@@ -242,7 +242,7 @@ fn moved_to_another_tenant_and_restored() {
 #[test]
 #[ignore = "slow"]
 fn moved_before_it_is_recorded_and_restored() {
-    let lab = bound_before_the_record("e07-before-w3");
+    let lab = bound_before_the_record("moved-unrecorded");
     given_to_another(&lab);
     is_put_back_to_shop(&lab);
 }
@@ -250,7 +250,7 @@ fn moved_before_it_is_recorded_and_restored() {
 #[test]
 #[ignore = "slow"]
 fn moved_and_the_recorded_tenant_is_deleted() {
-    let lab = bound("e07-goes");
+    let lab = bound("moved-old-deleted");
     given_to_another(&lab);
     shop_goes_first(&lab);
 }
@@ -258,7 +258,7 @@ fn moved_and_the_recorded_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn moved_before_it_is_recorded_and_the_first_tenant_is_deleted() {
-    let lab = bound_before_the_record("e07-goes-w3");
+    let lab = bound_before_the_record("moved-early-deleted");
     given_to_another(&lab);
     shop_goes_first(&lab);
 }
@@ -266,7 +266,7 @@ fn moved_before_it_is_recorded_and_the_first_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn moved_to_a_tenant_that_is_then_deleted() {
-    let lab = bound("e07-thief");
+    let lab = bound("moved-new-deleted");
     given_to_another(&lab);
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete(TENANT, "thief");
@@ -283,7 +283,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
 #[test]
 #[ignore = "slow"]
 fn moved_and_the_database_is_deleted() {
-    let lab = bound("e07-object");
+    let lab = bound("moved-db-deleted");
     given_to_another(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");

@@ -10,15 +10,19 @@ use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orde
 use crate::fault::{Fault, Write};
 use crate::support::eventually;
 
-/// The answers that say nothing about whether an object is there.
+/// Errors that do not reveal whether an object exists.
 fn no_answers() -> [Fault; 5] {
     [Fault::Answer(403), Fault::Answer(429), Fault::Answer(500), Fault::Answer(503), Fault::FailBefore]
 }
 
-/// Reads that `matches` picks say nothing, in each way in turn, while `act` makes the controllers look; meanwhile they write
-/// nothing. Then they look once more, and can read it.
+/// Fails the matching reads with each error in turn while `act` triggers a reconcile, and checks that nothing
+/// is written. Then triggers one more reconcile with working reads.
 #[track_caller]
-fn in_doubt(lab: &Lab, matches: impl Fn(&Write) -> bool + Copy + Send + 'static, act: impl Fn(usize)) {
+fn while_reads_fail(
+    lab: &Lab,
+    matches: impl Fn(&Write) -> bool + Copy + Send + 'static,
+    act: impl Fn(usize),
+) {
     let steps = lab.steps();
     let faults = no_answers();
     let last = faults.len();
@@ -34,22 +38,22 @@ fn in_doubt(lab: &Lab, matches: impl Fn(&Write) -> bool + Copy + Send + 'static,
     act(last);
 }
 
-fn look_again(lab: &Lab, kind: &str, name: &str, number: usize) {
+fn trigger_reconcile(lab: &Lab, kind: &str, name: &str, number: usize) {
     lab.patch(kind, name, &json!({"metadata": {"annotations": {"look": number.to_string()}}})).unwrap();
 }
 
 #[test]
 fn a_tenant_that_cannot_be_read_is_not_gone() {
-    let lab = with_orders("n6-tenant");
+    let lab = with_orders("unreadable-tenant");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.check();
     let shops = |read: &Write| read.resource() == ["postgresqltenants", "shop"];
-    // It goes while nobody looks: the release waits for an answer.
+    // The Tenant is deleted while the controller is down. The release must wait for a successful read.
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");
-    in_doubt(&lab, shops, |_| lab.restart());
+    while_reads_fail(&lab, shops, |_| lab.restart());
     lab.until_reason(DATABASE, "orders", "Released");
     lab.check();
 }
@@ -57,16 +61,16 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_cannot_be_read_is_not_lost() {
-    let lab = with_orders("n6-database");
+    let lab = with_orders("unreadable-database");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.quiet();
     let its_database = |read: &Write| read.resource() == ["postgresqldatabases", "orders"];
-    // It goes while nobody looks: what that means for its Tenant waits for an answer.
+    // The Database is deleted while the controller is down. DatabaseLost must wait for a successful read.
     lab.kill();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "orders");
-    in_doubt(&lab, its_database, |_| lab.restart());
+    while_reads_fail(&lab, its_database, |_| lab.restart());
     lab.until_reason(TENANT, "shop", "DatabaseLost");
     lab.check();
 }
@@ -74,26 +78,26 @@ fn a_database_that_cannot_be_read_is_not_lost() {
 #[test]
 #[ignore = "slow"]
 fn a_list_that_fails_is_not_empty() {
-    let lab = with_orders("n6-list");
+    let lab = with_orders("failed-list");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.quiet();
     let carried = |read: &Write| read.target.contains("fieldSelector=spec.tenantRef.uid");
-    in_doubt(&lab, carried, |number| {
+    while_reads_fail(&lab, carried, |number| {
         if number == 0 {
             lab.delete(TENANT, "shop");
         }
-        look_again(&lab, TENANT, "shop", number);
+        trigger_reconcile(&lab, TENANT, "shop", number);
     });
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.quiet();
     let refers = |read: &Write| read.target.contains("fieldSelector=spec.instanceRef.name");
-    in_doubt(&lab, refers, |number| {
+    while_reads_fail(&lab, refers, |number| {
         if number == 0 {
             lab.delete(INSTANCE, "main");
         }
-        look_again(&lab, INSTANCE, "main", number);
+        trigger_reconcile(&lab, INSTANCE, "main", number);
     });
     lab.until_reason(INSTANCE, "main", "DeletionBlocked");
     lab.check();
@@ -102,7 +106,7 @@ fn a_list_that_fails_is_not_empty() {
 #[test]
 #[ignore = "slow"]
 fn a_claim_that_cannot_be_read_is_not_free() {
-    let lab = Arc::new(Lab::running("n6-claim"));
+    let lab = Arc::new(Lab::running("unreadable-lease"));
     lab.tenant("shop");
     lab.until_bound("shop");
     lab.quiet();
@@ -111,18 +115,18 @@ fn a_claim_that_cannot_be_read_is_not_free() {
         |read: &Write| matches!(read.resource()[..], ["leases", name] if name.starts_with("covenant-claim-"));
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "store"}});
-    in_doubt(&lab, claims, |number| {
+    while_reads_fail(&lab, claims, |number| {
         if number == 0 {
             lab.create(TENANT, "store", &spec);
         }
-        look_again(&lab, TENANT, "store", number);
+        trigger_reconcile(&lab, TENANT, "store", number);
     });
     lab.until_reason(TENANT, "store", "Conflict");
     lab.check();
     assert_eq!(lab.claims(), holders, "nobody has lost one");
 }
 
-/// The status of some objects is emptied while nobody looks.
+/// Empties the status of some objects while the controller is down.
 fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
     lab.pardon();
     lab.kill();
@@ -134,7 +138,7 @@ fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
 
 #[test]
 fn emptied_records_grant_nothing() {
-    let lab = with_orders("n9");
+    let lab = with_orders("emptied-records");
     lab.claimant("shop", "orders");
     let bound = lab.until_bound("shop");
     lab.claimant("thief", "orders");
@@ -161,7 +165,7 @@ fn emptied_records_grant_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_free_database_that_was_emptied_is_verified_again() {
-    let lab = with_orders("n9-free");
+    let lab = with_orders("emptied-free");
     *lab.observer.verified_mut() = Vec::new();
     emptied(&lab, &[(DATABASE, "orders")]);
     lab.claimant("shop", "orders");
@@ -169,7 +173,7 @@ fn a_free_database_that_was_emptied_is_verified_again() {
     lab.until_reason(TENANT, "shop", "NotAvailable");
     lab.check();
     lab.verified();
-    look_again(&lab, DATABASE, "orders", 0);
+    trigger_reconcile(&lab, DATABASE, "orders", 0);
     lab.until_bound("shop");
     lab.check();
 }
@@ -177,8 +181,8 @@ fn a_free_database_that_was_emptied_is_verified_again() {
 #[test]
 #[ignore = "slow"]
 fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
-    let lab = Arc::new(Lab::running("g13"));
-    // Long enough that with a longer Instance the name of what is delivered would be too long.
+    let lab = Arc::new(Lab::running("later-rule"));
+    // Long enough that a longer Instance name makes the delivered object's name too long.
     let long = "s".repeat(200);
     let asks = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}, "database": "shop", "loginRole": "shop"}});
     lab.create(TENANT, &long, &asks("main"));
@@ -187,7 +191,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let rules = lab.without_rules_of_tenants();
     let edit = json!({"spec": asks(&"m".repeat(60))});
     lab.patch(TENANT, &long, &edit).unwrap();
-    // Without names of its own, it takes a name that is none on a server.
+    // The default database name, "1", is not a valid identifier.
     let unfit = json!({"metadata": {"finalizers": [names::TENANT_FINALIZER]}});
     lab.create(TENANT, "1", &json!({"provision": {"instanceRef": {"name": "main"}}}));
     lab.patch(TENANT, "1", &unfit).unwrap();
@@ -198,7 +202,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
         assert_eq!(told["status"]["observedGeneration"], told["metadata"]["generation"]);
     }
     lab.check();
-    // The rules are there again: such an object cannot be made, and the stored ones are written all the same.
+    // With the rules restored, such an object cannot be created, but stored ones can still be updated.
     assert!(lab.would_create(TENANT, &format!("{long}s"), &asks(&"m".repeat(60))).is_err());
     lab.restart();
     lab.patch_status(TENANT, &long, &json!({"conditions": null}));
@@ -216,7 +220,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
 #[test]
 #[ignore = "slow"]
 fn the_invariant_checker_knows_the_controllers_writes() {
-    let lab = Arc::new(Lab::running("judge"));
+    let lab = Arc::new(Lab::running("own-writes"));
     let shop = lab.tenant("shop");
     lab.until_bound("shop");
     let name = format!("tenant-{}", uid(&shop));

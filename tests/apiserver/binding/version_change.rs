@@ -33,7 +33,7 @@ fn dated(lab: &Lab, kind: &str, name: &str, time: &str) {
 #[test]
 #[ignore = "slow"]
 fn clock_skew_changes_nothing() {
-    for (id, time) in [("g10-past", "1970-01-01T00:00:00Z"), ("g10-future", "2999-12-31T23:59:59Z")] {
+    for (id, time) in [("clock-past", "1970-01-01T00:00:00Z"), ("clock-future", "2999-12-31T23:59:59Z")] {
         let lab = with_orders(id);
         lab.claimant("shop", "orders");
         let first = uid(&lab.until_bound("shop"));
@@ -55,7 +55,7 @@ fn clock_skew_changes_nothing() {
         lab.restart();
         lab.check();
         assert_eq!(versions(&lab), before, "nothing is put right, again or for ever");
-        // And nothing waits for such a time to come.
+        // Nothing waits for such a timestamp either.
         lab.reopen("orders", &first).unwrap();
         lab.until_bound("waits");
         lab.delete(TENANT, "bound");
@@ -65,17 +65,17 @@ fn clock_skew_changes_nothing() {
     }
 }
 
-/// A claim's name, computed again.
+/// An independent implementation of claim names.
 fn claim_name(what: &str, instance: &str, name: &str) -> String {
     let digest = Sha256::digest(format!("v1\0{what}\0{instance}\0{name}"));
     let hex: String = digest.iter().take(20).fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
     format!("covenant-claim-{hex}")
 }
 
-/// Every name here is written out: what one version has stored the next one must find.
+/// The names are spelled out, because each version must find what the previous one stored.
 #[test]
-fn the_names_that_versions_share_stay() {
-    let lab = Arc::new(Lab::running("g12-names"));
+fn stored_names_are_stable_across_versions() {
+    let lab = Arc::new(Lab::running("stable-names"));
     lab.tenant("shop");
     let tenant = lab.until_bound("shop");
     lab.check();
@@ -107,11 +107,11 @@ fn the_names_that_versions_share_stay() {
     assert_eq!(database["status"]["tenantRef"]["uid"], uid(&tenant));
 }
 
-/// A later version has been here, has added what this one does not know, and was taken back; both run for a while.
+/// A newer version added a finalizer and a condition and was rolled back. Two replicas overlap for a while.
 #[test]
 #[ignore = "slow"]
-fn a_change_of_versions_moves_nothing_and_loses_nothing() {
-    let lab = Arc::new(Lab::running("g12"));
+fn rollback_preserves_state_of_a_newer_version() {
+    let lab = Arc::new(Lab::running("rollback"));
     let theirs = "database.ayatori.ddupan.top/of-a-later-version";
     for number in 0..5 {
         lab.tenant(&format!("shop{number}"));
@@ -145,7 +145,7 @@ fn a_change_of_versions_moves_nothing_and_loses_nothing() {
         lab.check();
         assert_eq!(versions(&lab), before, "nothing goes back and forth");
     }
-    // What this version writes now leaves the other's part as it is.
+    // This version's writes preserve the newer version's additions.
     lab.delete(TENANT, "shop0");
     lab.until(TENANT, "shop0", "held by the other alone", |tenant| {
         tenant["metadata"]["finalizers"] == json!([theirs])

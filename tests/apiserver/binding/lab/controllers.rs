@@ -1,4 +1,4 @@
-//! The controllers under test, inside the test process, and what they are told of servers.
+//! Runs the controllers inside the test process, with fake server observations.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -16,12 +16,12 @@ use crate::binding::invariants::Verified;
 use crate::support::PATIENCE;
 use crate::support::running::Running;
 
-/// What the test says that was seen on servers.
+/// Fake servers whose observations the test controls.
 #[derive(Default)]
 pub struct Observer {
     /// The UIDs of the Instances whose databases are verified, each in its present generation.
     verified: Mutex<Vec<String>>,
-    /// What was said to be verified so far; nothing while nobody has asked.
+    /// Everything reported as verified so far; `None` until the first query.
     said: Mutex<Option<HashSet<Verified>>>,
 }
 
@@ -31,8 +31,8 @@ impl Observer {
         self.verified.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Everything that was ever said to be verified; nothing where nobody has asked, because controllers of a test's own
-    /// ask somebody else.
+    /// Everything ever reported as verified. `None` if this observer was never queried, as when a test uses
+    /// its own fake.
     pub fn said(&self) -> Option<HashSet<Verified>> {
         self.said_mut().clone()
     }
@@ -62,12 +62,12 @@ impl FakeServers for Observer {
     }
 }
 
-/// Starts them on fake servers.
+/// Starts the controllers on fake servers.
 pub fn start_fake(kubeconfig: &Path, servers: Arc<dyn FakeServers>) -> Running {
     start_with(kubeconfig, |client| FakeBackend::controller(client, servers))
 }
 
-/// Starts them, and waits until they have listed everything.
+/// Starts the controllers, and waits until their caches have synced.
 pub fn start_with(kubeconfig: &Path, controller: impl FnOnce(Client) -> DatabaseController) -> Running {
     Running::start(kubeconfig, async |client, tasks, stop| {
         let process = controller(client);

@@ -1,5 +1,5 @@
-//! What a scenario does to the API itself: a webhook that is away, a definition without some of its rules. Each is put back
-//! when its guard goes, for the next test finds the same control plane.
+//! Changes to the API itself: an unreachable webhook, or a CRD without some of its rules. A guard undoes each
+//! change on drop, because the next test reuses the control plane.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ impl Lab {
         self.plane.kubectl(arguments, None).expect("kubectl runs").code != Some(0)
     }
 
-    /// Waits as long as a test may, and fails no test that has failed already.
+    /// Waits for `holds`, without panicking again if the test has already failed.
     fn settle(&self, holds: impl Fn(&Self) -> bool) {
         let pause = Duration::from_millis(100);
         let tries = PATIENCE.as_millis() / pause.as_millis();
@@ -32,7 +32,7 @@ impl Lab {
         assert!(is_settled || std::thread::panicking(), "the API is not what it was");
     }
 
-    /// From now on the shipped webhooks are asked, nobody answers, and without an answer nothing passes.
+    /// Registers the shipped webhooks, unreachable and failing closed.
     pub fn admission_away(&self, narrowing: Narrowing) -> AdmissionAway<'_> {
         let away = AdmissionAway(self);
         away.asks(narrowing);
@@ -46,7 +46,7 @@ impl Lab {
         self.would_create(INSTANCE, "admitted", &spec).is_ok()
     }
 
-    /// The definition of Tenants loses its rules about the whole object.
+    /// Removes the top-level validation rules from the Tenant CRD.
     pub fn without_rules_of_tenants(&self) -> RulesAway<'_> {
         let name = format!("postgresqltenants.{GROUP}");
         let text = self.kubectl(&["get", "crd", &name, "-o", "json"], None);
@@ -64,7 +64,7 @@ impl Lab {
     }
 }
 
-/// Which writes the webhooks are asked about.
+/// Which writes are sent to the webhooks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Narrowing {
     /// As shipped: an update that leaves `spec` alone passes without them.
@@ -73,18 +73,19 @@ pub enum Narrowing {
     None,
 }
 
-/// Admission is away until this goes.
+/// Admission is unreachable until this guard is dropped.
 pub struct AdmissionAway<'a>(&'a Lab);
 
 impl AdmissionAway<'_> {
-    /// The webhooks are asked about other writes.
+    /// Changes which writes are sent to the webhooks.
     pub fn asks(&self, narrowing: Narrowing) {
         let file = format!("{MANIFESTS}/webhook/validating-webhook-configuration.yaml");
         let text = self.0.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file], None);
         let mut configuration: Value = serde_json::from_str(&text).unwrap();
         for webhook in configuration["webhooks"].as_array_mut().unwrap() {
             webhook["clientConfig"] = json!({"url": "https://127.0.0.1:1/validate"});
-            // As the controller sets it once they answer; that for DELETE stays as it is.
+            // Fail closed, as the controller does once the webhook responds. The DELETE webhook stays as it
+            // is.
             if !webhook["matchConditions"].is_null() {
                 webhook["failurePolicy"] = "Fail".into();
             }
@@ -104,7 +105,7 @@ impl Drop for AdmissionAway<'_> {
     }
 }
 
-/// The rules are away until this goes.
+/// The rules are missing until this guard is dropped.
 pub struct RulesAway<'a>(&'a Lab);
 
 impl Drop for RulesAway<'_> {

@@ -49,7 +49,8 @@ fn unchanged<T>(result: T) -> Report<T> {
 impl Backend for FakeBackend {
     async fn inspect(&self, instance: &Instance) -> Report<Inspection> {
         loop {
-            // To the controller the server has moved when the state changes, so it checks all databases again.
+            // A changed state looks like a new endpoint, which makes the controller check all databases
+            // again.
             let endpoint = Endpoint {
                 host: self.servers.state(),
                 address: None,

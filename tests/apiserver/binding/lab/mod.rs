@@ -1,7 +1,7 @@
-//! A control plane with the protocol's controllers in it, and everything that a scenario does to them.
+//! A control plane with the binding controllers, and helpers for scenarios.
 //!
-//! `plane` shares the control planes, `controllers` starts and kills the controllers, `objects` is what an administrator does,
-//! `waiting` what a scenario waits for, `definitions` what it does to the API itself.
+//! `plane` pools the control planes, `controllers` starts the controllers, `objects` reads and writes
+//! objects, `waiting` polls for conditions, and `definitions` changes CRDs and webhooks.
 
 pub mod controllers;
 mod definitions;
@@ -35,7 +35,7 @@ pub const TENANT: &str = "PostgreSQLTenant";
 pub const DATABASE: &str = "PostgreSQLDatabase";
 pub const INSTANCE: &str = "PostgreSQLInstance";
 
-/// One test's world.
+/// One test's environment.
 pub struct Lab {
     pub namespace: String,
     pub rig: Rig,
@@ -51,7 +51,7 @@ impl Lab {
     /// A lab with no controller running yet. `id` begins the name of its namespace.
     pub fn new(id: &str) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        // A namespace of the same name may still be on its way out.
+        // A namespace of the same name may still be terminating.
         let namespace = format!("{}-{}", id.to_lowercase(), COUNT.fetch_add(1, Ordering::Relaxed));
         let plane = plane::take();
         let runtime =
@@ -87,8 +87,8 @@ impl Lab {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts the controllers behind the rig. A fault that kills them waits until they are ready: they may write before, and
-    /// it would find nothing to kill.
+    /// Starts the controllers behind the rig. They may write before they are ready, so the lock makes a kill
+    /// fault wait until there is something to kill.
     pub fn start(&self) {
         let mut running = self.running_lock();
         assert!(running.is_none(), "they run already");
@@ -100,7 +100,7 @@ impl Lab {
         controllers::start_fake(&self.rig.kubeconfig, self.observer.clone())
     }
 
-    /// Whether controllers of the lab's own run.
+    /// Whether the lab's own controllers are running.
     pub fn is_running(&self) -> bool {
         self.running_lock().is_some()
     }
@@ -170,7 +170,7 @@ impl Lab {
         points.filter(|point| point != "other").collect()
     }
 
-    /// Waits for quiet and checks every invariant, over all that was ever stored and asked for.
+    /// Waits until writes stop, then checks every invariant over all stored versions and requests.
     #[track_caller]
     pub fn check(&self) {
         self.quiet();
@@ -182,7 +182,7 @@ impl Lab {
         self.history.check(&requests, self.observer.said().as_ref());
     }
 
-    /// The test itself forges or empties records from here on; up to here everything held.
+    /// Checks the invariants so far, then allows the test to forge or empty records.
     #[track_caller]
     pub fn pardon(&self) {
         self.check();
@@ -212,8 +212,8 @@ impl Drop for Lab {
     fn drop(&mut self) {
         self.kill();
         self.history.stop();
-        // Whatever holds an object is taken off it, so that the next test finds nothing.
-        // Twice, because a write of the killed controllers may still be on its way.
+        // Remove finalizers and delete everything, so that the next test starts clean. Do it twice, because a
+        // write of the killed controllers may still be in flight.
         for kind in [TENANT, DATABASE, INSTANCE].repeat(2) {
             let everywhere = self.api(GROUP, "v1alpha1", kind, None);
             let Ok(list) = self.wait(everywhere.list(&ListParams::default())) else { continue };
@@ -243,7 +243,8 @@ pub fn with_orders(id: &str) -> Arc<Lab> {
     lab
 }
 
-/// A lab in which `shop` is bound to the Database that was made for it, on both records. The Database's name.
+/// A lab in which `shop` is bound to a new Database, recorded on both sides. Also returns the Database's
+/// name.
 pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
     lab.tenant("shop");
@@ -253,7 +254,7 @@ pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// The same, with everything quiet, for a test that goes on past the rules.
+/// Like [`with_shop`], for a test that goes on to forge or empty records.
 pub fn with_bound_shop(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_shop(id);
     lab.pardon();

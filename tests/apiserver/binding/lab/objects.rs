@@ -34,7 +34,7 @@ impl Lab {
         (self.api(GROUP, "v1alpha1", kind, (kind == TENANT).then_some(namespace)), name)
     }
 
-    /// One more namespace.
+    /// Creates another namespace.
     pub fn another_namespace(&self, name: &str) {
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         self.post("", "v1", "Namespace", None, &object);
@@ -164,7 +164,7 @@ impl Lab {
         self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
-    /// As `delete`, in a manner of its own.
+    /// Like `delete`, with explicit parameters.
     pub fn delete_with(&self, kind: &str, name: &str, parameters: &DeleteParams) {
         let (api, name) = self.ours(kind, name);
         self.wait(async { api.delete(name, parameters).await }).expect("it is deleted");
@@ -175,7 +175,7 @@ impl Lab {
         self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
-    /// The administrator's guarded edit that opens a Released Database again, as its message prints it.
+    /// Reopens a Released Database with the JSON patch that its status message suggests.
     pub fn reopen(&self, database: &str, uid: &str) -> Result<(), kube::Error> {
         let edit = json!([
             {"op": "test", "path": "/spec/tenantRef/uid", "value": uid},
@@ -191,7 +191,7 @@ impl Lab {
         self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"))
     }
 
-    /// The claims that are held now: each with its holder.
+    /// The current claim Leases.
     pub fn claims(&self) -> Vec<Value> {
         let api = self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"));
         let list =
@@ -199,7 +199,7 @@ impl Lab {
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
-    /// An edit of a claim past the rules.
+    /// Edits a claim by hand.
     pub fn patch_lease(&self, name: &str, patch: &Value) {
         let leases = self.leases();
         self.wait(leases.patch(name, &PatchParams::default(), &Patch::Merge(patch))).expect("it is patched");

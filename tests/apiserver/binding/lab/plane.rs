@@ -7,10 +7,10 @@ use crate::support::{Finished as _, eventually, start_control_plane, wait_for_de
 
 pub const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/manifests");
 
-/// A control plane that nobody else uses.
+/// A control plane for one test's exclusive use.
 pub type Plane = Taken<ControlPlane>;
 
-/// One that is free, or the next that becomes free.
+/// Takes a free control plane, waiting if necessary.
 pub fn take() -> Plane {
     static POOL: Pool<ControlPlane> = Pool::new(2);
     POOL.take(start)
@@ -23,7 +23,7 @@ fn start() -> ControlPlane {
         plane.kubectl(&["apply", "-k", &path], None).expect("kubectl runs").success();
     }
     wait_for_definitions(&plane);
-    // The API server takes up new policies once a second. Of those that refuse, this one was applied last.
+    // The API server loads new policies once a second. This is the last denying policy that was applied.
     let controller = "--as=system:serviceaccount:covenant-system:covenant-controller";
     eventually("the policies are in force", || {
         let output = plane.kubectl(&["create", "namespace", "probe", "--dry-run=server", controller], None);

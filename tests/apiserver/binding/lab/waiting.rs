@@ -1,4 +1,4 @@
-//! Waiting for what a scenario asks for, and reading what it finds.
+//! Helpers that wait for object states and read conditions.
 
 use serde_json::Value;
 
@@ -6,7 +6,7 @@ use super::{DATABASE, Lab, TENANT};
 use crate::support::eventually;
 
 impl Lab {
-    /// Waits until an object is as told.
+    /// Waits until `holds` is true of an object.
     #[track_caller]
     pub fn until(&self, kind: &str, name: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         let last = std::cell::RefCell::new(Value::Null);
