@@ -1,4 +1,4 @@
-//! A fresh installation that is its own authority: both processes as shipped, nothing prepared but what is shipped.
+//! A fresh installation with a self-managed CA, using only the shipped processes and manifests.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::support::health::metric;
 use crate::support::{Finished as _, eventually};
 
 #[test]
-fn a_fresh_installation_gets_its_certificate_and_comes_to_refuse() {
+fn fresh_install_gets_a_certificate_and_fails_closed() {
     let lab = Lab::new();
     let before = lab.writes();
     lab.apply_configuration();
@@ -64,7 +64,7 @@ fn a_fresh_installation_gets_its_certificate_and_comes_to_refuse() {
 
 #[test]
 #[ignore = "slow"]
-fn what_is_missing_is_said_and_begun_when_it_is_there() {
+fn missing_objects_are_logged_and_picked_up_when_created() {
     let lab = Lab::new();
     lab.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
     let port = lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);

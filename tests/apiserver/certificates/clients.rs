@@ -4,6 +4,6 @@ use crate::support::certificates::clients;
 
 #[test]
 #[ignore = "slow"]
-fn only_clients_of_the_authority_get_in_and_the_health_port_asks_nobody() {
+fn client_ca_is_enforced_except_on_the_health_port() {
     clients::only_those_of_the_authority_get_in();
 }

@@ -1,4 +1,4 @@
-//! The controller ends before or after any of its writes, or two of them work at once: it goes on from what is there.
+//! The controller recovers from a crash before or after any write, and two controllers can run at once.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -13,12 +13,12 @@ use crate::fault::{Fault, Rig, Write};
 use crate::support::eventually;
 use crate::support::running::Running;
 
-/// A write of what is kept; the canary leaves nothing behind.
+/// Whether a write is persisted, unlike the canary.
 fn is_kept(write: &Write) -> bool {
     matches!(write.resource().as_slice(), ["secrets" | "validatingwebhookconfigurations", _])
 }
 
-/// Every write is cut off before it arrives, and the next try after it has arrived: the process is gone each time.
+/// Kills the controller before each write, and again after the retry has been stored.
 fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     let kill: Arc<dyn Fn() + Send + Sync> = {
         let place = place.clone();
@@ -29,14 +29,14 @@ fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     rig.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
         is_kept(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
-    // Asked only where the first rule did not apply.
+    // Only evaluated if the first rule did not match.
     rig.on(usize::MAX, Fault::KillAfter(kill), move |write| {
         is_kept(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
     count
 }
 
-/// Ends with the test whatever runs in its place: the rig's callbacks may outlive it.
+/// Stops the running controller when the test ends, because the rig's callbacks may outlive the test.
 struct End(Place);
 
 impl Drop for End {
@@ -45,10 +45,10 @@ impl Drop for End {
     }
 }
 
-/// Starts it again whenever it is gone, until `done`.
+/// Restarts the controller after each kill, until `done`.
 fn go_on(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
     eventually(what, || {
-        // A fault that ends it waits until it is there: it may write at once.
+        // The controller may write at once, so the lock makes a kill fault wait until it has started.
         place.lock().unwrap().get_or_insert_with(|| authority(&rig.kubeconfig, lifetimes));
         done().then_some(())
     });
@@ -56,7 +56,7 @@ fn go_on(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl 
 
 #[test]
 #[ignore = "slow"]
-fn it_goes_on_after_an_end_before_or_after_any_write() {
+fn controller_recovers_from_a_crash_at_any_write() {
     let lab = Lab::new();
     let rig = lab.rig("certificates-crashes");
     let place = Place::default();
@@ -73,7 +73,7 @@ fn it_goes_on_after_an_end_before_or_after_any_write() {
     let first = lab.value(AUTHORITY, "tls.crt");
     assert_eq!(lab.entries()[0].0, first);
 
-    // A longer life is asked for, so that the authority is due.
+    // A longer configured lifetime makes the CA due for rotation.
     let steady = Steady::start(&lab);
     drop(place.lock().unwrap().take());
     let lifetimes = Lifetimes { authority: seconds(36_000), ..lifetimes };
@@ -93,7 +93,7 @@ fn it_goes_on_after_an_end_before_or_after_any_write() {
 
 #[test]
 #[ignore = "slow"]
-fn of_two_that_begin_at_once_one_makes_the_authority_and_both_keep_it() {
+fn two_racing_controllers_create_one_ca() {
     let lab = Lab::new();
     let rig = lab.rig("certificates-race");
     let delay = Fault::Delay(Duration::from_millis(1500));

@@ -1,4 +1,4 @@
-//! What somebody changes in the configuration is put right with one write and told, and what is the installation's own is
+//! Drift in the webhook configuration is corrected with one write and an Event. Fields that the user owns are
 //! left alone.
 
 use std::collections::BTreeSet;
@@ -22,10 +22,10 @@ fn told(lab: &Lab) -> BTreeSet<String> {
     notes.map(|event| event["message"].as_str().unwrap().to_owned()).collect()
 }
 
-/// A hundred edits: each is put right with one write, whatever it was.
+/// Makes a hundred edits; each is corrected with one write.
 #[test]
 #[ignore = "slow"]
-fn every_drift_is_put_right_with_one_write_and_told() {
+fn drift_is_corrected_with_one_write_and_an_event() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);
@@ -48,13 +48,13 @@ fn every_drift_is_put_right_with_one_write_and_told() {
     for field in covenant::authority::FIELDS {
         assert_eq!(repaired(field) > 0.5, field != "admissionReviewVersions", "{field}");
     }
-    // The shipped file, applied again: bundle and policy at once.
+    // Reapplying the shipped file needs one write for both bundle and policy.
     let before = writes(&lab);
     lab.apply_configuration();
     put_right(&lab, &right, "applied again");
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(writes(&lab), before + 1, "and none afterwards");
-    // Deleted and installed again it begins with Ignore, and comes to Fail again.
+    // After a reinstall, failurePolicy starts as Ignore and returns to Fail.
     lab.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     lab.apply_configuration();
     lab.until_strict();
@@ -62,7 +62,7 @@ fn every_drift_is_put_right_with_one_write_and_told() {
 
 #[test]
 #[ignore = "slow"]
-fn what_is_the_installations_own_is_left_alone() {
+fn user_owned_fields_are_left_alone() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);
@@ -92,7 +92,7 @@ fn what_is_the_installations_own_is_left_alone() {
     assert_eq!(found["webhooks"][0]["clientConfig"]["url"], url("validate"));
     assert_eq!(found["metadata"]["labels"]["team"], "platform");
     assert_eq!(writes(&lab), before, "nothing of it is the controller's");
-    // What is the controller's is put back all the same, and the URL stays.
+    // Fields that the controller owns are still corrected, and the URL stays.
     edit(&lab, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
     eventually("the time limit is put back", || {
         (lab.configuration()["webhooks"][0]["timeoutSeconds"] == 5).then_some(())

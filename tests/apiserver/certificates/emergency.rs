@@ -1,10 +1,10 @@
-//! The emergency recipe of the documentation, word for word: the webhook is dead, nothing new passes, and a person takes the
-//! configuration out of the way; and the way back.
+//! Runs the documented emergency recipe verbatim: an administrator removes the configuration of a dead
+//! webhook that blocks writes, and later restores it.
 
 use super::harness::{Lab, emergency};
 
 #[test]
 #[ignore = "slow"]
-fn the_recipe_lets_writes_pass_while_the_webhook_is_dead_and_the_overlay_brings_it_back() {
+fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     emergency::works(&Lab::new());
 }

@@ -1,4 +1,4 @@
-//! Somebody else makes certificates and writes caBundle: failurePolicy is the controller's all the same.
+//! With external certificates and caBundle, the controller still manages failurePolicy.
 
 use serde_json::{Value, json};
 
@@ -8,7 +8,7 @@ use crate::support::Finished as _;
 
 #[test]
 #[ignore = "slow"]
-fn the_bundle_is_left_alone_and_failure_policy_goes_to_fail_with_the_canary() {
+fn external_bundle_is_kept_and_canary_sets_failure_policy() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_controller(&["--leader-elect=false"]);
@@ -43,7 +43,7 @@ fn the_bundle_is_left_alone_and_failure_policy_goes_to_fail_with_the_canary() {
     assert!(fields.contains("f:failurePolicy") && !fields.contains("f:caBundle"), "{fields}");
     assert!(entries(&configuration).iter().all(|(found, _)| *found == ours.cert_pem()));
 
-    // Another bundle is somebody else's business too.
+    // The controller leaves a changed bundle alone too.
     let edit = json!([{"op": "replace", "path": "/webhooks/2/clientConfig/caBundle", "value": ""},
         {"op": "replace", "path": "/webhooks/1/failurePolicy", "value": "Ignore"}]);
     let edit = edit.to_string();

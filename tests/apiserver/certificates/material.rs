@@ -1,11 +1,11 @@
-//! Twelve kinds of bad material: none replaces the pair in use, each is counted and told once, and the next good pair is
-//! taken up.
+//! Twelve kinds of invalid key pair: none replaces the pair in use, each is counted and logged once, and the
+//! next valid pair is loaded.
 
 use super::harness::Lab;
 use super::tls::{SERVICE_NAME, authority, der, good, leaf};
 use crate::support::eventually;
 
-/// What stands in the Secret in place of a pair: certificate and key, none where the key of the Secret is missing.
+/// The certificate and key to put in the Secret; `None` omits the entry.
 type Material = (Option<String>, Option<String>);
 
 fn kinds() -> Vec<(&'static str, Material)> {
@@ -36,7 +36,7 @@ fn kinds() -> Vec<(&'static str, Material)> {
 
 #[test]
 #[ignore = "slow"]
-fn bad_material_never_replaces_what_works() {
+fn invalid_key_pair_never_replaces_the_current_one() {
     let lab = Lab::new();
     let ours = authority();
     let mut current = good(&ours);

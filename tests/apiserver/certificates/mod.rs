@@ -1,7 +1,8 @@
-//! The webhook's certificate on a real API server: from a Secret, from the controller as the authority, through renewals,
-//! rotations, damage and crashes.
+//! The webhook's certificate on a real API server: loaded from a Secret or issued by the controller's CA,
+//! through renewals, rotations, damage and crashes.
 //!
-//! Secrets and configuration have fixed names, so these tests run one after the other, each from what is shipped.
+//! The Secrets and the configuration have fixed names, so these tests run serially, each from the shipped
+//! manifests.
 
 mod authority;
 mod clients;

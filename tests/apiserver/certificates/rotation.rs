@@ -1,4 +1,4 @@
-//! Leaves are renewed and authorities replaced while somebody asks all the time: no request fails for the certificate.
+//! Leaf renewal and CA rotation under constant requests: no request fails because of the certificate.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use super::steady::Steady;
 use crate::fault::Fault;
 use crate::support::eventually;
 
-/// Short enough to be seen, long enough that a busy machine is not late: a leaf is renewed with 10 s left, an authority
-/// replaced with 20 s left.
+/// Short enough to observe, long enough for a busy machine: a leaf is renewed with 10 s left, a CA with 20 s
+/// left.
 fn short() -> Lifetimes {
     Lifetimes {
         authority: SignedDuration::from_secs(60),
@@ -23,7 +23,7 @@ fn short() -> Lifetimes {
 
 #[test]
 #[ignore = "slow"]
-fn authorities_and_leaves_are_replaced_under_steady_requests() {
+fn ca_and_leaf_rotate_without_failed_requests() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);
@@ -32,7 +32,7 @@ fn authorities_and_leaves_are_replaced_under_steady_requests() {
     lab.until_strict();
     let steady = Steady::start(&lab);
 
-    // By time: the second authority is announced, signs, and is alone in the end.
+    // Scheduled rotation: the second CA is published, starts signing, and finally replaces the first.
     let (mut bundles, mut leaves) = (BTreeSet::new(), BTreeSet::new());
     let first = lab.value(AUTHORITY, "tls.crt");
     eventually("another authority signs, and the first is forgotten", || {
@@ -46,7 +46,7 @@ fn authorities_and_leaves_are_replaced_under_steady_requests() {
     assert!(leaves.len() >= 3, "{}", leaves.len());
     eventually("the bundle holds the second alone", || (lab.entries()[0].0 == second).then_some(()));
 
-    // By loss: the key is thrown away, and the leaf in service stays trusted.
+    // Rotation after the CA key is lost: the leaf in use stays trusted.
     lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
     let third = eventually("a third authority signs the leaf", || {
         let signing = lab.value(AUTHORITY, "tls.crt");
@@ -57,10 +57,10 @@ fn authorities_and_leaves_are_replaced_under_steady_requests() {
     running.stop();
 }
 
-/// What `docs/certificates.md` says to do when an authority's key is known to somebody.
+/// The recipe in `docs/certificates.md` for a compromised CA key.
 #[test]
 #[ignore = "slow"]
-fn an_authority_is_forgotten_when_all_is_taken_away_while_the_controller_rests() {
+fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);
@@ -79,11 +79,11 @@ fn an_authority_is_forgotten_when_all_is_taken_away_while_the_controller_rests()
     eventually("the webhook shows what it has signed", || lab.shown(&bundle).ok());
 }
 
-/// The API server takes no Secret any more until the leaf has expired: the webhook says so and goes on living, and all is
-/// well again when it does.
+/// Secret writes fail until the leaf has expired. The webhook becomes unready but stays alive, and recovers
+/// when writes succeed again.
 #[test]
 #[ignore = "slow"]
-fn a_renewal_that_comes_too_late_is_told_and_made_up_for() {
+fn late_renewal_fails_readiness_and_recovers() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);

@@ -40,7 +40,7 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
 }
 
 #[test]
-fn a_new_pair_is_served_without_a_restart_and_no_key_is_told() {
+fn new_key_pair_is_served_without_restart_or_key_leak() {
     let lab = Lab::new();
     let ours = authority();
     let pairs = [good(&ours), good(&ours), good(&ours)];
@@ -67,7 +67,7 @@ fn a_new_pair_is_served_without_a_restart_and_no_key_is_told() {
 
 #[test]
 #[ignore = "slow"]
-fn a_secret_that_goes_leaves_the_pair_in_use() {
+fn deleting_the_secret_keeps_the_current_key_pair() {
     let lab = Lab::new();
     let ours = authority();
     let pair = good(&ours);

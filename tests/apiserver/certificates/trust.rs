@@ -57,7 +57,8 @@ fn the_metric_follows_the_registered_bundle() {
     until_logged(&lab, "does not trust the certificate in use");
 }
 
-/// The right is taken away and given back on the shared control plane; these tests run one after the other.
+/// Revokes and restores a permission on the shared control plane, which is safe because these tests run
+/// serially.
 #[test]
 #[ignore = "slow"]
 fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
@@ -86,7 +87,7 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     lab.until_ready();
     until(&lab, "unknown");
     until_logged(&lab, "the webhook's account may not get it; apply manifests/rbac");
-    // It finds out by itself once it may.
+    // The webhook recovers by itself once it has the permission.
     lab.kubectl(&["apply", "-k", &shipped("rbac")]).success();
     until(&lab, "untrusted");
 }
