@@ -1,4 +1,5 @@
-//! The conditions of truth of spec.tenantRef hold for everybody, here for the cluster's administrator; and targets stay.
+//! Validation of spec.tenantRef, which applies even to a cluster administrator, and immutability of a
+//! Tenant's target.
 
 use serde_json::{Value, json};
 
@@ -11,7 +12,7 @@ fn bind(tenant: &Value, uid: &str) -> Value {
 }
 
 #[test]
-fn a_database_is_bound_only_to_a_tenant_that_lives_and_asks_for_it() {
+fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
     let cluster = cluster();
     let shop = cluster.namespace("truth");
     cluster.create(&instance("main")).success();
@@ -50,7 +51,7 @@ fn a_database_is_bound_only_to_a_tenant_that_lives_and_asks_for_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_database_is_reopened_only_with_a_record_of_its_release_and_when_its_tenant_is_gone() {
+fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     let cluster = cluster();
     let shop = cluster.namespace("reopen");
     cluster.create(&instance("main")).success();
@@ -81,10 +82,11 @@ fn a_database_is_reopened_only_with_a_record_of_its_release_and_when_its_tenant_
     assert!(reopened.stderr.contains("the former tenant may still log in"), "{}", reopened.stderr);
 }
 
-/// `spec.tenantRef` was moved to another Tenant while the webhook was away. The way back that the Conflict names is open.
+/// `spec.tenantRef` was moved to another Tenant while the webhook was down. Admission allows the remedy in
+/// the Conflict message.
 #[test]
 #[ignore = "slow"]
-fn what_was_put_there_past_the_rules_is_removed_and_put_back() {
+fn tenant_ref_set_without_admission_can_be_restored() {
     let cluster = cluster();
     let shop = cluster.namespace("moved");
     cluster.create(&instance("main")).success();
@@ -97,7 +99,8 @@ fn what_was_put_there_past_the_rules_is_removed_and_put_back() {
     cluster.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
-    // Where both records agree, nothing was put there past the rules, whatever the Database's status says.
+    // If `spec.tenantRef` and that Tenant's record agree, the binding is valid, whatever the Database's
+    // status says.
     cluster.set_status(&second, &has_it);
     cluster.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
     refused("the removal", || {
@@ -110,7 +113,7 @@ fn what_was_put_there_past_the_rules_is_removed_and_put_back() {
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();
-    // The same where only the other Tenant's own record says it.
+    // The same if only the other Tenant's status records the binding.
     cluster.set_status(&first, &has_it);
     cluster.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
@@ -153,12 +156,12 @@ fn targets_are_frozen_from_phase_binding_on() {
         cluster.set_status(&orders, &json!({"phase": phase}));
         for (patch, line) in &edits {
             let printed = edit(patch).failure();
-            // The definition answers first; it has no "Forbidden" of its own, the words are the same.
+            // The CRD rejects it first, with the same text but without "Forbidden".
             let (field, words) = line.split_once(": Forbidden: ").unwrap();
             assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
         }
     }
-    // Its status is lost, but a Database carries its UID: the definition cannot know, the webhook does.
+    // The Tenant has no status, but a Database names its UID. Only the webhook can see that, not the CRD.
     let legacy = database("legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");
@@ -170,10 +173,10 @@ fn targets_are_frozen_from_phase_binding_on() {
     cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
 }
 
-/// The API server has told the writer of a Tenant before it has told the webhook.
+/// The Tenant's creation has succeeded, but the webhook's watch has not delivered it yet.
 #[test]
 #[ignore = "slow"]
-fn a_tenant_that_the_store_does_not_show_yet_is_waited_for() {
+fn webhook_waits_for_an_uncached_tenant() {
     let cluster = cluster();
     let shop = cluster.namespace("behind");
     cluster.create(&instance("main")).success();
@@ -189,7 +192,7 @@ fn a_tenant_that_the_store_does_not_show_yet_is_waited_for() {
     assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
     std::thread::scope(|scope| {
         let bound = scope.spawn(|| cluster.patch(&legacy, &bind(&asks, &uid), &[]));
-        // The fault of this test is a delay: the event comes in the middle of the second that a review waits.
+        // Deliver the watch event halfway through the second that a review waits.
         std::thread::sleep(std::time::Duration::from_millis(500));
         rig.release("postgresqltenants");
         bound.join().unwrap().success();

@@ -1,4 +1,4 @@
-//! What the webhook knows of the cluster: it is not ready before it knows all, and goes on after the API server was away.
+//! The webhook's caches: it is ready only once all have synced, and they survive an API server outage.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{GROUP, cluster, database, dynamic, instance, refused};
 use crate::support::{Finished as _, eventually};
 
-/// An account that may not read Tenants yet: the list that is missing is named, and the rest is not.
+/// The account may not list Tenants yet, so only that readiness check fails.
 #[test]
 #[ignore = "slow"]
 fn the_webhook_is_not_ready_before_all_lists_are_in() {
@@ -41,7 +41,8 @@ fn the_webhook_is_not_ready_before_all_lists_are_in() {
         text.contains("[+]postgresqldatabases ok") && text.contains("[+]postgresqlinstances ok"),
         "{text}"
     );
-    // Called all the same, it says nothing of what it cannot know, and still refuses what it sees.
+    // If called anyway, the webhook does not warn from an incomplete cache, but still refuses conflicts that
+    // it can see.
     cluster.wait_until_asked();
     let shop = cluster.namespace("half");
     let output = cluster.rehearse(&dynamic(&shop, "orders", "missing"));
@@ -63,7 +64,7 @@ fn the_stores_survive_a_restart_of_the_api_server() {
         cluster.create(&object).success();
     }
     refused("a name taken before", || cluster.rehearse(&dynamic(&shop, "before", "main")));
-    // An orderly end waits a minute for the watches; this one is cut short.
+    // A graceful shutdown waits a minute for watches, so cut it short.
     cluster.plane.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
     assert_eq!(cluster.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
     cluster.plane.processes().start_again(KUBE_APISERVER).unwrap();

@@ -1,5 +1,5 @@
-//! Deletions of what is in use are refused before anything is marked; the rest passes, and so does everything while the
-//! webhook is away.
+//! The webhook refuses to delete objects in use before they are marked for deletion. Other deletions pass,
+//! and all do while the webhook is down.
 
 use std::process::Command;
 
@@ -10,7 +10,7 @@ use super::{Cluster, cluster, database, dynamic, existing, instance, refused};
 use crate::installation::Installation;
 use crate::support::{Finished as _, eventually};
 
-/// A controller that runs; dropped, it is killed.
+/// A running controller, killed on drop.
 pub(super) struct Controller(&'static Installation);
 
 impl Drop for Controller {
@@ -58,9 +58,9 @@ fn bound_text(database: &str) -> String {
     ))
 }
 
-/// With a real controller, which binds the Tenant; its writes of status and finalizers never come to the webhook.
+/// Uses a real controller to bind the Tenant. Its status and finalizer writes never reach the webhook.
 #[test]
-fn what_the_controller_has_bound_is_protected_until_its_tenant_goes() {
+fn bound_database_is_protected_until_its_tenant_is_deleted() {
     let cluster = cluster();
     let shop = cluster.namespace("protected");
     let controller = cluster.start_controller();
@@ -87,7 +87,7 @@ fn what_the_controller_has_bound_is_protected_until_its_tenant_goes() {
     let found = cluster.get(&["postgresqldatabase", &name]).unwrap();
     assert_eq!(found["metadata"]["deletionTimestamp"], Value::Null, "nothing was marked");
 
-    // A Tenant may always go, here with its namespace.
+    // A Tenant can always be deleted, here with its namespace.
     cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
     eventually("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none().then_some(()));
     let phase = eventually("the Database is released", || {
@@ -112,7 +112,7 @@ fn what_the_controller_has_bound_is_protected_until_its_tenant_goes() {
 }
 
 #[test]
-fn only_what_is_in_use_is_protected_and_nothing_while_the_webhook_is_away() {
+fn deletion_protection_covers_used_objects_and_fails_open() {
     let cluster = cluster();
     let shop = cluster.namespace("unprotected");
     let held = |mut object: Value| {
@@ -131,7 +131,7 @@ fn only_what_is_in_use_is_protected_and_nothing_while_the_webhook_is_away() {
     cluster.delete(&["postgresqldatabase", "legacy", "--dry-run=server"]).success();
     cluster.set_status(&user, &json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": uid}}));
     let delete = |more: &[&str]| cluster.delete(&[&["postgresqldatabase", "legacy"], more].concat());
-    // spec.tenantRef names nobody, so the refusal says how whoever has it is found.
+    // spec.tenantRef is empty, so the refusal explains how to find the Tenant.
     let printed = refused("the Database's deletion", || delete(&["--dry-run=server"]));
     let found = format!(
         "kubectl get postgresqltenants.database.ayatori.ddupan.top -A --field-selector status.databaseRef.uid={uid}"
@@ -158,6 +158,6 @@ fn only_what_is_in_use_is_protected_and_nothing_while_the_webhook_is_away() {
     assert!(found["metadata"]["deletionTimestamp"].is_string());
     cluster.start_webhook();
     cluster.ready();
-    // What is being deleted anyway is not refused a second time.
+    // Deleting an object that is already terminating is allowed.
     delete(&[]).success();
 }

@@ -1,4 +1,4 @@
-//! What two claims may not have at once, in the words that people read.
+//! Names that two claims may not share, with the exact messages.
 
 use serde_json::{Value, json};
 
@@ -70,7 +70,7 @@ fn names_on_a_server_are_taken_once() {
 }
 
 #[test]
-fn what_is_delivered_has_one_owner_and_a_credential_one_database() {
+fn secret_names_and_credential_paths_must_be_unique() {
     let cluster = cluster();
     let shop = cluster.namespace("delivered");
     let named =
@@ -111,7 +111,7 @@ fn what_is_delivered_has_one_owner_and_a_credential_one_database() {
 }
 
 #[test]
-fn the_database_of_an_instance_is_no_claims_whichever_comes_first() {
+fn instance_admin_database_cannot_be_claimed() {
     let cluster = cluster();
     let shop = cluster.namespace("own-database");
     let connecting = |name: &str, database: &str| {
@@ -141,9 +141,10 @@ fn the_database_of_an_instance_is_no_claims_whichever_comes_first() {
     cluster.patch(&instance("main"), &json!({"spec": {"endpoint": {"database": "other"}}}), &[]).success();
 }
 
-/// Each holder leaves in its own way; the newcomer passes and is told so, whole, in one short line for each name.
+/// For each way a holder can be on its way out, the new Tenant is admitted with one short, untruncated
+/// warning per name.
 #[test]
-fn against_a_holder_that_is_leaving_there_is_only_a_warning() {
+fn name_of_a_departing_holder_is_only_a_warning() {
     let cluster = cluster();
     let shop = cluster.namespace("leaving");
     cluster.create(&instance("main")).success();
@@ -173,9 +174,9 @@ fn against_a_holder_that_is_leaving_there_is_only_a_warning() {
     }
 }
 
-/// GitOps applies in any order: what is not there yet is a warning, and nothing more.
+/// GitOps tools apply in any order, so a missing object is only a warning.
 #[test]
-fn a_tenant_comes_before_its_database_and_that_before_its_instance() {
+fn missing_database_or_instance_is_only_a_warning() {
     let cluster = cluster();
     let shop = cluster.namespace("order");
     let missing = "Not found: \"main\"";

@@ -43,7 +43,7 @@ fn cluster() -> Cluster {
     cluster
 }
 
-/// While it lives, the webhook has another kubeconfig. Dropped, the usual webhook comes back, whatever the test did.
+/// Runs the webhook with another kubeconfig, and restores the usual webhook on drop.
 struct OtherWebhook(&'static Installation);
 
 impl Drop for OtherWebhook {
@@ -61,7 +61,7 @@ impl Cluster {
         OtherWebhook(self.0.as_static())
     }
 
-    /// Waits until the webhook is ready. A test that failed may have left it away.
+    /// Waits until the webhook is ready, restarting it if a failed test left it stopped.
     fn ready(&self) {
         if self.webhook_health("/readyz").is_none() && self.plane.processes().exited("webhook").is_some() {
             self.start_webhook();
@@ -75,8 +75,8 @@ impl Cluster {
         serde_json::from_str::<Value>(&text).unwrap()["items"].as_array().unwrap().clone()
     }
 
-    /// Deletes every object; finalizers of ours, which no controller takes off here, go first. A deletion that the webhook
-    /// still refuses, because it has not seen the last one yet, is tried again.
+    /// Deletes every object, removing finalizers first because no controller runs here. Retries deletions
+    /// that the webhook refuses from a stale cache.
     fn empty(&self, plural: &str) {
         eventually(&format!("no {plural}"), || {
             let objects = self.list(plural);
@@ -97,7 +97,7 @@ impl Cluster {
         self.kubectl_with_input(&["create", "-f", "-"], &object.to_string())
     }
 
-    /// Rehearses a creation.
+    /// Creates an object as a server-side dry run.
     #[track_caller]
     fn rehearse(&self, object: &Value) -> Output {
         self.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
@@ -136,7 +136,7 @@ impl Cluster {
     }
 }
 
-/// Waits for a refusal, for the stores may not show yet what the test has just made, and returns its text.
+/// Retries until the attempt is refused, because the webhook's caches may lag. Returns the error text.
 #[track_caller]
 fn refused(what: &str, mut attempt: impl FnMut() -> Output) -> String {
     eventually(&format!("{what} is refused"), || {
@@ -187,7 +187,7 @@ fn tenant_ref(tenant: &Value, uid: &str) -> Value {
     json!({"namespace": metadata["namespace"], "name": metadata["name"], "uid": uid})
 }
 
-/// What kubectl prints for an object with these faults.
+/// What kubectl prints for an object with these errors.
 fn invalid(object: &Value, lines: &[&str]) -> String {
     let (kind, name) = (object["kind"].as_str().unwrap(), object["metadata"]["name"].as_str().unwrap());
     match lines {

@@ -15,7 +15,7 @@ use crate::binding::lab::fake::{FakeBackend, FakeServers};
 use crate::fault::Rig;
 use crate::support::{Finished as _, eventually};
 
-/// Every database was verified, on the Instance with this UID.
+/// Reports every database as verified on the Instance with this UID.
 pub(super) struct Verified(pub(super) String);
 
 impl FakeServers for Verified {
@@ -33,7 +33,7 @@ impl FakeServers for Verified {
     }
 }
 
-/// Controllers in this process, to which every database is verified; dropped, they are killed.
+/// In-process controllers on fake servers that verify every database. Killed on drop.
 pub(super) struct Verifying(Option<Runtime>);
 
 impl Verifying {
@@ -41,7 +41,7 @@ impl Verifying {
         Self::on(cluster, Arc::new(Verified(instance_uid.to_owned())))
     }
 
-    /// The same with other answers of the servers.
+    /// Starts the controllers on these fake servers.
     pub(super) fn on(cluster: &Cluster, observer: Arc<dyn FakeServers>) -> Self {
         let account = cluster.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller");
         let kubeconfig = account.unwrap();
@@ -65,7 +65,7 @@ impl Drop for Verifying {
 }
 
 impl Cluster {
-    /// Waits until the object is as told.
+    /// Waits until `holds` is true of the object.
     #[track_caller]
     pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         eventually(&format!("{object:?} {what}"), || self.get(object).filter(|found| holds(found)))
@@ -85,7 +85,7 @@ fn reopen(cluster: &Cluster, name: &str) -> covenant::controlplane::Output {
     cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
 }
 
-/// What is printed of a re-opening that the webhook refuses.
+/// What kubectl prints when the webhook refuses to reopen a Database.
 fn not_reopened(name: &str, text: &str) -> String {
     invalid(&database(name, "main", "", ""), &[&format!("spec.tenantRef: Forbidden: {text}")])
 }
@@ -102,7 +102,7 @@ fn bound(cluster: &Cluster, namespace: &str) -> String {
 #[test]
 fn a_terminating_tenant_still_keeps_its_database() {
     let cluster = cluster();
-    let shop = cluster.namespace("f04");
+    let shop = cluster.namespace("terminating");
     let controller = cluster.start_controller();
     let name = bound(&cluster, &shop);
     let of_database = ["postgresqldatabase", name.as_str()];
@@ -115,7 +115,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
         cluster.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&cluster, &name).failure();
     assert!(printed.contains("covenant-database-reopen") && printed.contains("being released"), "{printed}");
-    // The phase is only a word; what counts is that the Tenant is still there.
+    // The webhook checks whether the Tenant still exists, whatever the phase says.
     drop(controller);
     cluster.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
@@ -134,7 +134,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
 #[ignore = "slow"]
 fn reopening_is_refused_before_the_release_is_recorded() {
     let cluster = cluster();
-    let shop = cluster.namespace("f15");
+    let shop = cluster.namespace("unrecorded");
     let controller = cluster.start_controller();
     let name = bound(&cluster, &shop);
     let of_database = ["postgresqldatabase", name.as_str()];
@@ -153,25 +153,25 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     assert_eq!(opened["status"]["lastRelease"]["tenantRef"]["uid"], name.trim_start_matches("tenant-"));
 }
 
-/// A webhook that has not been told of the Tenant yet is no refusal: nobody hears of it before the third time, and the target
-/// stays as it was fixed.
+/// A webhook whose cache lacks the Tenant is not treated as a denial: nothing is reported before the third
+/// attempt, and the phase stays Binding.
 #[test]
 #[ignore = "slow"]
 fn a_webhook_that_lags_behind_is_waited_for() {
     let cluster = cluster();
-    let shop = cluster.namespace("p24");
+    let shop = cluster.namespace("lagging");
     let uid = cluster.created(&instance("main"));
     let _controllers = Verifying::start(&cluster, &uid);
-    cluster.create(&database("p24-legacy", "main", "old", "owner")).success();
-    let of_database = ["postgresqldatabase", "p24-legacy"];
+    cluster.create(&database("lagging-legacy", "main", "old", "owner")).success();
+    let of_database = ["postgresqldatabase", "lagging-legacy"];
     cluster.until(&of_database, "is Available", |found| ready(found).0 == "Available");
-    let rig = Rig::start(&cluster.0.as_static().plane, "covenant-webhook", "p24");
+    let rig = Rig::start(&cluster.0.as_static().plane, "covenant-webhook", "lagging");
     let _other = cluster.with_webhook_of(&rig.kubeconfig);
     cluster.ready();
     rig.hold("postgresqltenants");
-    cluster.create(&existing(&shop, "asks", "p24-legacy")).success();
+    cluster.create(&existing(&shop, "asks", "lagging-legacy")).success();
     let refusals = || {
-        let reviews = cluster.reviews("PostgreSQLDatabase", "p24-legacy");
+        let reviews = cluster.reviews("PostgreSQLDatabase", "lagging-legacy");
         reviews.iter().filter(|review| *review == "update refused").count()
     };
     let of_tenant = ["postgresqltenant", "asks", "-n", shop.as_str()];
@@ -192,12 +192,12 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     assert_eq!(database["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
 }
 
-/// Whoever may make Databases must not read another one's credential through an import.
+/// A user who may create Databases must not read another Database's credential through an import.
 #[test]
 #[ignore = "slow"]
 fn a_credential_location_belongs_to_one_database() {
     let cluster = cluster();
-    let shop = cluster.namespace("h07");
+    let shop = cluster.namespace("credential-path");
     cluster.create(&instance("main")).success();
     let import = |name: &str, mount: &str, path: &str| {
         let mut database = database(name, "main", &name.replace('-', "_"), &name.replace('-', "_"));
@@ -205,30 +205,30 @@ fn a_credential_location_belongs_to_one_database() {
         database["spec"]["credentialRef"] = json!({"mount": mount, "path": path});
         database
     };
-    let owner = import("h07-owner", "kv", "team/orders");
+    let owner = import("path-owner", "kv", "team/orders");
     cluster.create(&owner).success();
     let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the location of another Database's credential; each \
                 needs its own";
-    let thief = import("h07-thief", "kv", "team/orders");
+    let thief = import("path-thief", "kv", "team/orders");
     let printed = refused("an import of another one's credential", || cluster.rehearse(&thief));
     assert_eq!(printed, invalid(&thief, &[line]));
-    // Nor by an edit afterwards, nor by one that writes the same place in another way.
-    cluster.create(&import("h07-thief", "kv", "team/other")).success();
+    // Nor through a later edit, or another spelling of the same path.
+    cluster.create(&import("path-thief", "kv", "team/other")).success();
     let edit = json!({"spec": {"credentialRef": {"path": "team/orders"}}});
     let printed = refused("the edit", || cluster.patch(&thief, &edit, &["--dry-run=server"]));
     assert_eq!(printed, invalid(&thief, &[line]));
     for path in
         ["team//orders", "team/./orders", "team/x/../orders", "/team/orders", "team/orders/", "team/%6frders"]
     {
-        cluster.rehearse(&import("h07-other", "kv", path)).failure();
+        cluster.rehearse(&import("path-other", "kv", path)).failure();
     }
-    // The owner may be edited, and the same path below another mount is another place.
+    // The owner can still be edited, and the same path in another mount is a different location.
     cluster.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     cluster.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
-    cluster.rehearse(&import("h07-other", "secret", "team/orders")).success();
-    // A restored backup comes back: bound to somebody who is gone, it can only be Released.
+    cluster.rehearse(&import("path-other", "secret", "team/orders")).success();
+    // A restored Database is admitted: its Tenant is gone, so it can only become Released.
     let gone = dynamic(&shop, "gone", "main");
-    let mut restored = import("h07-restored", "kv", "team/orders");
+    let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");
     let output = cluster.rehearse(&restored);
     assert!(output.is_success() && output.stderr.contains("spec.credentialRef.path"), "{output:?}");
