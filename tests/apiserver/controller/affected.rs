@@ -16,7 +16,8 @@ fn deployment(key: &str) -> String {
     .to_string()
 }
 
-/// A namespace with a Secret, a Deployment and a contract that holds, all named `web`, and an unrelated contract.
+/// A namespace with a Secret, a Deployment and a satisfied contract, all named `web`, and an unrelated
+/// contract.
 fn application() -> String {
     let namespace = namespace("affected");
     apply(&secret(&namespace, "web", &json!({"user": "shop", "password": "CANARY-stored-value"})));
@@ -80,7 +81,7 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
 }
 
 #[test]
-fn the_advice_for_a_missing_secret_names_its_maker() {
+fn advice_for_a_missing_secret_names_its_producer() {
     let namespace = &application();
     kubectl(&["delete", "secret", "web", "-n", namespace]);
     let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},

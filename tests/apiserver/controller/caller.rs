@@ -1,5 +1,5 @@
-//! `covenant status` and `covenant check --server`: the caller's own cluster with the caller's own rights, and the very words
-//! of the controller.
+//! `covenant status` and `covenant check --server` use the caller's cluster and permissions, and print the
+//! same messages as the controller.
 
 use std::path::Path;
 use std::process::Command;
@@ -44,12 +44,12 @@ fn conditions(holder: &Value) -> Vec<Vec<String>> {
 }
 
 #[test]
-fn status_says_why_and_check_says_what_the_controller_says() {
+fn status_and_check_agree_with_the_controller() {
     let namespace = &namespace("caller");
     let admin = plane().kubeconfig();
     apply(&secret(namespace, json!({"url": "CANARY-7c1"})).to_string());
     let contract = contract(namespace);
-    // What it would say, before anything is applied.
+    // Predict the status before the contract is applied.
     let before = covenant(admin, &["check", "--server", "-o", "json", "-"], &contract.to_string());
     assert_eq!((before.code, before.err.as_str()), (1, ""), "{}", before.out);
 
@@ -84,7 +84,7 @@ fn status_says_why_and_check_says_what_the_controller_says() {
     let all = covenant(admin, &["status", "--namespace", namespace], "");
     assert!(all.out.contains(&told.out), "{}", all.out);
 
-    // A Secret in the input counts before the stored one.
+    // A Secret in the input takes precedence over the stored one.
     let long = "https://example.com/a-long-enough-address-of-forty";
     let repaired = secret(namespace, json!({"token": "t", "url": long}));
     let preview =
@@ -110,7 +110,7 @@ fn status_says_why_and_check_says_what_the_controller_says() {
 }
 
 #[test]
-fn stored_versions_and_other_claims_are_those_of_the_cluster() {
+fn check_uses_stored_objects_and_existing_claims() {
     let namespace = &namespace("claims");
     let admin = plane().kubeconfig();
     let api = "database.ayatori.ddupan.top/v1alpha1";
@@ -127,18 +127,18 @@ fn stored_versions_and_other_claims_are_those_of_the_cluster() {
     let findings = report["results"][0]["findings"].to_string();
     assert!(findings.contains("is taken on this Instance by another claim"), "{findings}");
     assert!(findings.contains("Ready cannot be told beforehand"), "{findings}");
-    // The same object again is no second one.
+    // An object does not conflict with its own stored version.
     let again =
         covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("first", "orders").to_string());
     let findings = again.json()["results"][0]["findings"].to_string();
     assert!(!findings.contains("is taken on this Instance"), "{findings}");
     assert!(findings.contains("the controller has not looked at the stored object yet"), "{findings}");
-    // What holds for both is said once, where people read.
+    // The text output prints a note that applies to both objects only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
     let told = covenant(admin, &["check", "--server", "-"], &both);
     assert_eq!(told.out.matches("Ready cannot be told beforehand").count(), 1, "{}", told.out);
-    // A fault that the stored version has is let through, as admission does.
+    // An error that the stored version already has is allowed, as in admission.
     let mut old = contract(namespace);
     old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
     apply(&old.to_string());
@@ -150,7 +150,7 @@ fn stored_versions_and_other_claims_are_those_of_the_cluster() {
 }
 
 #[test]
-fn missing_rights_are_said_and_nothing_is_written() {
+fn missing_permissions_are_reported_and_nothing_is_written() {
     let namespace = &namespace("rights");
     kubectl(&["create", "serviceaccount", "nobody", "--namespace", namespace]);
     kubectl(&["create", "serviceaccount", "reader", "--namespace", namespace]);
@@ -222,7 +222,7 @@ fn missing_rights_are_said_and_nothing_is_written() {
 }
 
 #[test]
-fn status_and_check_are_called_as_kubectl_is() {
+fn status_and_check_follow_kubectl_conventions() {
     let namespace = &namespace("habits");
     apply(&contract(namespace).to_string());
     let kubeconfig = &plane().folder().join("habits");
@@ -256,7 +256,7 @@ fn status_and_check_are_called_as_kubectl_is() {
 }
 
 #[test]
-fn a_cluster_that_is_not_there_is_one_line() {
+fn unreachable_cluster_is_a_one_line_error() {
     let folder = plane().folder().join("nowhere");
     std::fs::create_dir_all(&folder).unwrap();
     let kubeconfig = folder.join("kubeconfig");
@@ -268,7 +268,7 @@ fn a_cluster_that_is_not_there_is_one_line() {
         assert_eq!((run.code, run.out.as_str(), run.err.lines().count()), (2, "", 1), "{}", run.err);
         assert!(run.err.starts_with("covenant: the cluster does not answer: "), "{}", run.err);
     }
-    // What the flags name counts before the variable.
+    // The flags take precedence over KUBECONFIG.
     let there = plane().kubeconfig().to_str().unwrap();
     let told = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
     assert!(told.code < 2 && !told.out.is_empty(), "{}", told.err);

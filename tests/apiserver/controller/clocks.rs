@@ -1,4 +1,4 @@
-//! G10: whoever held the Lease wrote times of another clock into it. It is waited for by our own clock, neither less nor more.
+//! The Lease has timestamps from a skewed clock. The controller measures its expiry with the local clock.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]
-fn a_lease_of_another_clock_is_waited_for_by_our_own() {
+fn lease_expiry_uses_the_local_clock() {
     let cases = [("past", "1970-01-01T00:00:00.000000Z"), ("future", "2999-12-31T23:59:59.000000Z")];
     let waiting: Vec<_> = cases
         .into_iter()
@@ -22,7 +22,7 @@ fn a_lease_of_another_clock_is_waited_for_by_our_own() {
             });
             apply(&lease.to_string());
             let begun = covenant::process::clock::now();
-            // With the administrator's rights: the shipped account elects in its own namespace alone.
+            // Run as the administrator: the shipped account may only use Leases in its own namespace.
             let arguments = ["--namespace", &namespace, "--watch-namespace", &namespace];
             let name = format!("clock-{name}");
             let controller = Controller::start_with(plane(), plane().kubeconfig(), &name, &arguments);

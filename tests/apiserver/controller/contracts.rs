@@ -1,4 +1,4 @@
-//! Contracts follow their Secrets, and nothing is written without need.
+//! Contracts follow their Secrets, without unnecessary writes.
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -24,7 +24,7 @@ pub(super) fn simple(secret: &str) -> Value {
     json!({"secretRef": {"name": secret}, "requiredKeys": [{"name": "PASSWORD", "minLength": 8}]})
 }
 
-/// Status writes that were answered with success, of the contracts in a namespace.
+/// The successful status writes to the contracts in a namespace.
 pub(super) fn status_writes(namespace: &str) -> Vec<AuditEvent> {
     let all = audit(plane());
     let of_contract = |event: &AuditEvent| {
@@ -84,7 +84,7 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
 
 #[test]
 #[ignore = "slow"]
-fn an_immutable_secret_that_is_replaced_is_told_of() {
+fn replacing_an_immutable_secret_emits_an_event() {
     let namespace = &namespace("replaced");
     let controller = Controller::alone(namespace);
     controller.ready();
@@ -103,7 +103,7 @@ fn an_immutable_secret_that_is_replaced_is_told_of() {
         apply(&made.to_string());
         until(&object, "Ready", "True", "ContractSatisfied");
     };
-    // As people do it: deleted, seen to be gone, and recreated.
+    // Delete the Secret, wait until it is gone, and recreate it, as a user would.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
         eventually("the replaced Secret is told of", || (told() >= expected).then_some(()));
@@ -114,8 +114,8 @@ fn an_immutable_secret_that_is_replaced_is_told_of() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// The shortest time between a change of a Secret and the next status write, by the API server's own log. The shortest,
-/// because a busy machine can delay any one of them, but not make up for a controller that looks only now and then.
+/// The shortest time from a Secret change to the next status write, according to the audit log. A busy
+/// machine can delay any single write, but cannot make a polling controller look fast.
 fn shortest_delay(namespace: &str) -> SignedDuration {
     let time = |text: &str| text.parse::<Timestamp>().expect("a time");
     let all = audit(plane());
@@ -136,7 +136,7 @@ fn shortest_delay(namespace: &str) -> SignedDuration {
 }
 
 #[test]
-fn a_second_pass_and_a_restart_write_nothing() {
+fn second_reconcile_and_restart_write_nothing() {
     let namespace = &namespace("restart");
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     let names: Vec<String> = (0..10).map(|number| format!("web-{number}")).collect();
@@ -160,9 +160,9 @@ fn a_second_pass_and_a_restart_write_nothing() {
     assert_eq!(controller.stop(), Some(0));
 
     let controller = Controller::alone(namespace);
-    // Its own watch and that of the Secrets each ask for a pass over every contract.
+    // The contract watch and the Secret watch each enqueue every contract.
     eventually("every contract was looked at again", || (controller.passes() >= 10.0).then_some(()));
-    // A change that is none for the contract: another pass over all ten.
+    // Changes that are irrelevant to the contracts.
     let passes = controller.passes();
     kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team=a"]);
     kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team-"]);
@@ -184,7 +184,7 @@ fn a_second_pass_and_a_restart_write_nothing() {
 }
 
 #[test]
-fn a_faulty_contract_is_told_and_the_others_are_served() {
+fn invalid_contract_is_reported_and_does_not_block_others() {
     let namespace = &namespace("faulty");
     let controller = Controller::alone(namespace);
     controller.ready();
@@ -215,7 +215,7 @@ fn a_faulty_contract_is_told_and_the_others_are_served() {
         assert!(message.contains(field), "{field} is not in {message}");
     }
 
-    // A change of the Secret is no reason to look at it again; mending it is.
+    // A change to the Secret does not update the invalid contract; fixing its spec does.
     let version = found["metadata"]["resourceVersion"].clone();
     apply(&secret(namespace, "web", &json!({"PASSWORD": "longer than before"})));
     let good = ["secretcontract", "good", "-n", namespace.as_str()];
@@ -239,7 +239,7 @@ fn a_faulty_contract_is_told_and_the_others_are_served() {
 
 #[test]
 #[ignore = "slow"]
-fn many_changes_are_followed_by_few_writes_and_the_right_end() {
+fn status_writes_are_rate_limited_and_converge() {
     let namespace = &namespace("toggle");
     let controller = Controller::alone(namespace);
     controller.ready();
@@ -256,14 +256,14 @@ fn many_changes_are_followed_by_few_writes_and_the_right_end() {
         .collect();
     for pair in writes.windows(2) {
         let apart = pair[1].duration_since(pair[0]);
-        // The second begins at the answer to the first, so requests are at least that far apart.
+        // The one-second interval starts at the previous response, so requests are at least that far apart.
         assert!(apart >= SignedDuration::from_millis(950), "two writes {apart} apart");
     }
     assert_eq!(controller.stop(), Some(0));
 }
 
 #[test]
-fn a_right_that_is_missing_is_no_verdict_on_the_secret() {
+fn forbidden_secret_makes_the_status_unknown() {
     let namespace = &namespace("denied");
     let account = json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "limited", "namespace": "covenant-system"}});
     let binding = json!({
@@ -288,7 +288,7 @@ fn a_right_that_is_missing_is_no_verdict_on_the_secret() {
 
 #[test]
 #[ignore = "slow"]
-fn it_waits_for_the_definitions() {
+fn controller_waits_for_a_missing_crd() {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     let kubeconfig = plane.kubeconfig().to_owned();

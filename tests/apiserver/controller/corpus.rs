@@ -1,5 +1,5 @@
-//! The corpus on a real API server: every case in a namespace of its own, judged by one controller. The
-//! control plane is the corpus's own, for its controller looks at every namespace.
+//! Runs the corpus on a real API server, with one namespace per case and one controller. The controller
+//! watches all namespaces, so the test has its own control plane.
 
 use std::time::{Duration, Instant};
 
@@ -14,12 +14,12 @@ use super::Controller;
 use crate::corpus::{Case, Given, Outcome, Place};
 use crate::support::{Finished as _, OwnControlPlane, PATIENCE, admin_client, wait_for_definitions};
 
-/// How many requests are under way at once.
+/// How many requests run concurrently.
 const AT_ONCE: usize = 16;
 
 #[test]
 #[ignore = "slow"]
-fn the_controller_says_what_every_case_expects() {
+fn controller_status_matches_every_corpus_case() {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     let kubectl = |arguments: &[&str], input: Option<&str>| {
@@ -38,7 +38,7 @@ fn the_controller_says_what_every_case_expects() {
         .into_iter()
         .filter(|case| case.is_for(Place::Controller))
         .collect();
-    // An ExternalSecret becomes overdue as time passes, so those cases are judged before the others are applied.
+    // An ExternalSecret becomes overdue as time passes, so check those cases before applying the others.
     cases.sort_by_key(|case| case.facts.external_secret.is_none());
     let (urgent, others) = cases.split_at(cases.partition_point(|case| case.facts.external_secret.is_some()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -64,7 +64,7 @@ fn the_controller_says_what_every_case_expects() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// A definition that stores ExternalSecrets of any form in both versions, in place of the operator's own.
+/// A schemaless stand-in for the ExternalSecret CRD, with both versions.
 fn external_secrets() -> Value {
     let version = |name: &str, storage: bool| {
         json!({"name": name, "served": true, "storage": storage, "subresources": {"status": {}},
@@ -99,7 +99,7 @@ impl Cluster {
         }
     }
 
-    /// Creates an object as it is described: with its status, and on its way out if it has a time of deletion.
+    /// Creates an object with its status, and leaves it terminating if it has a deletionTimestamp.
     async fn create(&self, namespace: &str, manifest: &Value) -> Result<DynamicObject, kube::Error> {
         let mut manifest = manifest.clone();
         let terminating = manifest["metadata"]["deletionTimestamp"].is_string();
@@ -125,7 +125,7 @@ impl Cluster {
         Ok(created)
     }
 
-    /// Brings one case into the cluster, facts first; says what went otherwise than expected.
+    /// Creates a case's objects, the contract last. Returns a description of any unexpected result.
     async fn apply(&self, case: &Case) -> Option<String> {
         let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": case.name}});
         self.create("", &namespace).await.unwrap();
@@ -159,7 +159,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until every stored case has the status that it must have; what differs at the end.
+    /// Waits until every stored case has its expected status. Returns the remaining differences.
     async fn until_all_are_as_expected(&self, cases: &[Case]) -> Vec<String> {
         let end = Instant::now() + PATIENCE;
         let any = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract"});
@@ -208,7 +208,7 @@ fn differences(case: &Case, object: &DynamicObject) -> Option<String> {
     (!differences.is_empty()).then(|| format!("{}:\n  {}", case.name, differences.join("\n  ")))
 }
 
-/// Whether the API server refuses an object with the words that the rules have for what the schema holds.
+/// Compares the API server's refusal with the case's expected schema errors. Returns the difference, if any.
 fn said_by_the_schema(case: &Case, status: &Status) -> Option<String> {
     let causes: Vec<(String, String)> = status
         .details
@@ -231,7 +231,7 @@ fn is_held_by_the_schema(rule: &str) -> bool {
     RuleId::ALL.iter().find(|id| of_contract(id)).is_some_and(|id| id.layers().contains(&Layer::Schema))
 }
 
-/// A workload with what the API server asks for and no rule looks at.
+/// Adds the workload fields that the API server requires and the rules ignore.
 fn complete(manifest: &Value) -> Value {
     let mut workload = manifest.clone();
     let labels = json!({"app": "corpus"});

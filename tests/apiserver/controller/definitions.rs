@@ -1,4 +1,5 @@
-//! G11: definitions of another version. The controller says so and does nothing, rather than half of its work.
+//! With CRDs of another version, the controller reports the mismatch and does nothing, rather than half of
+//! its work.
 
 use std::path::Path;
 
@@ -26,7 +27,7 @@ fn remove(object: &mut Value, pointer: &str, name: &str) {
     object.pointer_mut(pointer).unwrap().as_object_mut().unwrap().remove(name).expect(name);
 }
 
-/// Waits until a readiness check fails with these words, and gives all of them.
+/// Waits until a readiness check fails with these words, and returns its full text.
 #[track_caller]
 fn until_said(controller: &Controller, check: &str, words: &str) -> String {
     eventually(&format!("{check}: {words}"), || {
@@ -66,7 +67,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
         let mut old = databases.clone();
         remove(&mut old, pointer, name);
         if name == "release" {
-            // The rules that speak of it would not be taken without it.
+            // Rules that refer to the removed field would not compile.
             remove(&mut old, &format!("{version}/schema/openAPIV3Schema"), "x-kubernetes-validations");
         }
         kubectl_on(
@@ -75,7 +76,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
             None,
         );
         define(plane, &old);
-        // Whoever works on the kinds that belong together says it, for the others would wait for this one.
+        // All three database checks fail, because those kinds depend on each other.
         for check in ["postgresqldatabases", "postgresqlinstances", "postgresqltenants"] {
             until_said(&controller, check, lacks);
         }

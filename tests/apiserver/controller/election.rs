@@ -1,4 +1,4 @@
-//! One of several replicas acts.
+//! Leader election: only one replica acts.
 
 use serde_json::Value;
 
@@ -18,8 +18,8 @@ fn leads(controller: &Controller) -> bool {
 
 #[test]
 #[ignore = "slow"]
-fn a_second_one_waits_and_takes_over() {
-    // They look at a namespace without contracts, so they are in nobody's way.
+fn standby_replica_takes_over() {
+    // Watch a namespace without contracts, so as not to disturb other tests.
     let arguments = ["--watch-namespace", "kube-public"];
     let first = Controller::start("first", &arguments);
     eventually("the first leads", || leads(&first).then_some(()));
@@ -30,19 +30,19 @@ fn a_second_one_waits_and_takes_over() {
     assert_eq!(second.http("/readyz"), (200, "ok".to_owned()), "whoever waits is ready");
     assert!(!leads(&second));
 
-    // In order: the Lease is given up, and nobody waits for it to run out.
+    // Graceful shutdown: the Lease is released, so the second replica need not wait for it to expire.
     assert_eq!(first.stop(), Some(0));
     eventually("the second leads", || leads(&second).then_some(()));
     let lease = get(&["lease", "covenant-controller", "-n", "covenant-system"]);
     assert_eq!(lease["spec"]["leaseTransitions"], Value::from(1));
     assert!(holder().is_some_and(|holder| holder.starts_with("controller-second")));
 
-    // Without warning: the Lease runs out first.
+    // Crash: the Lease has to expire first.
     let third = Controller::start("third", &arguments);
     second.kill();
     eventually("the third leads", || leads(&third).then_some(()));
 
-    // Somebody takes it: who leads must not go on.
+    // Another holder takes the Lease: the leader must exit.
     let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;
     super::kubectl(&[
         "patch",

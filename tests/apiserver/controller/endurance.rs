@@ -1,7 +1,7 @@
-//! What only shows over time or in numbers: idle contracts, a restart under many, a Secret that never rests, a namespace
-//! full of other people's Secrets, patterns that cost as much as patterns can.
+//! Behaviour over time and at scale: idle contracts, a restart with many contracts, a constantly changing
+//! Secret, many unrelated Secrets, and the most expensive patterns.
 //!
-//! `COVENANT_TEST_IDLE_SECONDS` makes the idle time longer (600 for a night's run).
+//! `COVENANT_TEST_IDLE_SECONDS` sets the idle time (600 for a nightly run).
 
 use std::time::{Duration, Instant};
 
@@ -30,7 +30,7 @@ fn many(namespace: &str, count: usize) -> String {
     json!({"apiVersion": "v1", "kind": "List", "items": items.collect::<Vec<_>>()}).to_string()
 }
 
-/// What each contract of a namespace says, once all of them are ready.
+/// Waits until all contracts of a namespace are Ready, and returns them.
 fn all_ready(namespace: &str, count: usize) -> Vec<Value> {
     eventually("every contract is ready", || {
         let items = get(&["secretcontracts", "-n", namespace])["items"].as_array()?.clone();
@@ -53,7 +53,7 @@ fn idle_contracts_are_written_only_when_their_check_is_scheduled() {
     let before = status_writes(namespace).len();
     std::thread::sleep(idle());
     let written = status_writes(namespace).len() - before;
-    // A scheduled check is due every 5 minutes, at the earliest a tenth before.
+    // A scheduled check is due every 5 minutes, up to a tenth early.
     let due = usize::try_from(idle().as_secs() / 270).unwrap() * 100;
     assert!(written <= due, "{written} writes in {:?}, {due} were due", idle());
     assert_eq!(controller.stop(), Some(0));
@@ -61,7 +61,7 @@ fn idle_contracts_are_written_only_when_their_check_is_scheduled() {
 
 #[test]
 #[ignore = "slow"]
-fn a_killed_controller_comes_back_and_moves_no_condition() {
+fn restart_after_a_kill_changes_no_status() {
     let namespace = &namespace("killed");
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&many(namespace, 50));
@@ -76,7 +76,7 @@ fn a_killed_controller_comes_back_and_moves_no_condition() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
-async fn a_secret_that_never_rests_costs_one_write_a_second() {
+async fn constantly_changing_secret_costs_one_write_a_second() {
     const TOGGLES: u32 = 150;
     let (namespace, controller) = tokio::task::spawn_blocking(|| {
         let namespace = namespace("restless");
@@ -126,8 +126,8 @@ async fn a_secret_that_never_rests_costs_one_write_a_second() {
     .unwrap();
 }
 
-/// Applies a Secret and gives the spec of a contract about it that costs as much as one can: each value keeps hundreds of
-/// threads alive to its end, and 256 rules read values of one MiB together.
+/// Applies a Secret and returns the most expensive contract spec for it: each value keeps hundreds of regex
+/// threads alive to its end, and 256 rules read one MiB in total.
 fn costly(namespace: &str) -> Value {
     let keys: Vec<Value> = (0..256)
         .map(|number| json!({"name": format!("K{number}"), "pattern": format!("(?:a|aa|a?a?a?){{{}}}$|z", 100 + number)}))
@@ -140,7 +140,7 @@ fn costly(namespace: &str) -> Value {
 
 #[test]
 #[ignore = "slow"]
-fn patterns_that_cost_too_much_are_given_up_and_hold_up_nobody() {
+fn expensive_patterns_hit_the_limit_without_blocking_others() {
     let namespace = &namespace("costly");
     let controller = Controller::alone(namespace);
     controller.ready();
@@ -152,7 +152,7 @@ fn patterns_that_cost_too_much_are_given_up_and_hold_up_nobody() {
     let found = until(&object, "KeysValid", "Unknown", "EvaluationLimitExceeded");
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "EvaluationLimitExceeded".into())));
     assert_eq!(found["status"]["violationCount"], 0);
-    // What is cheap is judged in full although it is as large as a Secret can be.
+    // Cheap patterns are evaluated in full, even on a Secret of the maximum size.
     let keys: Vec<Value> =
         (0..256).map(|number| json!({"name": format!("K{number}"), "pattern": "b$"})).collect();
     apply(&contract(namespace, "costly", &json!({"secretRef": {"name": "costly"}, "requiredKeys": keys})));
@@ -162,12 +162,12 @@ fn patterns_that_cost_too_much_are_given_up_and_hold_up_nobody() {
 
 #[test]
 #[ignore = "slow"]
-fn many_contracts_that_cost_much_hold_up_nobody_else() {
+fn many_expensive_contracts_do_not_block_others() {
     const MANY: usize = 12;
     let namespace = &namespace("costly-many");
     let controller = Controller::alone(namespace);
     controller.ready();
-    // More than are worked on at once, each as costly as a contract can be.
+    // More contracts than workers, each as expensive as possible.
     let costly = costly(namespace);
     for number in 0..MANY {
         apply(&contract(namespace, &format!("costly-{number}"), &costly));
@@ -182,12 +182,12 @@ fn many_contracts_that_cost_much_hold_up_nobody_else() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// Server-side: the copy that `kubectl apply` keeps in an annotation would be too large.
+/// Uses `kubectl create`, because the annotation that `kubectl apply` adds would be too large.
 fn apply_large(object: &str) {
     plane().kubectl(&["create", "-f", "-"], Some(object)).expect("kubectl runs").success();
 }
 
-/// Resident memory of a process and the most that it ever was, in MiB.
+/// Current and peak resident memory of a process, in MiB.
 fn memory(pid: u32) -> (u64, u64) {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("the process lives");
     let of = |field: &str| {
@@ -200,7 +200,7 @@ fn memory(pid: u32) -> (u64, u64) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn large_secrets_of_others_stay_out_of_memory() {
-    // A control plane of its own: this controller looks at all namespaces.
+    // This controller watches all namespaces, so it needs its own control plane.
     let (own, without) = tokio::task::spawn_blocking(|| {
         let own = OwnControlPlane::start();
         let plane = own.as_static();
@@ -222,7 +222,7 @@ async fn large_secrets_of_others_stay_out_of_memory() {
         foreign.create(&PostParams::default(), &serde_json::from_value(secret).unwrap()).await.unwrap();
     }
     tokio::task::spawn_blocking(move || {
-        // A contract that is judged after all of them were made has come through the same watches.
+        // Once a contract created after all the Secrets has a status, the watches have caught up.
         let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
         plane.kubectl(&["apply", "-f", "-"], Some(&mark)).expect("kubectl runs").success();
         eventually("the mark is judged", || {
@@ -246,7 +246,7 @@ async fn large_secrets_of_others_stay_out_of_memory() {
     .unwrap();
 }
 
-/// A controller for all namespaces that has listed everything.
+/// Starts a controller for all namespaces, and waits until its caches have synced.
 fn cluster_wide(plane: &'static covenant::controlplane::ControlPlane, name: &str) -> Controller {
     let controller = Controller::start_with(plane, plane.kubeconfig(), name, &["--leader-elect=false"]);
     controller.ready();

@@ -1,8 +1,8 @@
 //! Contracts follow the ExternalSecret that they name.
 //!
-//! The definition here stands in for that of the External Secrets Operator, which itself does not run in these tests: the
-//! same group, kind and versions without conversion, and a schema that takes everything. The statuses are what the real
-//! operator (0.16) wrote in the situations that they are named after.
+//! The External Secrets Operator does not run in these tests. A stand-in CRD has the same group, kind and
+//! versions, no conversion, and an open schema. The statuses are those that the real operator (0.16) wrote in
+//! the situations they are named after.
 
 use std::sync::Once;
 
@@ -14,12 +14,12 @@ use serde_json::{Value, json};
 use super::{Controller, apply_folder, condition, install_definitions, namespace, plane};
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 
-/// The hash behind the dash of a `syncedResourceVersion`.
+/// The hash after the dash in a `syncedResourceVersion`.
 const HASH: &str = "52f204393431cefafd4088eefbad9c478a43ec02524749366a383400";
 const V1: &str = "external-secrets.io/v1";
 const V1BETA1: &str = "external-secrets.io/v1beta1";
 
-/// The stand-in; `served` says for `v1` and `v1beta1` whether they are.
+/// The stand-in CRD; `served` says whether `v1` and `v1beta1` are served.
 pub(crate) fn definition(served: [bool; 2]) -> String {
     let open = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
     let version = |name: &str, served: bool, storage: bool| {
@@ -40,7 +40,7 @@ pub(crate) fn definition(served: [bool; 2]) -> String {
     .to_string()
 }
 
-/// A namespace of a control plane, and who works in it.
+/// A test's namespace in a control plane.
 struct Site {
     plane: &'static ControlPlane,
     namespace: String,
@@ -81,7 +81,7 @@ impl Site {
         });
     }
 
-    /// Makes a contract and an ExternalSecret of one name, and gives the UID of the latter.
+    /// Creates a contract that names a Secret and an ExternalSecret of its own name.
     #[track_caller]
     fn contract(&self, name: &str, api_version: &str) {
         let contract = json!({
@@ -109,7 +109,8 @@ impl Site {
         self.report_through("v1", name, status);
     }
 
-    /// The same through another version: `kubectl` would guess one from what was served a minute ago.
+    /// Writes a status through an explicit version, because `kubectl` would guess one from its discovery
+    /// cache.
     #[track_caller]
     fn report_through(&self, version: &str, name: &str, status: &Value) {
         let kind = format!("externalsecrets.{version}.external-secrets.io");
@@ -117,7 +118,7 @@ impl Site {
         self.kubectl(&["patch", &kind, name, "--subresource=status", "--type=merge", "-p", &patch]);
     }
 
-    /// Makes the Secret, owned by this ExternalSecret or by nobody.
+    /// Creates the Secret, optionally owned by the ExternalSecret with this UID.
     #[track_caller]
     fn secret(&self, name: &str, owner: Option<&str>) {
         let owners: Vec<Value> = owner
@@ -134,7 +135,7 @@ impl Site {
         self.apply(&secret.to_string());
     }
 
-    /// Waits until the contract's ExternalSecretReady is as told.
+    /// Waits until the contract's ExternalSecretReady has this status and reason.
     #[track_caller]
     fn until(&self, name: &str, status: &str, reason: &str) -> Value {
         let wanted = Some((status.to_owned(), reason.to_owned()));
@@ -146,7 +147,7 @@ impl Site {
     }
 }
 
-/// A status of the operator: its Ready, the Secret it is bound to, and, if it ever synced, when and which generation.
+/// An operator status: Ready, the bound Secret, and the generation and time of the last sync, if any.
 fn status(ready: (&str, &str), binding: &str, synced: Option<(i64, Timestamp)>) -> Value {
     let condition = json!({
         "type": "Ready", "status": ready.0, "reason": ready.1, "message": "free text of the operator",
@@ -164,7 +165,7 @@ fn synced(name: &str) -> Value {
     status(("True", "SecretSynced"), name, Some((1, clock::now())))
 }
 
-/// What the log tells of the kind, in order, each with its error if it has one.
+/// The log messages of the ExternalSecret watch, in order, each with its error if it has one.
 fn states(log: &str) -> Vec<String> {
     let lines = log.lines().filter(|line| line.contains("::watch") && line.contains("externalsecrets"));
     let told =
@@ -172,12 +173,12 @@ fn states(log: &str) -> Vec<String> {
     lines.flat_map(serde_json::from_str).map(|line| told(line).join(" ").trim_end().to_owned()).collect()
 }
 
-/// From an absent definition to one that is installed, that ceases to serve a version, that is removed and comes back:
-/// one process, which is ready all the time.
+/// The CRD is installed, stops serving a version, is removed and comes back. One controller process stays
+/// ready throughout.
 #[test]
 #[ignore = "slow"]
-fn the_kind_comes_changes_its_version_and_goes() {
-    // Others would notice: this control plane is not the shared one.
+fn external_secret_crd_can_be_installed_changed_and_removed() {
+    // This would disturb other tests, so use a separate control plane.
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     install_definitions(plane);
@@ -194,7 +195,7 @@ fn the_kind_comes_changes_its_version_and_goes() {
     }
     assert_eq!(controller.http("/readyz/externalsecrets").0, 200);
 
-    // The one that asks for v1 is read through the version that is served.
+    // The contract that asks for v1 falls back to the served version.
     site.serve([false, true]);
     site.until("web", "False", "ExternalSecretNotFound");
     site.until("old", "False", "ExternalSecretNotFound");
@@ -208,7 +209,7 @@ fn the_kind_comes_changes_its_version_and_goes() {
         assert_eq!(condition(&found, "Ready"), Some(("True".into(), "ContractSatisfied".into())));
     }
 
-    // The API server lets a watch of a version live on that it has ceased to serve, until it times out.
+    // The API server keeps a watch on a version that it no longer serves open until it times out.
     site.serve([false, true]);
     site.report_through(
         "v1beta1",
@@ -229,7 +230,8 @@ fn the_kind_comes_changes_its_version_and_goes() {
     site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]);
     site.until("web", "Unknown", "APINotServed");
     site.until("old", "Unknown", "APINotServed");
-    // Contracts learn of it by reading; the watch may look a little later, and would miss a kind that is back by then.
+    // Contracts notice on their next read. The watch may check later, and would miss the removal if the CRD
+    // were back by then.
     let absent = "the API server does not serve externalsecrets";
     eventually("that it is gone is told", || {
         states(&controller.log()).last().is_some_and(|state| state.starts_with(absent)).then_some(())
@@ -238,7 +240,7 @@ fn the_kind_comes_changes_its_version_and_goes() {
     site.until("web", "False", "ExternalSecretNotFound");
     site.until("old", "False", "ExternalSecretNotFound");
 
-    // Each change is told once.
+    // Each change is logged once.
     let told = states(&controller.log());
     assert!(told.windows(2).all(|pair| pair[0] != pair[1]), "the same twice: {told:#?}");
     assert!(told[0].starts_with(absent), "{told:#?}");
@@ -253,7 +255,7 @@ fn the_kind_comes_changes_its_version_and_goes() {
 /// What the operator wrote, and what it means for a contract.
 #[test]
 #[ignore = "slow"]
-fn statuses_of_the_operator() {
+fn operator_statuses_map_to_conditions() {
     let site = Site::shared("operator");
     let controller = Controller::alone(&site.namespace);
     controller.ready();
@@ -323,8 +325,8 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    // A new generation is not synced yet; then it is, but nobody refreshes any more: the contract is looked at again at
-    // the very instant, long before the next scheduled check.
+    // The new generation is first unsynced, then synced but no longer refreshed. The contract is requeued for
+    // the moment it becomes stale, long before the next scheduled check.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
     site.until("web", "Unknown", "ExternalSecretStale");
     let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);
@@ -350,7 +352,7 @@ fn a_contract_follows_its_external_secret() {
 
 #[test]
 #[ignore = "slow"]
-fn without_the_right_to_read_it_the_process_is_ready_and_the_contract_says_so() {
+fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
     let site = Site::shared("no-producer");
     let rules = json!([
         {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list", "watch"]},

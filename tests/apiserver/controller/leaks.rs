@@ -1,4 +1,4 @@
-//! No byte of a Secret is in anything that the controller says, whatever is asked of it and however it is written.
+//! No Secret value appears in the controller's output, for any rule and in any encoding.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -8,7 +8,7 @@ use super::{Controller, apply, kubectl, namespace, until};
 
 const CANARY: &str = "kanarienvogel/+7f3Q==~";
 
-/// The canary as it might turn up.
+/// The encodings in which the canary might leak.
 fn traces(value: &str) -> Vec<String> {
     let hex: String = value.bytes().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
     let url: String =
@@ -35,7 +35,7 @@ fn traces(value: &str) -> Vec<String> {
 }
 
 #[test]
-fn nothing_of_a_secret_is_said() {
+fn secret_values_appear_in_no_output() {
     let namespace = &namespace("leaks");
     let controller = Controller::alone(namespace);
     controller.ready();

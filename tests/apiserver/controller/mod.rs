@@ -1,7 +1,7 @@
 //! The controller against a real API server, under the shipped roles and with the token of its own service account.
 //!
-//! These tests have a control plane of their own: no webhook is installed in it, as if it were away. Each test has its
-//! own namespace and, where it matters who writes, a controller of its own that looks at this namespace alone.
+//! These tests share a control plane without a webhook. Each test has its own namespace and, if it matters
+//! who writes, its own controller that watches only that namespace.
 
 mod affected;
 mod caller;
@@ -37,7 +37,7 @@ use crate::support::{Finished as _, eventually, start_control_plane, wait_for_de
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
 const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/manifests");
 
-/// The control plane of these tests, with definitions and roles installed.
+/// The control plane of these tests, with CRDs and roles installed.
 fn plane() -> &'static ControlPlane {
     static PLANE: OnceLock<ControlPlane> = OnceLock::new();
     PLANE.get_or_init(|| {
@@ -93,7 +93,7 @@ fn condition(object: &Value, type_: &str) -> Option<(String, String)> {
     Some((found["status"].as_str()?.to_owned(), found["reason"].as_str()?.to_owned()))
 }
 
-/// Waits until a condition of an object is as told, and returns the object.
+/// Waits until a condition has this status and reason, and returns the object.
 #[track_caller]
 fn until(object: &[&str], type_: &str, status: &str, reason: &str) -> Value {
     let wanted = Some((status.to_owned(), reason.to_owned()));
@@ -113,17 +113,17 @@ pub struct Controller {
 }
 
 impl Controller {
-    /// Starts one with the token of the shipped service account.
+    /// Starts a controller with the token of the shipped service account.
     fn start(name: &str, arguments: &[&str]) -> Self {
         Self::start_as(plane(), "covenant-controller", name, arguments)
     }
 
-    /// Starts one for `namespace` alone, and without an election.
+    /// Starts a controller that watches only `namespace`, without leader election.
     fn alone(namespace: &str) -> Self {
         Self::start(namespace, &["--leader-elect=false", "--watch-namespace", namespace])
     }
 
-    /// Starts one with the token of the service account `account`.
+    /// Starts a controller with the token of the service account `account`.
     pub fn start_as(plane: &'static ControlPlane, account: &str, name: &str, arguments: &[&str]) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let kubeconfig = plane.kubeconfig_for_service_account("covenant-system", account).expect("a token");
@@ -135,7 +135,7 @@ impl Controller {
         )
     }
 
-    /// Starts one with this kubeconfig.
+    /// Starts a controller with this kubeconfig.
     fn start_with(plane: &'static ControlPlane, kubeconfig: &Path, name: &str, arguments: &[&str]) -> Self {
         let name = format!("controller-{name}");
         let port = free_port();
@@ -149,7 +149,7 @@ impl Controller {
         controller
     }
 
-    /// Waits until it has seen everything.
+    /// Waits until `/readyz` succeeds.
     #[track_caller]
     fn ready(&self) -> &Self {
         eventually("the controller is ready", || (self.http("/readyz").0 == 200).then_some(()));
@@ -160,7 +160,7 @@ impl Controller {
         ask(self.port, path)
     }
 
-    /// Asks the health listener.
+    /// Sends a GET to the health listener.
     #[track_caller]
     fn http(&self, path: &str) -> (u16, String) {
         self.try_http(path).expect("the health listener answers")
@@ -172,7 +172,7 @@ impl Controller {
         metric(self.port, line)
     }
 
-    /// How many passes over contracts it has done.
+    /// How many contract reconciles it has run.
     #[track_caller]
     fn passes(&self) -> f64 {
         self.metric("covenant_reconcile_seconds_count{kind=\"SecretContract\"}")
@@ -182,7 +182,7 @@ impl Controller {
         std::fs::read_to_string(&self.log).expect("the log")
     }
 
-    /// Asks it to end, and waits; the exit code.
+    /// Sends SIGTERM, waits, and returns the exit code.
     pub fn stop(self) -> Option<i32> {
         self.plane
             .processes()

@@ -1,11 +1,12 @@
-//! G01, cut off: a leader that cannot reach the API server any more, altogether or in part, and is let through again once
-//! another one leads.
+//! A leader is partitioned from the API server, fully or in part, and reconnected after another replica has
+//! taken over.
 //!
-//! Each of two processes has a way of its own to the API server, and an account of its own, so that the audit log tells who
-//! wrote what. Teams ask for databases and give them back all the time. After the moment at which the other one took the Lease
-//! the one that was cut off has sent nothing that changes anything: not even into the cut, and the audit log has nothing of it.
+//! Each of the two processes has its own proxy and service account, so the audit log shows who wrote what.
+//! Tenants are created and deleted throughout. Once the other replica holds the Lease, the partitioned one
+//! must send no more writes: neither its proxy nor the audit log may see any.
 //!
-//! `COVENANT_TEST_ROUNDS` asks for more rounds (50 for a night's run), which take the ways to be cut off in turn.
+//! `COVENANT_TEST_ROUNDS` sets the number of rounds (50 for a nightly run), which cycle through the kinds of
+//! partition.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -24,19 +25,19 @@ use crate::support::{OwnControlPlane, PATIENCE, admin_client, eventually, eventu
 /// How a leader is cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Way {
-    /// Nothing gets through, in neither direction.
+    /// Nothing gets through in either direction.
     BlackHole,
     /// The renewals of the Lease hang; all else gets through.
     RenewalsHang,
-    /// All gets through, and no answer comes back.
+    /// Requests get through, but no response comes back.
     AnswersAreLost,
-    /// The renewals of the Lease are answered with an error of the server; all else gets through.
+    /// Lease renewals get a server error; all else gets through.
     RenewalsFail,
 }
 
 const WAYS: [Way; 4] = [Way::BlackHole, Way::RenewalsHang, Way::AnswersAreLost, Way::RenewalsFail];
 
-/// One process with its way to the API server.
+/// A controller process with its own proxy to the API server.
 struct Replica {
     controller: Controller,
     rig: Rig,
@@ -54,7 +55,7 @@ impl Replica {
         self.controller.metric("covenant_leader") > 0.0
     }
 
-    /// It has seen that somebody else leads.
+    /// Waits until this replica has seen another leader.
     fn until_waiting(&self) {
         eventually("the other one waits", || {
             self.controller.log().contains("waiting for the Lease").then_some(())
@@ -79,21 +80,21 @@ impl Replica {
         self.rig.heal();
     }
 
-    /// It ends by itself, as one that has lost the Lease.
+    /// Waits until the process exits by itself with code 1, as it does after losing the Lease.
     fn until_overtaken(&self) {
         let plane = self.controller.plane;
         let status = plane.processes().wait(&self.controller.name, PATIENCE).expect("it ends");
         assert_eq!(status.code(), Some(1), "{}", self.controller.log());
     }
 
-    /// It has given up by itself, and not because it found the Lease taken.
+    /// Asserts that the process exited because renewal timed out, not because it saw another holder.
     #[track_caller]
     fn has_given_up(&self) {
         let log = self.controller.log();
         assert!(log.contains("leadership is lost: the Lease could not be renewed for 10 s"), "{log}");
     }
 
-    /// Every request of this one that would change something and that the API server has got after `time`.
+    /// The write requests from this replica that the API server received after `time`.
     fn audited_after(&self, time: Timestamp) -> Vec<String> {
         let late = |event: &AuditEvent| {
             let changes =
@@ -117,7 +118,7 @@ fn taken_by(replica: &Replica) -> Timestamp {
     lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap()
 }
 
-/// A control plane without a controller, and what happens in it.
+/// A control plane without a controller, and a recorder of its objects' history.
 fn prepared() -> (OwnControlPlane, tokio::runtime::Runtime, History) {
     let own = plane_without_controller();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
@@ -153,7 +154,7 @@ fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
     object.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// The Databases of these Tenants are to be dropped with them.
+/// Sets reclaimPolicy Delete on the Databases of these Tenants.
 fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
     for tenant in items(plane, &["postgresqltenants"]) {
         if tenants.iter().any(|name| name == text(&tenant, "/metadata/name")) {
@@ -220,7 +221,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         next.until_waiting();
         let (kept, dropped) = to_go.split_at(to_go.len().min(4));
         mark_for_deletion(plane, dropped);
-        // It is in the middle of its work when it is cut off, and there is more for it to do afterwards.
+        // Cut the leader off in the middle of its work, and give it more to do afterwards.
         ask(plane, &named(&format!("before{round}"), 12));
         leader.cut(way);
         let cut: Timestamp = covenant::process::clock::now();
@@ -230,7 +231,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         }
         eventually("the other leads", || next.leads().then_some(()));
         let taken = taken_by(&next);
-        // It has ended by itself, however slow this machine is, before it could see the Lease again.
+        // Heal only after the process has exited, so that it cannot have seen the Lease again.
         leader.until_overtaken();
         leader.heal();
         tenants += 12 + 8 - to_go.len();
@@ -244,7 +245,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         history.check(&[], None);
         let meanwhile = leader.audited_after(cut).len();
         println!("round {round}, {way:?}: {meanwhile} writes after the cut, none after {taken}");
-        // All of it goes in the next round, so that each has as much to do as the others.
+        // The next round deletes these Tenants, so that rounds have a similar load.
         to_go = named(&format!("before{round}"), 12);
         to_go.extend(named(&format!("during{round}"), 8));
         leader = next;
@@ -254,17 +255,17 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
     history.stop();
 }
 
-/// What was on its way when the leader was cut off no process can take back: the network may deliver it after its sender has
-/// ended and everything has been decided otherwise. It may do no harm: what it changes carries the version that was judged, what
-/// it makes has a fixed name, and a Database that is made for a Tenant that has gone meanwhile is Released.
+/// The network may deliver a request after its sender has exited and the new leader has decided otherwise.
+/// That must be harmless: updates carry a resourceVersion, created objects have fixed names, and a Database
+/// created for a deleted Tenant is Released.
 #[test]
 #[ignore = "slow"]
-fn what_the_network_kept_of_a_leader_that_was_cut_off_does_no_harm() {
+fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     let (own, _runtime, history) = prepared();
     let plane = own.as_static();
     let leader = Replica::start(plane, ACCOUNTS[0], "kept");
     eventually("the first leads", || leader.leads().then_some(()));
-    // The way is cut with a creation, in the middle of others.
+    // Cut the connection at one Database creation in the middle of the batch.
     let creations = AtomicUsize::new(0);
     leader.rig.on(1, leader.rig.cut_at(Cut::Kept), move |write| {
         point(write) == "BindDatabase" && creations.fetch_add(1, Ordering::Relaxed) == 5
@@ -273,7 +274,7 @@ fn what_the_network_kept_of_a_leader_that_was_cut_off_does_no_harm() {
     ask(plane, &names);
     eventually("the way is cut", || leader.rig.is_cut().then_some(()));
     eventually("what was let through is done", || leader.rig.is_answered().then_some(()));
-    // What has a fixed target and no Database yet: one of these is in the hands of the network.
+    // Tenants in phase Binding without a Database; the creation for one of them is held in the network.
     let made = items(plane, &["postgresqldatabases"]);
     let is_made = |tenant: &Value| {
         made.iter().any(|database| text(database, "/spec/tenantRef/uid") == text(tenant, "/metadata/uid"))
@@ -285,7 +286,7 @@ fn what_the_network_kept_of_a_leader_that_was_cut_off_does_no_harm() {
         .collect();
     assert!(!begun.is_empty(), "a creation is under way");
     give_back(plane, &begun);
-    // Only now, so that it finds these Tenants gone.
+    // Start the next leader only now, so that it finds these Tenants deleted.
     let next = Replica::start(plane, ACCOUNTS[1], "kept-next");
     eventually("the other leads", || next.leads().then_some(()));
     let taken = taken_by(&next);

@@ -1,10 +1,10 @@
-//! G01: a leader that is stopped in the middle of its work, loses its Lease meanwhile, and goes on as if nothing had happened.
+//! A leader is paused with SIGSTOP in the middle of its work, loses its Lease, and is resumed.
 //!
-//! What was already on its way to the wire when it was stopped still goes out when it goes on; no process can take that back.
-//! It is as good as a request that the network has kept for a while: what it changes carries the version that was judged, what
-//! it makes has a fixed name. So that much, one request of each pass, is allowed for, and nothing begun after it.
+//! Requests that were about to be sent at the pause still go out on resume. They are as harmless as requests
+//! delayed by the network: updates carry a resourceVersion, and created objects have fixed names. So the test
+//! allows one late request per running reconcile, and no more.
 //!
-//! `COVENANT_TEST_ROUNDS` asks for more rounds (50 for a night's run).
+//! `COVENANT_TEST_ROUNDS` sets the number of rounds (50 for a nightly run).
 
 use covenant::controlplane::{ControlPlane, Signal};
 use jiff::Timestamp;
@@ -16,12 +16,12 @@ use crate::support::{OwnControlPlane, PATIENCE, eventually, eventually_or, kubec
 
 pub(super) const ACCOUNTS: [&str; 2] = ["covenant-controller", "second-controller"];
 
-/// How many rounds are asked for; `few` where nobody asks.
+/// The configured number of rounds, or `few` by default.
 pub(super) fn rounds(few: usize) -> usize {
     std::env::var("COVENANT_TEST_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(few)
 }
 
-/// A second account with the rights of the first, so that the audit log tells who wrote what.
+/// Creates a second account with the same permissions, so that the audit log shows who wrote what.
 pub(super) fn second_account(plane: &ControlPlane) {
     let subject = json!([{"kind": "ServiceAccount", "name": ACCOUNTS[1], "namespace": "covenant-system"}]);
     let role =
@@ -58,7 +58,7 @@ fn tenants(round: usize) -> String {
     json!({"apiVersion": "v1", "kind": "List", "items": items.collect::<Vec<_>>()}).to_string()
 }
 
-/// Waits until there are so many Tenants and all are bound. Says what those are that are not.
+/// Waits until `count` Tenants are bound. On timeout, prints the unbound ones and the leader's log.
 #[track_caller]
 fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
     let read = || -> Value {
@@ -84,7 +84,7 @@ fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
     });
 }
 
-/// Gives every Tenant's Database back to be dropped, so that each round has as much to do as the first.
+/// Deletes all Tenants and their Databases, so that every round has the same load.
 fn empty(plane: &ControlPlane) {
     let patch = ["patch", "-f", "-", "--type=merge", "-p", r#"{"spec": {"reclaimPolicy": "Delete"}}"#];
     let databases = kubectl_on(plane, &["get", "postgresqldatabases", "-o", "json"], None);
@@ -141,7 +141,8 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
             .filter(late)
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))
             .collect();
-        // Eight passes at once over each of the four kinds, of which Tenants and Databases have work here.
+        // Each of the four kinds runs eight reconciles at once, and only Tenants and Databases have work
+        // here.
         assert!(late.len() <= 16, "round {round}: after {taken}: {late:#?}");
         let databases = ["get", "postgresqldatabases", "-o", "jsonpath={.items[*].spec.tenantRef.uid}"];
         let databases = kubectl_on(plane, &databases, None);

@@ -239,7 +239,7 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
 }
 
 #[test]
-fn the_controller_may_change_nothing_else_of_a_workload() {
+fn controller_may_patch_only_the_restart_annotation() {
     let app = Application::new(true);
     app.allow_restarts();
     let patch = |patch: &Value| {
@@ -266,7 +266,7 @@ fn the_controller_may_change_nothing_else_of_a_workload() {
 
 #[test]
 #[ignore = "slow"]
-fn one_change_is_one_restart_at_whichever_write_the_controller_dies() {
+fn one_change_causes_one_restart_despite_crashes() {
     let app = Application::new(true);
     app.allow_restarts();
     let rig = Rig::start(plane(), "covenant-controller", &app.0);

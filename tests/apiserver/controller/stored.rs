@@ -1,5 +1,5 @@
-//! Contracts that no admission would let in today are in the store all the same: the webhook was away, or another version
-//! of the definition let them pass. Each is told on its own status, and every other contract is served.
+//! Contracts that admission would reject can still be stored, if the webhook was down or another CRD version
+//! allowed them. Each reports the problem in its status, and other contracts are unaffected.
 
 use serde_json::{Value, json};
 
@@ -65,7 +65,7 @@ fn deep(levels: usize) -> Value {
 
 #[test]
 #[ignore = "slow"]
-fn what_no_admission_lets_in_is_told_and_holds_up_nobody() {
+fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     install_definitions(plane);
@@ -89,7 +89,7 @@ fn what_no_admission_lets_in_is_told_and_holds_up_nobody() {
     let all = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
     let mut refused = String::new();
     for _ in 0..40 {
-        // Until the loose definition is in force, the strict one still answers.
+        // The strict CRD still applies until the API server has loaded the loose one.
         let output =
             plane.kubectl(&["create", "--validate=false", "-f", "-"], Some(&all)).expect("kubectl runs");
         refused = output
@@ -119,7 +119,7 @@ fn what_no_admission_lets_in_is_told_and_holds_up_nobody() {
     for (name, _, expected) in cases() {
         expect(name, expected);
     }
-    // The right definition comes back: nobody is any worse, and a mended contract is served.
+    // With the strict CRD restored, a fixed contract becomes Ready.
     let schema = &strict["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
     let back = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema", "value": schema}]);
     run(&["patch", "crd", definition, "--type=json", "-p", &back.to_string()], None);

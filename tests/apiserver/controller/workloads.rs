@@ -28,7 +28,7 @@ fn workload(namespace: &str, kind: &str, name: &str, container: &Value) -> Value
     json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name, "namespace": namespace}, "spec": spec})
 }
 
-/// A contract about the Secret `web` whose workloads count.
+/// A contract spec for the Secret `web` that requires these workloads to reference it.
 fn consumed_by(workloads: &[(&str, &str)]) -> Value {
     let references: Vec<Value> = workloads
         .iter()
@@ -98,7 +98,7 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
     }
 
     for kind in KINDS {
-        // As if somebody had to look before it may go.
+        // A finalizer keeps the workload terminating.
         let (hold, free) =
             (r#"{"metadata":{"finalizers":["example.com/hold"]}}"#, r#"{"metadata":{"finalizers":null}}"#);
         kubectl(&["patch", kind, "web", "-n", namespace, "--type=merge", "-p", hold]);
@@ -126,7 +126,7 @@ fn reads(namespace: &str, name: &str) -> usize {
 }
 
 #[test]
-fn a_change_of_a_workloads_status_alone_is_no_reason_to_look() {
+fn workload_status_change_triggers_no_reconcile() {
     let namespace = &namespace("status-only");
     let controller = Controller::alone(namespace);
     controller.ready();
@@ -136,7 +136,7 @@ fn a_change_of_a_workloads_status_alone_is_no_reason_to_look() {
         apply(&contract(namespace, name, &consumed_by(&[("Deployment", name)])));
     }
     let of = |name: &'static str| ["secretcontract", name, "-n", namespace.as_str()];
-    // The watch has told of everything up to a change of the other Deployment, which comes by the same watch.
+    // Both Deployments share one watch, so once a change to `mark` is seen, all earlier events were too.
     let settle = |container: &Value, status: &str, reason: &str| {
         apply(&workload(namespace, "Deployment", "mark", container).to_string());
         until(&of("mark"), "WorkloadsConfigured", status, reason);
@@ -144,14 +144,14 @@ fn a_change_of_a_workloads_status_alone_is_no_reason_to_look() {
     for name in ["web", "mark"] {
         until(&of(name), "Ready", "True", "ContractSatisfied");
     }
-    // From its next change on the generation of the Deployment is known.
+    // The controller learns the Deployment's generation from its next change.
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     until(&of("web"), "WorkloadsConfigured", "False", "ReferenceMissing");
     eventually("the Deployment has been looked at by its own controller", || {
         (get(&["deployment", "web", "-n", namespace])["status"]["observedGeneration"] == 2).then_some(())
     });
     settle(&shadowed(), "False", "ReferenceMissing");
-    // A pass that was asked for during another one is put off until a second after that one's write.
+    // A reconcile that was requested during another one is delayed until a second after that one's write.
     eventually("no pass is left over", || {
         let passes = controller.passes();
         std::thread::sleep(std::time::Duration::from_secs(3));
@@ -176,7 +176,7 @@ fn a_change_of_a_workloads_status_alone_is_no_reason_to_look() {
 }
 
 #[test]
-fn a_workload_that_may_not_be_read_is_no_fault_of_it() {
+fn forbidden_workload_makes_the_status_unknown() {
     let namespace = &namespace("unread-workloads");
     let account = "secrets-alone";
     let subject = json!([{"kind": "ServiceAccount", "name": account, "namespace": "covenant-system"}]);
@@ -218,7 +218,7 @@ fn a_workload_that_may_not_be_read_is_no_fault_of_it() {
     }
     assert!(message.contains("bind the ClusterRole covenant-controller-secrets"), "{message}");
 
-    // Done as told, it is followed as soon as the watches get through.
+    // After the suggested fix, the status recovers as soon as the watches succeed.
     apply(&bind("RoleBinding", "covenant-controller-secrets", "ClusterRole"));
     let found = until(&object, "WorkloadsConfigured", "False", "ReferenceMissing");
     assert_eq!(found["status"]["workloadFindings"][0]["reason"], "Shadowed");
