@@ -157,7 +157,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     let databases: Vec<String> = names.iter().map(|name| world.database_of(name)).collect();
     let former_uid = uid(&lab.get(DATABASE, &databases[0]));
     world.kill();
-    // An annotation that is in the backup is no request.
+    // An annotation restored from the backup does not count as a request.
     lab.kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")], None);
     let backup = back_up(&world);
     lose(&world, &backup);
@@ -322,7 +322,7 @@ impl Drop for Reinstall<'_> {
 
 #[test]
 #[ignore = "slow"]
-fn deleting_the_crds_keeps_the_data_and_ends() {
+fn deleting_the_crds_finishes_and_keeps_the_data() {
     let world = world("prune");
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     tenant_with_row(&world, "pruned", &import(&world, "pruned"), "Delete");
@@ -339,7 +339,7 @@ fn deleting_the_crds_keeps_the_data_and_ends() {
 
 #[test]
 #[ignore = "slow"]
-fn a_controller_that_starts_after_one_crd_is_gone_ends_the_deletion_of_the_others() {
+fn controller_started_without_one_crd_finishes_deleting_the_others() {
     let world = world("half");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
@@ -380,7 +380,7 @@ fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
 }
 
 #[test]
-fn former_uid_never_takes_from_a_database_that_exists() {
+fn former_uid_cannot_take_over_an_existing_database() {
     let world = world("owner");
     let lab = &world.lab;
     world.tenant("shop", &new_database());

@@ -1,5 +1,5 @@
-//! Crash safety as a table: each write to a server and to the credentials, and each way in which it can go wrong. The end is always the
-//! same: what was asked for works, nothing is left over, and nothing of others was touched.
+//! Crash safety: each write to a server or a Secret fails in each possible way. The result is always the
+//! same: the Tenant works, nothing is left over, and other databases are untouched.
 
 use std::sync::{Arc, Weak};
 
@@ -33,7 +33,7 @@ const SECRETS: [(&str, &str); 5] = [
     ("DELETE", "/namespaces/covenant-credentials/secrets"),
 ];
 
-/// A database's whole life: made, used, given a new password, and dropped.
+/// Runs a database's lifecycle: create, log in, rotate, drop.
 fn live(world: &World, case: &str, restart: &dyn Fn()) {
     let neighbours = "SELECT oid, datname FROM pg_database WHERE datname NOT LIKE 'shop%' ORDER BY 1";
     let before = world.sql("postgres", neighbours);
@@ -64,7 +64,7 @@ fn live(world: &World, case: &str, restart: &dyn Fn()) {
         (world.secret("shop")["password"] != first["password"]).then_some(())
     });
     ready();
-    // A second leader may deliver what it read before the rotation, until the next pass.
+    // A second leader may deliver what it read before the rotation, until the next reconcile.
     eventually(&|| world.logs_in(&world.secret("shop")).then_some(()));
     world.lab.delete(TENANT, "shop");
     eventually(&|| {
@@ -107,9 +107,9 @@ pub fn killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
 
 #[test]
 #[ignore = "slow"]
-fn any_statement_may_be_the_last_one() {
+fn lifecycle_survives_a_crash_at_any_statement() {
     for major in majors() {
-        let (world, wire) = world(&format!("r05-{major}"), major);
+        let (world, wire) = world(&format!("crash-sql-{major}"), major);
         let restart = || world.start_if_killed();
         for statement in STATEMENTS {
             for (word, fault) in [
@@ -127,8 +127,8 @@ fn any_statement_may_be_the_last_one() {
 
 #[test]
 #[ignore = "slow"]
-fn any_write_of_a_secret_may_be_the_last_one() {
-    let (world, _wire) = world("r05-secrets", *majors().last().unwrap());
+fn lifecycle_survives_a_crash_at_any_secret_write() {
+    let (world, _wire) = world("crash-api", *majors().last().unwrap());
     let restart = || world.start_if_killed();
     for (method, path) in SECRETS {
         for (word, fault) in [
@@ -144,7 +144,7 @@ fn any_write_of_a_secret_may_be_the_last_one() {
     }
 }
 
-/// Whether a write is about a Secret of this place, by its address or by its name.
+/// Whether a write is to a Secret whose path or name contains `part`.
 fn names(write: &Write, part: &str) -> bool {
     let name = write.body["metadata"]["name"].as_str().unwrap_or_default();
     write.target.contains("/secrets") && (write.target.contains(part) || name.contains(part))
@@ -154,7 +154,7 @@ fn names(write: &Write, part: &str) -> bool {
 #[ignore = "slow"]
 fn a_second_leader_does_no_harm() {
     for major in majors() {
-        let (world, _wire) = world(&format!("r05-two-{major}"), major);
+        let (world, _wire) = world(&format!("two-leaders-{major}"), major);
         let _second = world.second();
         for round in 0..3 {
             live(&world, &format!("two leaders, round {round}, on PostgreSQL {major}"), &|| {});

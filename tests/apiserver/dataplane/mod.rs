@@ -1,7 +1,7 @@
 //! Tenants with real databases: the controllers under test between a real API server and real PostgreSQL servers.
 //!
-//! `world` starts them, `rules` has a test for each of the rules that must always hold, `crashes` the one on
-//! crashes, with `wire` in front of the server, and `user_errors` what people get wrong.
+//! `world` is the harness, `rules` tests each invariant, `crashes` injects faults through the proxy `wire`,
+//! and `user_errors` covers common mistakes.
 
 mod accidents;
 pub mod crashes;

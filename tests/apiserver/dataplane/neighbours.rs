@@ -1,4 +1,4 @@
-//! What one team does on a server must not harm another, and what holds up a drop is named.
+//! One team's actions on a server must not harm another team, and the status names what blocks a drop.
 
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 use serde_json::json;

@@ -17,7 +17,7 @@ use crate::support::running::Running;
 
 /// A world whose controller's metrics can be read.
 struct Measured {
-    // First, so that it ends before the world does.
+    // Declared first, so that it is dropped before the world.
     _running: Running,
     registry: Registry,
     world: World,

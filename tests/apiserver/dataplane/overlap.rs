@@ -37,7 +37,7 @@ fn the_old_login_works_until_its_pods_and_sessions_are_gone() {
         world.until_rotation("shop", "PodsOutdated", "\"api\"");
         assert!(status(&[]).out.contains("RotationComplete is False (PodsOutdated)"));
         world.sql_as(&second, "CREATE TABLE by_twin (); ALTER TABLE by_owner ADD n int");
-        // These wait for the overlap, and become one.
+        // These requests wait for the overlap to end, and are merged into one rotation.
         world.ask(TENANT, "shop", "rotate", "2");
         world.ask(TENANT, "shop", "rotate", "3");
         world.delete_pod("api");

@@ -1,4 +1,4 @@
-//! What keeps a rotation with overlap from beginning: the delivered login goes on working, and the condition says why.
+//! Blocked rotations with overlap: the delivered login keeps working, and the condition gives the cause.
 
 use serde_json::json;
 
@@ -7,7 +7,7 @@ use super::team::{rotating_database, rotation};
 use super::world::{World, majors, on_each};
 use crate::binding::lab::TENANT;
 
-/// Asks again, so that the test need not wait for the next try.
+/// Requests a rotation again, so that the test need not wait for the next retry.
 fn until_blocked(world: &World, request: &str, part: &str) -> String {
     world.ask(TENANT, "shop", "rotate", request);
     rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].as_str().unwrap().to_owned()
@@ -63,7 +63,7 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
         until_blocked(world, "3", "with the user +shop");
         stands();
 
-        // Opting out gives the request up, and leaves no second login open.
+        // Opting out cancels the request, and leaves no second login open.
         world.ask(TENANT, "shop", "rotate", "");
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
         crate::support::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));

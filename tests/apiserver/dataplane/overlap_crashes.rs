@@ -14,8 +14,8 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// The statements of a rotation, each with how many like it come before. Each interrupts the next rotation, and the last
-/// one occurs only in a rotation to the twin.
+/// The statements of a rotation, each with the number of earlier matches to skip. Each interrupts the next
+/// rotation, and the last one occurs only in a rotation to the twin.
 const STATEMENTS: [(&str, usize); 8] = [
     ("PASSWORD 'SCRAM", 0),
     ("COMMIT", 0),
@@ -29,7 +29,7 @@ const STATEMENTS: [(&str, usize); 8] = [
 /// The writes of a rotation to the stored credential: the next password, the switch, the time of delivery, the end.
 const STORE_WRITES: usize = 4;
 
-/// One rotation. The controllers are started again wherever they were killed.
+/// Runs one rotation, restarting the controllers whenever a fault kills them.
 fn rotate(world: &World, case: &str) {
     let before = world.secret("shop");
     world.ask(TENANT, "shop", "rotate", case);
@@ -64,7 +64,7 @@ fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
 
 #[test]
 #[ignore = "slow"]
-fn any_statement_of_a_rotation_may_be_the_last_one() {
+fn rotation_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = world(&format!("twin-sql-{major}"), major);
         for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
@@ -88,7 +88,7 @@ fn any_statement_of_a_rotation_may_be_the_last_one() {
 
 #[test]
 #[ignore = "slow"]
-fn any_write_of_a_rotation_may_be_the_last_one() {
+fn rotation_survives_a_crash_at_any_write() {
     let (world, _wire) = world("twin-writes", *majors().last().unwrap());
     world.tenant("shop", &rotating_database());
     let kill = killer(&Arc::downgrade(&world));

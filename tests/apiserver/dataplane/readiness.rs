@@ -100,7 +100,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     until_usable(&world);
 }
 
-/// A world whose Tenant has gone over to the twin.
+/// A world whose Tenant has switched to the twin role.
 fn world_on_twin(id: &str) -> World {
     let world = world(id);
     world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
@@ -125,7 +125,7 @@ fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
 
 #[test]
 #[ignore = "slow"]
-fn a_twin_is_of_use_again_once_its_recreated_owner_has_the_marker() {
+fn twin_works_again_once_its_recreated_owner_has_the_marker() {
     let world = world_on_twin("recreated-twin");
     let again =
         "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";

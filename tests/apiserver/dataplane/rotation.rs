@@ -1,4 +1,4 @@
-//! Rotations that meet something: a server that is down, an import, a delivery that is under way.
+//! Rotations in difficult situations: a server that is down, an import, a delivery in progress.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -114,12 +114,12 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
 
 #[test]
 #[ignore = "slow"]
-fn a_rotation_that_overtakes_a_delivery_is_delivered_too() {
+fn rotation_during_a_delivery_is_delivered_too() {
     let world = World::new("overtaken", *majors().last().unwrap());
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let database = world.database_of("shop");
     lab.quiet();
-    // The delivery has read the old password when it comes to compare the Secret.
+    // The delivery has already read the old password when it reads the Secret to compare it.
     let is_compared = |read: &Write| read.target.contains("/secrets/main-shop-postgresql");
     let rule = lab.rig.on_reads(1, Fault::Delay(Duration::from_secs(3)), is_compared);
     lab.kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace], None);

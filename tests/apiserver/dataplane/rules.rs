@@ -15,7 +15,7 @@ fn annotate(name: &str, value: &str) -> Value {
 
 #[test]
 fn the_attempt_is_recorded_before_any_write() {
-    on_each("r01", |world| {
+    on_each("attempt-first", |world| {
         world.sql("postgres", "CREATE ROLE taken LOGIN; CREATE DATABASE taken OWNER taken;");
         world.sql("postgres", "CREATE DATABASE foreign_one;");
         for name in ["taken", "foreign-one"] {
@@ -34,7 +34,7 @@ fn the_attempt_is_recorded_before_any_write() {
         }
         assert_eq!(world.sql("postgres", "SELECT oid, datname, datdba FROM pg_database ORDER BY 1"), before);
         assert_eq!(world.count("foreign_one"), (1, 0), "no role was made");
-        // Once the names are free, it goes on by itself.
+        // Once the names are free, provisioning resumes by itself.
         world.sql("postgres", "DROP DATABASE taken;");
         world.sql("postgres", "DROP ROLE taken; DROP DATABASE foreign_one;");
         for name in ["taken", "foreign-one"] {
@@ -46,8 +46,8 @@ fn the_attempt_is_recorded_before_any_write() {
 
 #[test]
 #[ignore = "slow"]
-fn nothing_is_made_twice() {
-    on_each("r02", |world| {
+fn lost_database_is_not_recreated() {
+    on_each("not-recreated", |world| {
         world.tenant("shop", &new_database());
         let database = world.database_of("shop");
         let has_identity = |found: &Value| !found["status"]["identity"].is_null();
@@ -61,13 +61,14 @@ fn nothing_is_made_twice() {
         world.start();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         world.lab.until_reason(TENANT, "shop", "DatabaseLost");
-        // Nor where the status was lost too: what is kept beside the credential says the same.
+        // It is not recreated even if the status is lost too, because the credential stores the same
+        // identity.
         world.lab.patch_status(DATABASE, &database, &json!({"identity": null, "attempt": null}));
         world.kill();
         world.start();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         assert_eq!(world.count("shop"), (0, 1));
-        // What an administrator restores has another OID, and is open to everybody.
+        // A database that an administrator restores has a new OID, and is open to PUBLIC.
         world.sql("postgres", "CREATE DATABASE shop OWNER shop;");
         world.lab.until_reason(TENANT, "shop", "Ready");
         assert!(world.logs_in(&world.secret("shop")));
@@ -77,13 +78,13 @@ fn nothing_is_made_twice() {
 }
 
 #[test]
-fn a_drop_cannot_hit_a_successor() {
-    on_each("r03", |world| {
+fn drop_spares_a_new_database_of_the_same_name() {
+    on_each("successor", |world| {
         world.tenant("shop", &new_database());
         let database = world.database_of("shop");
         world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
         world.kill();
-        // Somebody has put another database in its place.
+        // An administrator replaces it with another database of the same name.
         world.sql("postgres", "ALTER DATABASE shop RENAME TO moved; ALTER DATABASE moved OWNER TO postgres;");
         world.sql("postgres", "CREATE DATABASE shop;");
         world.sql("shop", "CREATE TABLE precious (id int);");
@@ -92,7 +93,7 @@ fn a_drop_cannot_hit_a_successor() {
         world.lab.until_gone(DATABASE, &database);
         assert_eq!(world.sql("shop", "SELECT count(*) FROM precious"), "0", "the successor is whole");
         assert_eq!(world.count("shop"), (1, 0), "only the role went");
-        // And one that is still what was made goes as a whole, with sessions in it.
+        // A database that is still the one Covenant created is dropped together with its role.
         world.tenant("cart", &new_database());
         let database = world.database_of("cart");
         world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
@@ -108,7 +109,7 @@ fn a_drop_cannot_hit_a_successor() {
 
 #[test]
 fn no_password_in_clear_text() {
-    on_each("r04", |world| {
+    on_each("no-clear-text", |world| {
         let first = world.tenant("shop", &new_database());
         world.rotate("shop", "1");
         let second = world.secret("shop");
@@ -131,7 +132,7 @@ fn no_password_in_clear_text() {
 #[test]
 #[ignore = "slow"]
 fn deleting_never_hangs_for_ever() {
-    on_each("r06", |world| {
+    on_each("deletion-ends", |world| {
         for name in ["kept", "dropped"] {
             world.tenant(name, &new_database());
         }
@@ -162,8 +163,8 @@ fn deleting_never_hangs_for_ever() {
 
 #[test]
 #[ignore = "slow"]
-fn another_server_stops_every_write() {
-    on_each("r07", |world| {
+fn replaced_server_blocks_all_writes() {
+    on_each("server-replaced", |world| {
         let before = world.tenant("shop", &new_database());
         let database = world.database_of("shop");
         let other = server(18);
@@ -171,8 +172,8 @@ fn another_server_stops_every_write() {
             "ca.crt": other.authority});
         world.admin_secret("main", &data);
         world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"port": other.port}}})).unwrap();
-        let doubted = world.lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
-        assert!(message(&doubted).contains("pg_upgrade"), "{}", message(&doubted));
+        let changed = world.lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
+        assert!(message(&changed).contains("pg_upgrade"), "{}", message(&changed));
         world.lab.create(TENANT, "cart", &new_database());
         world.lab.quiet();
         let roles = "SELECT count(*) FROM pg_roles WHERE rolname IN ('shop', 'cart')";
@@ -200,7 +201,7 @@ fn another_server_stops_every_write() {
 #[test]
 #[ignore = "slow"]
 fn a_restored_cluster_takes_its_databases_over() {
-    on_each("r07b", |world| {
+    on_each("takeover", |world| {
         let secret = world.tenant("shop", &new_database());
         let database = world.database_of("shop");
         let former = uid(&world.lab.get(DATABASE, &database));
@@ -213,7 +214,7 @@ fn a_restored_cluster_takes_its_databases_over() {
         world.start();
         let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
         world.lab.create(DATABASE, "shop", &spec);
-        // The claims of the former Database may be in its way first.
+        // The former Database's claims may block it at first.
         let hint = format!("former-uid={former}");
         let foreign = world.lab.until(DATABASE, "shop", &hint, |found| message(found).contains(&hint));
         assert_eq!(ready(&foreign).unwrap().1, "Conflict");
@@ -230,19 +231,19 @@ fn a_restored_cluster_takes_its_databases_over() {
 
 #[test]
 fn a_rotation_delivers_a_verified_password() {
-    on_each("r08", |world| {
+    on_each("verified-rotation", |world| {
         let before = world.tenant("shop", &new_database());
         world.rotate("shop", "monday");
         let after = world.secret("shop");
         assert!(world.logs_in(&after) && !world.logs_in(&before));
         let is_answered = |found: &Value| found["status"]["rotation"] == "monday";
         world.lab.until(DATABASE, &world.database_of("shop"), "rotated", is_answered);
-        // The same request again is answered already.
+        // A restart does not repeat a completed request.
         world.kill();
         world.start();
         world.lab.quiet();
         assert_eq!(world.secret("shop"), after);
-        // A database that was given back keeps its password until somebody asks for a new one.
+        // A Released database keeps its password until a rotation is requested.
         let database = world.database_of("shop");
         world.lab.delete(TENANT, "shop");
         let released = world.lab.until_reason(DATABASE, &database, "Released");
@@ -255,14 +256,14 @@ fn a_rotation_delivers_a_verified_password() {
 
 #[test]
 #[ignore = "slow"]
-fn inside_a_teams_database_we_are_its_role() {
-    on_each("r09", |world| {
+fn extensions_are_installed_as_the_teams_role() {
+    on_each("team-role", |world| {
         let mut spec = new_database();
         spec["extensions"] = json!(["pg_trgm"]);
         let secret = world.tenant("shop", &spec);
         let owner = "SELECT pg_get_userbyid(extowner) FROM pg_catalog.pg_extension WHERE extname = 'pg_trgm'";
         assert_eq!(world.sql("shop", owner), "shop");
-        // The team's own functions come first in its search path; nobody else may run them.
+        // The team's own functions come first in its search path, so no other role may run queries there.
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
         let trap = "CREATE SCHEMA trap; CREATE TABLE trap.ran (who text);
             CREATE FUNCTION trap.count(bigint) RETURNS bigint LANGUAGE sql AS $$ SELECT 1::bigint $$;
@@ -274,7 +275,8 @@ fn inside_a_teams_database_we_are_its_role() {
             tenant["status"]["installedExtensions"].as_array().is_some_and(|list| list.len() == 2)
         });
         assert_eq!(world.sql("shop", &owner.replace("pg_trgm", "hstore")), "shop");
-        // What neither the role nor the administrator may add is said, with the way out, and the Secret stays.
+        // Extensions that neither the role nor the administrator can install are reported with a remedy, and
+        // the Secret keeps working.
         world
             .lab
             .patch(
@@ -294,7 +296,7 @@ fn inside_a_teams_database_we_are_its_role() {
 #[test]
 #[ignore = "slow"]
 fn a_dead_server_holds_up_only_its_own_databases() {
-    on_each("r10", |world| {
+    on_each("dead-server", |world| {
         let dead = server(18);
         world.instance("dead", &dead);
         world.tenant("before", &json!({"provision": {"instanceRef": {"name": "dead"}}}));
@@ -328,8 +330,8 @@ fn a_dead_server_holds_up_only_its_own_databases() {
 
 #[test]
 #[ignore = "slow"]
-fn what_the_team_does_is_reported_and_not_undone() {
-    on_each("r11", |world| {
+fn password_changed_by_the_team_is_reported_and_not_reset() {
+    on_each("team-password", |world| {
         let secret = world.tenant("shop", &new_database());
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
         world.server.psql_as(user, password, "shop", "ALTER ROLE shop PASSWORD 'their own'").success();
@@ -344,7 +346,7 @@ fn what_the_team_does_is_reported_and_not_undone() {
     });
 }
 
-/// A database that was there before, imported as `old` with all that belongs to it.
+/// Creates the database `old` with its role and credential, and imports it.
 pub fn import(world: &World) {
     world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'long ago';");
     world.sql("postgres", "CREATE DATABASE old OWNER old;");
@@ -363,7 +365,7 @@ pub fn import(world: &World) {
 #[test]
 #[ignore = "slow"]
 fn an_import_is_dropped_by_its_own_role() {
-    on_each("r12", |world| {
+    on_each("import-drop", |world| {
         import(world);
         let secret = world.tenant("shop", &json!({"databaseRef": {"name": "old"}}));
         assert!(world.logs_in(&secret));

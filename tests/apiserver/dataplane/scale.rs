@@ -1,4 +1,4 @@
-//! Many Tenants at once, beside servers that do not answer or answer late; and not one password anywhere it does not belong.
+//! Many Tenants at once, next to a dead and a slow server; and no password in any output.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ fn on(instance: &str) -> Value {
     json!({"provision": {"instanceRef": {"name": instance}}})
 }
 
-/// How many connections of ours a server has.
+/// How many connections Covenant has to the server.
 fn connections(world: &World) -> u32 {
     let count = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
     world.sql("postgres", count).parse().unwrap()
@@ -82,7 +82,7 @@ fn many_tenants_beside_a_dead_and_a_slow_server() {
     }
 }
 
-/// The shipped controller at its most talkative. It ends with this value.
+/// The shipped controller at log level trace. Killed on drop.
 struct Talkative {
     process: Child,
     port: u16,
@@ -126,7 +126,7 @@ fn no_output_contains_a_password() {
         let first = world.tenant("shop", &new_database());
         world.rotate("shop", "1");
         let second = world.secret("shop");
-        // What the server says of a refused login is said on.
+        // The server's error for a refused login is passed on in the status.
         let database = world.database_of("shop");
         world.server.psql("postgres", "ALTER ROLE shop PASSWORD 'canary of the team'").success();
         world

@@ -92,7 +92,7 @@ impl World {
         self.lab.kubectl(&["delete", "pod", name, "-n", &self.lab.namespace], None);
     }
 
-    /// What statements answer to the login in a Secret.
+    /// Runs statements with the login in a Secret, and returns their output.
     #[track_caller]
     pub fn sql_as(&self, secret: &Value, statements: &str) -> String {
         let text = |key: &str| secret[key].as_str().unwrap();
@@ -100,7 +100,7 @@ impl World {
         output.success().trim().to_owned()
     }
 
-    /// A session of the login in a Secret, once it has run the statements in this database.
+    /// Opens a session in `database` with the login in a Secret, and waits until it has run the statements.
     pub fn session(&self, secret: &Value, database: &str, statements: &str) -> Session {
         let text = |key: &str| secret[key].as_str().unwrap();
         let mut psql = Command::new(self.server.programs().join("psql"));

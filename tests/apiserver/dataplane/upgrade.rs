@@ -8,7 +8,7 @@ use super::world::{World, new_database, server};
 use crate::binding::lab::{DATABASE, INSTANCE};
 use crate::support::eventually;
 
-/// Moves the data of `old` into `new`, and starts that.
+/// Upgrades the data of `old` into `new`, and starts `new`.
 fn pg_upgrade(old: &PostgreSql, new: &PostgreSql) {
     assert!(new.psql("postgres", "DROP ROLE administrator").is_success());
     for server in [old, new] {

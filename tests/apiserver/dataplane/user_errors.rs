@@ -1,11 +1,11 @@
-//! What people get wrong: each mistake is named with the next step, and all is well again by itself once it is mended.
+//! Common mistakes: each is reported with a remedy, and the object recovers by itself once it is fixed.
 
 use serde_json::{Value, json};
 
 use super::world::{World, instance_spec, majors, new_database, server};
 use crate::binding::lab::{INSTANCE, TENANT, message};
 
-/// An Instance with one mistake, what its condition says, and what mends it.
+/// Creates an Instance with one mistake, checks its condition, and checks that it recovers when fixed.
 fn mistake(world: &World, name: &str, wrong: &Value, reason: &str, hint: &str) {
     let right = instance_spec("main", world.server.port);
     let mut spec = right.clone();
@@ -81,7 +81,7 @@ fn a_server_that_cannot_be_used_says_why() {
         ),
     ] {
         world.sql("postgres", wrong);
-        // The next look is a new connection.
+        // Restart, so that the next inspection opens a new connection.
         world.kill();
         world.start();
         let instance = world.lab.until_reason(INSTANCE, "main", reason);
@@ -93,7 +93,7 @@ fn a_server_that_cannot_be_used_says_why() {
 }
 
 #[test]
-fn a_secret_of_that_name_is_left_alone() {
+fn foreign_secret_with_the_same_name_is_left_alone() {
     let world = World::new("taken", *majors().last().unwrap());
     let namespace = world.lab.namespace.clone();
     let taken =
@@ -104,7 +104,7 @@ fn a_secret_of_that_name_is_left_alone() {
     assert!(message(&tenant).contains("main-shop-postgresql"), "{}", message(&tenant));
     world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &namespace], None);
     world.lab.until_reason(TENANT, "shop", "Ready");
-    // Deleted, edited or made immutable by somebody, it is put back.
+    // A Secret that is deleted, edited or made immutable is restored.
     let before = world.secret("shop");
     let of_secret = ["secret", "main-shop-postgresql", "-n", &namespace];
     let edit = r#"{"immutable": true, "stringData": {"password": "x"}}"#;

@@ -1,4 +1,4 @@
-//! A proxy in front of a PostgreSQL server without TLS that fails at one statement.
+//! A PostgreSQL proxy without TLS that injects a fault at one statement.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -10,26 +10,26 @@ use std::time::Duration;
 /// What happens at a statement.
 #[derive(Clone)]
 pub enum Fault {
-    /// The callback runs (it kills the controllers), and the server has seen nothing.
+    /// The callback kills the controllers before the server sees the statement.
     KillBefore(Arc<dyn Fn() + Send + Sync>),
-    /// The server does it, then the callback runs, and nobody hears the answer.
+    /// The server runs the statement, then the callback runs, and the response is dropped.
     KillAfter(Arc<dyn Fn() + Send + Sync>),
-    /// The server does it, and the connection breaks before the answer.
+    /// The server runs the statement, and the connection breaks before the response.
     LoseReply,
 }
 
-/// The one disturbance to come.
+/// The next fault or delay to inject.
 struct Planned {
     /// A part of the statement's text.
     text: String,
-    /// How many such statements pass before.
+    /// How many matching statements to skip first.
     skipped: usize,
     disturbance: Disturbance,
 }
 
 enum Disturbance {
     Fault(Fault),
-    /// The statement reaches the server once this has a message.
+    /// Holds the statement back until this channel receives a message.
     Hold(Receiver<()>),
 }
 
@@ -59,29 +59,29 @@ impl Wire {
         Self { port, plan, delay }
     }
 
-    /// The next statement with this text in it meets `fault`.
+    /// Injects `fault` at the next statement that contains `text`.
     pub fn fail(&self, text: &str, fault: Fault) {
         self.fail_after(0, text, fault);
     }
 
-    /// The same after so many have passed.
+    /// Like `fail`, after skipping this many matching statements.
     pub fn fail_after(&self, skipped: usize, text: &str, fault: Fault) {
         *lock(&self.plan) =
             Some(Planned { text: text.to_owned(), skipped, disturbance: Disturbance::Fault(fault) });
     }
 
-    /// The next statement with this text in it waits for a message.
+    /// Holds back the next statement that contains `text` until `until` receives a message.
     pub fn hold(&self, text: &str, until: Receiver<()>) {
         *lock(&self.plan) =
             Some(Planned { text: text.to_owned(), skipped: 0, disturbance: Disturbance::Hold(until) });
     }
 
-    /// From now on each message comes this much later.
+    /// Delays each client message from now on.
     pub fn delay(&self, time: Duration) {
         self.delay.store(time.as_millis().try_into().expect("a short time"), Ordering::Relaxed);
     }
 
-    /// Whether the fault was met.
+    /// Whether the planned fault has fired.
     pub fn is_over(&self) -> bool {
         lock(&self.plan).is_none()
     }
@@ -91,7 +91,7 @@ fn lock(plan: &Plan) -> MutexGuard<'_, Option<Planned>> {
     plan.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Hands on message by message what the client sends, and everything that the server answers, until a fault.
+/// Forwards client messages one by one, and all server responses, until a fault fires.
 fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64) {
     let is_silent = Arc::new(Mutex::new(false));
     std::thread::scope(|scope| {
@@ -143,7 +143,7 @@ fn ask(
             kill();
             return Ok(());
         }
-        // The server ends the connection once it has done it, and the client hears nothing any more.
+        // The server runs the statement and then terminates; the client gets no more responses.
         *silent.lock().unwrap_or_else(PoisonError::into_inner) = true;
         server.write_all(&message)?;
         server.write_all(&[b'X', 0, 0, 0, 4])?;

@@ -26,13 +26,13 @@ pub fn on_each(id: &str, scenario: impl Fn(&World)) {
     }
 }
 
-/// A server as it is in production, and everything logged.
+/// A production-like server that logs every statement and connection.
 pub fn server(major: u32) -> PostgreSql {
     let settings = "log_statement = all\nlog_connections = on".to_owned();
     PostgreSql::start(major, Options { settings, ..Options::default() }).expect("a PostgreSQL server")
 }
 
-/// A server without TLS, for a proxy that reads along.
+/// A server without TLS, so that a proxy can read the traffic.
 pub fn plain_server(major: u32) -> PostgreSql {
     PostgreSql::start(major, Options { tls: false, ..Options::default() }).expect("a PostgreSQL server")
 }
@@ -46,7 +46,7 @@ pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
     }
 }
 
-/// One test's world.
+/// One test's environment: a lab and a PostgreSQL server.
 pub struct World {
     running: Mutex<Option<Running>>,
     flags: Mutex<Vec<String>>,
@@ -61,7 +61,7 @@ impl World {
         Self::inspected_every(DatabaseController::INSPECT_INTERVAL, id, server)
     }
 
-    /// The same with another interval between inspections.
+    /// Like `without_instance`, with a custom inspection interval.
     pub fn inspected_every(inspect_interval: Duration, id: &str, server: PostgreSql) -> Self {
         let (running, flags, lab) = (Mutex::default(), Mutex::default(), Arc::new(Lab::new(id)));
         let world = Self { running, flags, inspect_interval, server, lab };
@@ -77,7 +77,7 @@ impl World {
         world
     }
 
-    /// The same, and the server is inspected every other second.
+    /// Like `new`, but the server is inspected every two seconds.
     pub fn inspected_often(id: &str, major: u32) -> Self {
         let mut world = Self::new(id, major);
         world.inspect_interval = Duration::from_secs(2);
@@ -87,7 +87,7 @@ impl World {
 
     /// Starts the controllers.
     pub fn start(&self) {
-        // A fault that kills them before they are ready has to wait, or it would find nothing to kill.
+        // Hold the lock, so that a kill fault during startup waits until there is something to kill.
         let mut running = self.running();
         *running = Some(self.second());
     }
@@ -99,7 +99,7 @@ impl World {
         self.start();
     }
 
-    /// Starts them where a fault has killed them.
+    /// Restarts the controllers if a fault has killed them.
     pub fn start_if_killed(&self) {
         if !self.is_running() {
             self.start();
@@ -114,7 +114,7 @@ impl World {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts further controllers, which do not know of the first.
+    /// Starts a second replica, without leader election.
     pub fn second(&self) -> Running {
         controllers::start_with(&self.lab.rig.kubeconfig, |client| {
             let store = store(&client, &self.flags.lock().unwrap());
@@ -158,7 +158,7 @@ impl World {
         self.find_secret(tenant).expect("the Tenant's Secret")
     }
 
-    /// The same, where the Secret may be missing.
+    /// The content of a Tenant's Secret, if it exists.
     #[track_caller]
     pub fn find_secret(&self, tenant: &str) -> Option<Value> {
         let tenant = self.lab.get(TENANT, tenant);
@@ -189,13 +189,13 @@ impl World {
         self.lab.until_reason(TENANT, tenant, "Ready");
     }
 
-    /// What the superuser's statements answer.
+    /// Runs statements as the superuser, and returns their output.
     #[track_caller]
     pub fn sql(&self, database: &str, statements: &str) -> String {
         self.server.psql(database, statements).success().trim().to_owned()
     }
 
-    /// Whether a delivered Secret lets its application in.
+    /// Whether the login in a delivered Secret works.
     pub fn logs_in(&self, secret: &Value) -> bool {
         let text = |key: &str| secret[key].as_str().unwrap();
         let (user, password) = (text("username"), text("password"));
