@@ -1,4 +1,4 @@
-//! What a team finds in its namespace, and what becomes of it when somebody touches it.
+//! The delivered Secret, and what happens when a user edits or deletes it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -43,7 +43,7 @@ fn a_tenant_gets_its_secret_and_nothing_is_written_twice() {
 }
 
 #[test]
-fn what_is_edited_frozen_or_deleted_is_put_back() {
+fn edited_immutable_or_deleted_secret_is_restored() {
     let team = Team::new("put-back");
     let login = credential("first");
     team.deliver(&login).unwrap();
@@ -65,7 +65,7 @@ fn what_is_edited_frozen_or_deleted_is_put_back() {
         team.edit(&edit);
         put_back(&edit.to_string());
     }
-    // What a team adds to the metadata is its own.
+    // Metadata that a team adds is preserved.
     team.edit(&json!({"metadata": {"labels": {"team": "shop"}}, "data": {"password": "eA=="}}));
     assert_eq!(put_back("beside a label")["metadata"]["labels"]["team"], "shop");
 
@@ -87,11 +87,11 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     let remedy = format!("kubectl delete secret {SECRET} --namespace {}", team.namespace);
     assert!(why.contains("was not made by Covenant") && why.ends_with(&remedy), "{why}");
     assert_eq!(team.secret(), before);
-    // The way out that it names.
+    // Follow the remedy in the message.
     kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
 
-    // Nor is that of another Tenant.
+    // Another Tenant's Secret is not overwritten either.
     let mut delivery = team.delivery(&login);
     let other = tenant(&team.namespace, "other");
     (delivery.tenant, delivery.tenant_uid) = ("other", &other);

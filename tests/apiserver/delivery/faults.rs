@@ -1,4 +1,4 @@
-//! What is said when the Secret cannot be delivered, and that the next pass sets it right.
+//! The errors of a failed delivery, and recovery on the next attempt.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ fn creates(write: &Write) -> bool {
 }
 
 #[test]
-fn what_passes_is_told_apart_from_what_a_person_must_do() {
+fn transient_errors_are_distinguished_from_permanent_ones() {
     let team = Team::new("undelivered");
     let login = credential("first");
     let fault = |fault: Fault| {
@@ -32,7 +32,7 @@ fn what_passes_is_told_apart_from_what_a_person_must_do() {
         matches!(&quota, DeliveryError::Refused(why) if why.ends_with("exceeded quota: few")),
         "{quota:?}"
     );
-    // Something on the way changes Secrets: said, and not written again and again without a word.
+    // Admission mutates the Secret: report that instead of silently rewriting it forever.
     let fault = fault(Fault::Change(Arc::new(|body| body["data"]["added"] = json!("eA=="))));
     assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains("admission webhook")), "{fault:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
@@ -53,7 +53,7 @@ fn a_lost_answer_does_no_harm() {
 }
 
 #[test]
-fn somebody_who_is_faster_is_not_overwritten() {
+fn concurrently_created_secret_is_not_overwritten() {
     let team = Team::new("faster");
     let login = credential("first");
     let namespace = team.namespace.clone();
@@ -68,9 +68,9 @@ fn somebody_who_is_faster_is_not_overwritten() {
     assert!(matches!(fault, DeliveryError::NameTaken(_)), "{fault:?}");
 }
 
-/// A service account with no role, as the controller is where nobody has bound one.
+/// Uses a service account without any role binding.
 #[test]
-fn missing_rights_name_the_role_to_bind() {
+fn missing_permissions_name_the_role_to_bind() {
     let team = Team::new("unbound");
     let client = team.account("covenant-controller");
     let login = credential("first");
@@ -79,14 +79,14 @@ fn missing_rights_name_the_role_to_bind() {
     let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
     let fault = deliver().unwrap_err();
     assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains(role)), "{fault:?}");
-    // Whether the policy is in force cannot be asked without the right that it limits.
+    // Checking the policy needs the permission that the policy restricts.
     let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(
         matches!(&fault, DeliveryError::Refused(why) if why.contains("cannot be found out")),
         "{fault:?}"
     );
 
-    // The installation that binds the rights to Secrets in single namespaces.
+    // An installation that grants Secret permissions per namespace.
     let account = format!("{}:covenant-controller", team.namespace);
     User::new(&format!("system:serviceaccount:{account}")).with_cluster_role("covenant-controller");
     let store = CredentialStore::new(client.clone());

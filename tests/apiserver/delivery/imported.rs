@@ -1,4 +1,4 @@
-//! The login that an administrator names for a database that exists.
+//! The credential that an administrator provides for an imported database.
 
 use covenant::controller::database::credentials::{Owner, StoreError};
 use serde_json::json;
@@ -19,7 +19,7 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
         let fault = import(mount, path).unwrap_err();
         assert!(matches!(&fault, StoreError::Refused(text) if text.contains(why)), "{fault:?}");
     };
-    // The store makes the namespace with the first login; the Database of this one exists.
+    // The store creates the namespace with the first credential. This credential's Database still exists.
     let name = format!("imported-{}", team.namespace);
     let database = json!({
         "apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLDatabase", "metadata": {"name": name},

@@ -1,4 +1,4 @@
-//! The logins of databases and their delivery, on a real API server with the controller's own rights.
+//! Storing and delivering database credentials, on a real API server with the controller's permissions.
 
 mod delivered;
 mod faults;
@@ -90,7 +90,7 @@ impl Team {
         Ok(if self.rig.writes().len() == before { Delivered::Unchanged } else { Delivered::Written })
     }
 
-    /// The connection of another service account, which is made for it in the team's namespace.
+    /// Creates a service account in the team's namespace, and returns a client for it.
     fn account(&self, name: &str) -> Client {
         kubectl(&["create", "serviceaccount", name, "--namespace", &self.namespace]).success();
         let kubeconfig = control_plane().kubeconfig_for_service_account(&self.namespace, name).unwrap();
@@ -113,7 +113,7 @@ impl Team {
     }
 }
 
-/// Makes a Tenant; gives its UID.
+/// Creates a Tenant and returns its UID.
 fn tenant(namespace: &str, name: &str) -> String {
     let tenant = json!({
         "apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",

@@ -1,4 +1,5 @@
-//! `covenant-secrets`: the controller may write Secrets everywhere and yet only its own.
+//! `covenant-secrets`: RBAC lets the controller write Secrets everywhere, but the policy limits it to its
+//! own.
 
 use covenant::controller::database::delivery::{DeliveryError, check_guard};
 use serde_json::{Value, json};
@@ -54,14 +55,14 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     refused(&["delete", "secret", "theirs", "--namespace", namespace], "");
     refused(&["create", "namespace", "another"], "");
 
-    // Its own, also after somebody has taken the owner away.
+    // It may update its own Secret, and still delete it after the owner reference was removed.
     team.deliver(&credential("first")).unwrap();
     controller.kubectl(&patch(namespace, SECRET), "").success();
     team.edit(&json!({"metadata": {"ownerReferences": null}}));
     refused(&patch(namespace, SECRET), "");
     controller.kubectl(&["delete", "secret", SECRET, "--namespace", namespace], "").success();
 
-    // The webhook's certificate, which the controller keeps where it is the authority.
+    // The webhook's CA Secret, which the controller maintains with self-managed certificates.
     let certificate = secret("covenant-system", "covenant-webhook-ca", "Opaque", None);
     kubectl_with_input(&["apply", "-f", "-"], &certificate.to_string()).success();
     controller.kubectl(&patch("covenant-system", "covenant-webhook-ca"), "").success();
@@ -69,9 +70,9 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     kubectl(&["delete", "secret", "covenant-webhook-ca", "--namespace", "covenant-system"]).success();
 }
 
-/// Under another name of the service account the policy is not about the controller.
+/// The policy does not match a controller whose service account has another name.
 #[test]
-fn a_controller_that_nothing_holds_finds_that_out() {
+fn controller_detects_that_the_policy_does_not_cover_it() {
     let team = Team::new("unguarded");
     assert_eq!(team.runtime.block_on(check_guard(&team.client)), Ok(()));
     let client = team.account("renamed");

@@ -1,4 +1,4 @@
-//! No password is in anything that is said about it, not even in the most talkative log.
+//! No password appears in errors or logs, even at level trace.
 
 use std::io::Write;
 use std::sync::{Arc, Mutex};
@@ -28,7 +28,7 @@ impl Write for Log {
 }
 
 #[test]
-fn no_password_is_said() {
+fn password_appears_in_no_error_or_log() {
     let team = Team::new("silence");
     let log = Log::default();
     let writer = log.clone();
@@ -37,7 +37,7 @@ fn no_password_is_said() {
         .with_writer(move || writer.clone())
         .finish();
     let mut said = Vec::new();
-    // One thread, so that what the connection logs is heard too.
+    // Use one thread, so that the connection's log lines are captured too.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     // While there is only one dispatcher, a thread of another test that reaches a log statement first turns it off for all.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
@@ -48,7 +48,7 @@ fn no_password_is_said() {
         let store = covenant::controller::database::credentials::CredentialStore::new(client.clone());
         let login = Credential { next: Some(Password::new(CANARY.into())), ..credential(CANARY) };
         let owner = Owner { name: "orders", uid: &format!("silence-{}", team.tenant_uid) };
-        // As an admission webhook would refuse it that quotes what it does not like.
+        // Imitate an admission webhook that quotes the value in its denial.
         let encoded = STANDARD.encode(format!("postgresql://orders:{CANARY}@"));
         for quoted in [CANARY, &encoded] {
             let quote = Fault::Say(403, format!("denied the request: found {quoted}"));
@@ -70,7 +70,7 @@ fn no_password_is_said() {
     let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
     assert!(log.contains("/secrets"), "the requests are in the log");
     said.push(log);
-    // In Base64 a text looks different at each of three places; these letters are its own at each.
+    // Base64 encodes a text differently at each of three offsets; this range depends on the canary alone.
     let traces: Vec<String> = ["", "a", "ab"]
         .iter()
         .map(|before| STANDARD.encode(format!("{before}{CANARY}")).get(4..24).unwrap().to_owned())

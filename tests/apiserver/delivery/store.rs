@@ -1,4 +1,4 @@
-//! Where the logins of databases are kept.
+//! The in-cluster credential store.
 
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
@@ -11,7 +11,7 @@ use crate::support::{Finished as _, kubectl};
 const NAMESPACE: &str = "covenant-credentials";
 
 #[test]
-fn a_login_is_kept_with_its_evidence_and_changed_only_as_it_was_read() {
+fn credential_is_stored_with_its_identity_and_stale_writes_conflict() {
     let team = Team::new("store");
     let store = team.store();
     let owner = Owner { name: "orders", uid: &format!("store-{}", team.tenant_uid) };
@@ -54,12 +54,12 @@ fn a_login_is_kept_with_its_evidence_and_changed_only_as_it_was_read() {
         assert!(store.read(owner.uid).await.unwrap().is_none());
         store.remove(owner.uid).await.unwrap();
     });
-    // No manifest brings the namespace.
+    // The store created the namespace; no manifest contains it.
     kubectl(&["get", "namespace", NAMESPACE]).success();
 }
 
 #[test]
-fn a_damaged_login_is_no_missing_one() {
+fn damaged_credential_is_not_treated_as_missing() {
     let team = Team::new("damaged");
     let store = team.store();
     let owner = Owner { name: "orders", uid: &format!("damaged-{}", team.tenant_uid) };
