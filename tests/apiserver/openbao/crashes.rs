@@ -1,4 +1,5 @@
-//! Each write to either store and to the ExternalSecret, and each way in which it can go wrong: the end is always the same.
+//! Each write to either store or to the ExternalSecret fails in each possible way, and the result is always
+//! the same.
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use crate::dataplane::world::new_database;
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// A database is made in the first place, rotated into each further one, and dropped.
+/// Creates a database with the first store, rotates it into each further one, and drops it.
 fn live(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let until = |holds: &dyn Fn() -> bool| {
@@ -50,7 +51,7 @@ fn live(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
 
 #[test]
 #[ignore = "slow"]
-fn any_write_to_vault_may_be_the_last_one() {
+fn lifecycle_survives_a_crash_at_any_vault_write() {
     let platform = Platform::new("bao-crashes");
     let (_operator, proxy) = (platform.operator(), Proxy::start(&platform.vault));
     let kill = killer(&Arc::downgrade(&platform.world));
@@ -58,8 +59,8 @@ fn any_write_to_vault_may_be_the_last_one() {
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
     let before = platform.vault.get(neighbour);
     let count = || proxy.count("POST /v1/secret/") + proxy.count("DELETE /v1/secret/");
-    // The first password, the evidence, the next password, its proof, the deletion; and for a move there and back the copy,
-    // the proof, the next password, the deletion.
+    // The writes: first password, server identity, next password, its confirmation, deletion. For a move
+    // there and back: copy, confirmation, next password, deletion.
     for (life, places, writes) in
         [("stays", &["openbao"; 2][..], 5), ("moves", &["cluster", "openbao", "cluster"], 4)]
     {
@@ -83,7 +84,7 @@ fn any_write_to_vault_may_be_the_last_one() {
 
 #[test]
 #[ignore = "slow"]
-fn any_write_to_the_api_server_may_be_the_last_one() {
+fn lifecycle_survives_a_crash_at_any_api_write() {
     let platform = Platform::new("bao-api-crashes");
     let (_operator, proxy) = (platform.operator(), Proxy::start(&platform.vault));
     let (kill, rig) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.rig);

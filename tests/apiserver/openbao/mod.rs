@@ -57,7 +57,7 @@ impl Platform {
         uid(&self.world.lab.get(DATABASE, &self.world.database_of(tenant)))
     }
 
-    /// The places that hold anything of the credential of the Database with this UID.
+    /// The stores that hold any part of the credential of the Database with this UID.
     fn places(&self, uid: &str) -> Vec<&'static str> {
         let secret = self
             .world
@@ -75,7 +75,7 @@ impl Platform {
 }
 
 impl Drop for Platform {
-    /// The next lab on this control plane gets the controller's usual rights.
+    /// Restores the controller's usual permissions for the next lab on this control plane.
     fn drop(&mut self) {
         let _ = self
             .world

@@ -22,7 +22,7 @@ fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
 }
 
-/// Installs the definitions, and the store: for the real operator the shipped one, else one that says that it is Ready.
+/// Installs the CRDs and the store: the shipped store for the real operator, otherwise a fake Ready one.
 pub fn install(lab: &Lab, vault: &Vault) {
     let Some(folder) = real() else {
         install_stand_in(lab.plane());
@@ -38,7 +38,7 @@ pub fn install(lab: &Lab, vault: &Vault) {
     lab.kubectl(&["apply", "-f", "-"], Some(&format!("{server}\n{store}")));
 }
 
-/// Installs stand-ins for the definitions, and a store that says that it is Ready.
+/// Installs stand-in CRDs, and a fake store that is Ready.
 pub fn install_stand_in(plane: &ControlPlane) {
     kubectl_on(plane, &["apply", "-f", "-"], Some(&definition([true, true])));
     let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -68,7 +68,7 @@ pub fn break_store(lab: &Lab) {
     );
 }
 
-/// It runs until it is dropped.
+/// A running operator, stopped on drop.
 #[expect(dead_code, reason = "the fields are held to be dropped")]
 pub enum Operator {
     Real(Processes),
@@ -100,7 +100,7 @@ impl Operator {
     }
 }
 
-/// Plays the operator for one round. Of its template language it knows only the three expressions that Covenant uses.
+/// Imitates one sync of the operator. Supports only the three template expressions that Covenant uses.
 async fn stand_in(client: &Client, namespace: &str, vault: &Vault) {
     let path = objects::external_secrets("external-secrets.io/v1", namespace);
     let secrets = format!("/api/v1/namespaces/{namespace}/secrets");

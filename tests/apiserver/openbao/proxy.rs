@@ -18,7 +18,7 @@ struct Plan {
 
 /// Its threads end with the test program.
 pub struct Proxy {
-    /// The controller's flag that leads here.
+    /// The controller flag that points at this proxy.
     pub flag: String,
     plan: Arc<Mutex<Plan>>,
 }
@@ -38,7 +38,7 @@ impl Proxy {
         proxy
     }
 
-    /// So many writes to the mount `secret` pass, and the next one meets `fault`.
+    /// Lets this many writes to the mount `secret` pass, and injects `fault` at the next.
     pub fn fail_after(&self, writes: usize, fault: Fault) {
         self.plan.lock().unwrap().fault = Some((writes, fault));
     }
@@ -47,7 +47,7 @@ impl Proxy {
         self.plan.lock().unwrap().fault.is_none()
     }
 
-    /// Asks a standby from now on to redirect requests.
+    /// Makes a standby redirect requests instead of forwarding them.
     pub fn forbid_forwarding(&self) {
         self.plan.lock().unwrap().header = "X-Vault-No-Request-Forwarding: true\r\n";
     }

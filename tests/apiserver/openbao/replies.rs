@@ -1,4 +1,4 @@
-//! What the store makes of each reply of a real Vault.
+//! How the credential store handles each response of a real Vault.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -56,10 +56,10 @@ fn unavailable(result: Result<impl Debug, StoreError>, part: &str) {
 }
 
 #[test]
-fn an_entry_is_changed_only_as_it_was_read_and_only_if_it_is_ours() {
+fn stale_writes_conflict_and_foreign_entries_are_protected() {
     let bench = Bench::new(IN_MEMORY);
     let (vault, store) = (&bench.vault, bench.store(&[]));
-    // Each version has a time of deletion then, in the future.
+    // This gives each version a deletion time in the future.
     vault.post("secret/config", &json!({"cas_required": true, "delete_version_after": "24h"}));
     assert_eq!(bench.read(&store), Ok(None));
     let first = bench.runtime.block_on(store.create(&OWNER, &credential("first"))).unwrap();
@@ -105,7 +105,7 @@ fn an_entry_is_changed_only_as_it_was_read_and_only_if_it_is_ours() {
 }
 
 #[test]
-fn no_fault_is_taken_for_a_missing_entry_or_a_done_write() {
+fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     let bench = Bench::new(IN_MEMORY);
     let vault = &bench.vault;
     let read_with = |flag: &str| bench.read(&bench.store(&[flag]));

@@ -1,4 +1,4 @@
-//! From a Tenant to a login, and what can come in between.
+//! A Tenant's lifecycle with Vault, including failures.
 
 use serde_json::{Value, json};
 
@@ -166,7 +166,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         assert!(refusal.contains("needs the verb deliver"), "{refusal}");
     }
 
-    // A team can turn its ExternalSecret to a store of its own. What it adds then must not come back to ours.
+    // A team can point its ExternalSecret at its own store. Fields that it adds must be removed when the
+    // controller points it back at ours.
     let delivered = platform.object("externalsecret", DELIVERED)["spec"].clone();
     let edit =
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},
@@ -203,7 +204,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
 
 #[test]
 #[ignore = "slow"]
-fn a_sealed_server_takes_nothing_away_and_a_lost_entry_is_reported() {
+fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     let platform = Platform::new("bao-sealed");
     let (world, lab, vault) = (&platform.world, &platform.world.lab, &platform.vault);
     let _operator = platform.operator();
@@ -236,7 +237,7 @@ fn a_sealed_server_takes_nothing_away_and_a_lost_entry_is_reported() {
 
 #[test]
 #[ignore = "slow"]
-fn what_is_in_the_way_stays_and_what_is_deleted_comes_back() {
+fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     let platform = Platform::new("bao-taken");
     let (world, lab) = (&platform.world, &platform.world.lab);
     let _operator = platform.operator();

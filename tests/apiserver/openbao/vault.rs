@@ -15,10 +15,10 @@ use crate::support::{Finished as _, eventually, eventually_or};
 pub const IN_MEMORY: &str = r#"storage "inmem" {}"#;
 
 pub struct Vault {
-    /// With TLS, under `authority`.
+    /// The TLS address, with a certificate signed by `authority`.
     pub address: String,
     pub authority: String,
-    /// Without TLS, for the tests' own requests and for a proxy that reads along.
+    /// The port without TLS, for the tests' own requests and for the proxy.
     pub plain_port: u16,
     pub unseal_key: Value,
     root_token: String,
@@ -83,7 +83,7 @@ impl Vault {
         }
     }
 
-    /// A server with the mount `secret` and the shipped policies, which has `plane` review the tokens of logins.
+    /// A server with the mount `secret` and the shipped policies, whose Kubernetes auth uses `plane`.
     pub fn start(plane: &ControlPlane, storage: &str) -> Self {
         let mut vault = Self::launch(storage);
         let keys = vault.post("sys/init", &json!({"secret_shares": 1, "secret_threshold": 1}));
@@ -124,7 +124,7 @@ impl Vault {
         self.processes.folder().join(name).display().to_string()
     }
 
-    /// The controller's flags for this server, but for those that `others` has.
+    /// The controller's flags for this server; `others` override and extend them.
     pub fn flags(&self, others: &[&str]) -> Vec<String> {
         let own = [
             ("--credential-store", "openbao".to_owned()),
