@@ -36,7 +36,7 @@ fn contract(namespace: &str, name: &str, spec: &Value) -> Value {
     })
 }
 
-/// A contract that names all that a contract can name.
+/// A contract spec with the maximum number of references.
 fn full_spec() -> Value {
     json!({
         "secretRef": {"name": "web"},
@@ -57,8 +57,8 @@ fn get(group: &str, resource: &str, names: &[String]) -> Value {
     json!({"apiGroups": [group], "resources": [resource], "resourceNames": names, "verbs": ["get"]})
 }
 
-/// The rules that let a person declare the full contract, but for the one object at `without`, if any: 0 the Secret, 1 the
-/// ExternalSecret, from 2 on the workloads.
+/// The RBAC rules needed to declare the full contract, except for the object at index `without`: 0 is the
+/// Secret, 1 the ExternalSecret, and the rest are workloads.
 fn rules(without: Option<usize>) -> Value {
     let mut rules = vec![contracts_rule()];
     let mut objects = vec![
@@ -88,7 +88,7 @@ fn full_refusal(user: &str, contract: &str) -> String {
 }
 
 #[test]
-fn a_contract_with_eighteen_objects_passes_for_who_may_get_each_and_for_the_administrator() {
+fn largest_contract_is_allowed_with_get_on_each_object() {
     install();
     let namespace = namespace("author-all");
     let author = User::new("author-all").with_rules(&namespace, &rules(None));
@@ -96,7 +96,7 @@ fn a_contract_with_eighteen_objects_passes_for_who_may_get_each_and_for_the_admi
     kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "admins", &full_spec()).to_string())
         .success();
 
-    // An edit that touches everything asks everything again.
+    // An edit of the keys and of every workload checks those permissions again.
     let mut spec = full_spec();
     spec["requiredKeys"][0]["minLength"] = json!(8);
     spec["workloadRefs"] = workload_refs(&workloads())
@@ -115,7 +115,7 @@ fn a_contract_with_eighteen_objects_passes_for_who_may_get_each_and_for_the_admi
 }
 
 #[test]
-fn one_missing_right_refuses_it_with_the_whole_list() {
+fn one_missing_permission_is_denied_with_the_full_list() {
     install();
     let namespace = namespace("author-one");
     let names: Vec<String> = (0..18).map(|index| format!("author-without-{index}")).collect();
@@ -165,7 +165,7 @@ fn patch(user: &User, namespace: &str, edit: &Value) -> covenant::controlplane::
 }
 
 #[test]
-fn an_edit_asks_only_about_what_it_touches() {
+fn update_checks_only_the_changed_references() {
     install();
     let namespace = namespace("author-edit");
     let author = User::new("author-edit").with_rules(&namespace, &json!([contracts_rule()]));
@@ -238,7 +238,7 @@ fn an_edit_asks_only_about_what_it_touches() {
 }
 
 #[test]
-fn writing_the_status_asks_nothing() {
+fn status_update_needs_no_extra_permission() {
     install();
     let namespace = namespace("author-status");
     kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &full_spec()).to_string())
@@ -262,7 +262,7 @@ fn writing_the_status_asks_nothing() {
     controller.kubectl(&arguments, "").success();
 }
 
-/// A text above the API server's limit for computed messages falls back to a fixed one, and the refusal stands.
+/// A message above the API server's length limit falls back to a fixed text, and the request is still denied.
 #[test]
 fn names_of_any_length_are_refused_with_a_text() {
     install();
@@ -291,7 +291,7 @@ fn names_of_any_length_are_refused_with_a_text() {
 }
 
 #[test]
-fn a_contract_that_restarts_needs_the_right_to_patch_each_workload() {
+fn restarting_contract_needs_patch_on_each_workload() {
     install();
     let namespace = namespace("author-restarts");
     let user = |name: &str, patched: usize| {
@@ -320,7 +320,7 @@ fn a_contract_that_restarts_needs_the_right_to_patch_each_workload() {
 
 #[test]
 #[ignore = "slow"]
-fn a_contract_that_injects_needs_the_right_to_patch_each_workload() {
+fn injecting_contract_needs_patch_on_each_workload() {
     install();
     let namespace = namespace("author-injects");
     let user = |name: &str, groups: &[&str]| {

@@ -48,8 +48,8 @@ fn patch(user: &User, name: &str, edit: &Value) -> covenant::controlplane::Outpu
     )
 }
 
-/// What the API server says once it refuses the edit. A policy may come into force a moment after the others, and only a dry run
-/// may find that out.
+/// Waits until the edit is denied, and returns the error. A policy may take effect a moment after the others,
+/// so poll with a dry run.
 fn refusal(user: &User, name: &str, edit: &Value) -> String {
     let edit = edit.to_string();
     let databases = "postgresqldatabases.database.ayatori.ddupan.top";
@@ -81,7 +81,7 @@ fn bound(name: &str) {
 }
 
 #[test]
-fn only_who_may_bind_creates_a_bound_database_or_one_with_a_reserved_name() {
+fn creating_a_bound_or_reserved_database_requires_bind() {
     install();
     let admin = resource_admin("bind-create");
     let refused = |object: &Value, name: &str, why: &str| {
@@ -112,7 +112,7 @@ fn only_who_may_bind_creates_a_bound_database_or_one_with_a_reserved_name() {
 }
 
 #[test]
-fn only_who_may_bind_sets_a_tenant_ref() {
+fn setting_tenant_ref_requires_bind() {
     install();
     let admin = resource_admin("bind-update");
     create(&admin, &database("bind-update-1", None)).success();
@@ -123,13 +123,13 @@ fn only_who_may_bind_sets_a_tenant_ref() {
     let answer = admin.kubectl(&["replace", "-f", "-"], &replaced.to_string()).failure();
     assert!(answer.contains(&denied_by("covenant-database-bind")), "{answer}");
 
-    // Everything else of an unbound and of a bound database is theirs.
+    // The resource admin may edit other fields, whether or not the Database is bound.
     patch(&admin, "bind-update-1", &json!({"spec": {"reclaimPolicy": "Delete"}})).success();
     let repair = User::new("bind-repair").with_cluster_role("covenant-database-repair");
     patch(&repair, "bind-update-1", &edit).success();
     patch(&admin, "bind-update-1", &json!({"metadata": {"labels": {"team": "shop"}}})).success();
     patch(&admin, "bind-update-1", &json!({"spec": {"reclaimPolicy": "Retain"}})).success();
-    // Named, so that it holds for this one database alone.
+    // With resourceNames, the verb applies to one Database only.
     let named = User::new("bind-named").with_cluster_rules(&json!([
         {"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "verbs": ["get", "create", "patch"]},
         {"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "resourceNames": ["bind-named-1"], "verbs": ["bind"]},
@@ -140,7 +140,7 @@ fn only_who_may_bind_sets_a_tenant_ref() {
 }
 
 #[test]
-fn only_who_may_reopen_removes_a_tenant_ref() {
+fn removing_tenant_ref_requires_reopen() {
     install();
     bound("reopen-1");
     bound("reopen-2");
@@ -161,7 +161,7 @@ fn only_who_may_reopen_removes_a_tenant_ref() {
 }
 
 #[test]
-fn only_who_may_reopen_takes_a_database_over_or_abandons_one() {
+fn takeover_and_abandon_require_reopen() {
     install();
     let repair = User::new("annotate-repair").with_cluster_role("covenant-database-repair");
     let admin = resource_admin("annotate-admin");
@@ -177,10 +177,10 @@ fn only_who_may_reopen_takes_a_database_over_or_abandons_one() {
         patch(&admin, "annotate-1", &annotate(name, "one")).success();
         patch(&repair, "annotate-1", &annotate(name, "two")).failure();
     }
-    // What stands there is no matter to an edit of something else.
+    // The existing annotations do not block unrelated edits.
     patch(&repair, "annotate-1", &annotate("rotate", "now")).success();
 
-    // A new Database can take over just as well.
+    // Creating a Database with the annotation needs the verb too.
     let named = User::new("annotate-create").with_cluster_rules(&json!([
         {"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "verbs": ["create"]},
     ]));
@@ -232,7 +232,7 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
         &json!({"phase": "Released", "release": {"policy": "Retain", "tenantRef": tenant_ref()}}),
     );
     let answer = refusal(&admin, "policy-1", &to_delete);
-    // The definition's own rule may answer before the policy does.
+    // The CRD's own rule may reject it before the policy does.
     assert!(answer.contains("spec.reclaimPolicy"), "{answer}");
     // Not in the edit that re-opens it either.
     let both = json!({"spec": {"reclaimPolicy": "Delete", "tenantRef": null}});
