@@ -1,5 +1,5 @@
-//! How a real API server calls a webhook and what it makes of the answers: the facts that Covenant's serving stands on,
-//! each confirmed against the version under test.
+//! How a real API server calls a webhook and handles its responses. Covenant's server relies on these facts,
+//! so each is checked against the version under test.
 
 use std::time::Duration;
 
@@ -13,11 +13,11 @@ use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_
 enum Target {
     /// A `url` with this host.
     Url(&'static str),
-    /// A Service that leads to localhost by name.
+    /// An ExternalName Service for localhost.
     Service,
 }
 
-/// A probe that is asked about ConfigMaps of one namespace, and nothing else.
+/// A probe webhook that receives only the ConfigMaps of one namespace.
 struct Asked {
     probe: Probe,
     namespace: String,
@@ -52,7 +52,7 @@ impl Asked {
                 "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"], "operations": ["CREATE"]}]}]});
         kubectl_with_input(&["apply", "-f", "-"], &configuration.to_string()).success();
         let asked = Self { probe, namespace };
-        // The API server learns of a new configuration by its own watch.
+        // The API server picks up a new configuration asynchronously.
         eventually("the webhook is asked", || {
             asked.create("first-of-all");
             (!asked.probe.calls().is_empty()).then_some(())
@@ -65,7 +65,7 @@ impl Asked {
         kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
     }
 
-    /// How the API server asked about the object `name`, once or more.
+    /// The calls that the probe received for the object `name`.
     fn calls(&self, name: &str) -> Vec<crate::probe::Call> {
         self.probe.calls().into_iter().filter(|call| call.review["request"]["name"] == *name).collect()
     }
@@ -82,7 +82,7 @@ fn named(review: &Value) -> &str {
 }
 
 #[test]
-fn a_service_is_called_by_http_1_under_its_own_name() {
+fn service_is_called_over_http1_with_its_dns_name() {
     let asked = Asked::new("facts-service", Target::Service, |_, _| Reply::allow());
     asked.create("one").success();
     let call = asked.calls("one").remove(0);
@@ -96,7 +96,7 @@ fn a_service_is_called_by_http_1_under_its_own_name() {
 }
 
 #[test]
-fn a_loopback_address_is_called_by_http_1_where_nothing_else_is_offered() {
+fn loopback_url_is_called_over_http1_without_sni() {
     let asked = Asked::new("facts-loopback", Target::Url("127.0.0.1"), |_, _| Reply::allow());
     asked.create("one").success();
     let call = asked.calls("one").remove(0);
@@ -105,7 +105,7 @@ fn a_loopback_address_is_called_by_http_1_where_nothing_else_is_offered() {
 }
 
 #[test]
-fn a_complete_refusal_is_printed_as_that_of_a_built_in_kind() {
+fn denial_with_causes_is_printed_like_a_built_in_error() {
     let asked = Asked::new("facts-refusal", Target::Service, |review, _| {
         let name = named(review);
         Reply::review(
@@ -143,7 +143,7 @@ fn a_refusal_without_a_code_becomes_a_bad_request() {
 }
 
 #[test]
-fn an_answer_under_another_uid_is_a_failed_call() {
+fn response_with_wrong_uid_fails_the_call() {
     let asked =
         Asked::new("facts-uid", Target::Service, |_, _| Reply::review(json!({"uid": "", "allowed": false})));
     let printed = asked.create("one").failure();
@@ -213,7 +213,7 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
 }
 
 #[test]
-fn deleting_is_not_asked_about_when_only_creation_is() {
+fn create_only_webhook_is_not_called_on_delete() {
     let asked = Asked::new("facts-scope", Target::Service, |_, _| Reply::allow());
     let namespace = asked.namespace.clone();
     kubectl(&["create", "-n", &namespace, "configmap", "real"]).success();

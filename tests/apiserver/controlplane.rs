@@ -1,4 +1,5 @@
-//! The control plane itself: it is the version asked for, its controllers work, and its doors are closed.
+//! The test control plane itself: it has the requested version, its controllers work, and access is
+//! restricted.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
@@ -23,7 +24,7 @@ fn the_server_is_the_version_that_was_asked_for() {
 }
 
 #[test]
-fn a_deleted_namespace_goes_with_what_is_in_it() {
+fn deleting_a_namespace_deletes_its_contents() {
     let namespace = namespace("deleted");
     kubectl(&["create", "configmap", "content", "-n", &namespace]).success();
     kubectl(&["delete", "namespace", &namespace, "--wait=false"]).success();
@@ -34,7 +35,7 @@ fn a_deleted_namespace_goes_with_what_is_in_it() {
 }
 
 #[test]
-fn an_object_goes_when_its_owner_goes() {
+fn dependents_are_garbage_collected() {
     let namespace = namespace("garbage");
     let uid = kubectl(&["create", "configmap", "owner", "-n", &namespace, "-o", "jsonpath={.metadata.uid}"])
         .success();
@@ -72,7 +73,7 @@ rules:
 }
 
 #[test]
-fn a_service_account_has_its_own_rights_and_no_others() {
+fn service_account_has_only_its_own_permissions() {
     let namespace = namespace("account");
     kubectl(&["create", "serviceaccount", "reader", "-n", &namespace]).success();
     kubectl(&["create", "role", "reader", "--verb=get,list", "--resource=configmaps", "-n", &namespace])
@@ -95,7 +96,7 @@ fn a_service_account_has_its_own_rights_and_no_others() {
 }
 
 #[tokio::test]
-async fn nobody_without_a_name_gets_past_the_health_endpoints() {
+async fn anonymous_requests_reach_only_health_endpoints() {
     let plane = tokio::task::spawn_blocking(control_plane).await.unwrap();
     let mut kubeconfig = Kubeconfig::read_from(plane.kubeconfig()).unwrap();
     for user in &mut kubeconfig.auth_infos {
@@ -113,7 +114,7 @@ async fn nobody_without_a_name_gets_past_the_health_endpoints() {
 }
 
 #[test]
-fn the_audit_log_tells_who_wrote_what_and_no_secret() {
+fn audit_log_records_writes_without_secret_values() {
     let namespace = namespace("audit");
     let literal = "--from-literal=password=never-in-the-audit-log";
     kubectl(&["create", "secret", "generic", "login", literal, "-n", &namespace]).success();
@@ -137,7 +138,7 @@ fn the_audit_log_tells_who_wrote_what_and_no_secret() {
 }
 
 #[test]
-fn what_is_private_is_closed_to_others() {
+fn folder_and_kubeconfig_are_private() {
     let plane = control_plane();
     let mode = |path: &std::path::Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
     assert_eq!(mode(plane.folder()), 0o700);
@@ -154,8 +155,8 @@ async fn a_client_works_on_the_runtime_of_its_test() {
 }
 
 #[test]
-fn a_taken_port_is_tried_again_and_parts_can_be_started_again_with_their_data() {
-    // Others would notice: this control plane is not the shared one.
+fn taken_port_is_retried_and_components_restart_with_their_data() {
+    // This would disturb other tests, so use a separate control plane.
     let mut binaries = binaries().unwrap();
     let etcd = control_plane().folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
@@ -176,7 +177,7 @@ fn a_taken_port_is_tried_again_and_parts_can_be_started_again_with_their_data() 
 }
 
 #[test]
-fn a_part_that_ends_at_once_is_told_with_its_last_words() {
+fn startup_failure_shows_the_last_log_lines() {
     let plane = control_plane();
     let broken = script(&plane.folder().join("broken"), "echo 'no such flag' >&2; exit 3");
     let binaries = Binaries { etcd: broken.clone(), kube_apiserver: broken, ..binaries().unwrap() };

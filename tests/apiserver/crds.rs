@@ -1,5 +1,5 @@
-//! The definitions on a real API server: it takes them as they are, and their rules refuse what they should and hold
-//! nothing fast.
+//! The CRDs on a real API server: they are accepted unchanged, and their rules reject invalid input without
+//! blocking stored objects.
 
 mod copies;
 
@@ -15,7 +15,7 @@ use crate::support::claims::{self as table, Case, cases};
 use crate::support::rest::{Answer, Cause, Rest};
 use crate::support::{Finished as _, control_plane, eventually, kubectl, namespace, wait_for_definitions};
 
-/// Installs the definitions as they are shipped.
+/// Installs the shipped CRDs.
 fn install() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/crds");
     let output = kubectl(&["apply", "--server-side", "--force-conflicts", "-k", folder.to_str().unwrap()]);
@@ -25,7 +25,7 @@ fn install() {
 }
 
 #[test]
-fn they_are_accepted_and_served() {
+fn definitions_are_accepted_and_served() {
     install();
     for kind in Kind::ALL {
         let name = format!("{}.{}", kind.plural(), kind.group());
@@ -41,7 +41,7 @@ fn they_are_accepted_and_served() {
 }
 
 #[test]
-fn people_find_and_understand_them() {
+fn short_names_categories_and_explain_work() {
     install();
     // Schemas are published later than their kinds, and other tests add definitions meanwhile.
     let kubectl = |arguments: &[&str]| {
@@ -66,7 +66,7 @@ fn people_find_and_understand_them() {
 }
 
 #[tokio::test]
-async fn lists_show_what_a_person_asks_first() {
+async fn lists_have_the_expected_columns() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "columns.test", false).await;
     let mut shown = Vec::new();
@@ -124,7 +124,7 @@ async fn defaults_are_written_for_the_database_kinds_alone() {
 }
 
 #[tokio::test]
-async fn a_contract_meets_only_the_bounds_of_its_schema() {
+async fn contract_schema_checks_only_bounds() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "bounds.test", false).await;
     let path = format!("{}?dryRun=All", copies.collection(Kind::SecretContract, "default"));
@@ -160,7 +160,7 @@ async fn a_contract_meets_only_the_bounds_of_its_schema() {
     }
 }
 
-/// Stores the object of a case, with its status and (if `edited`) its edit; the last answer is what is judged.
+/// Creates a case's object, and applies its status and edit if it has an edit. Returns the last response.
 async fn play(rest: &Rest, copies: &Copies, case: &Case, place: usize, space: &str) -> Answer {
     let collection = copies.collection(case.kind, space);
     let name = case.object_name(place);
@@ -175,7 +175,7 @@ async fn play(rest: &Rest, copies: &Copies, case: &Case, place: usize, space: &s
     rest.patch(&path, edit).await
 }
 
-/// Every rule with the field that it speaks about and the fixed beginning of what it says.
+/// Every validation rule, with its field and the constant prefix of its message.
 fn rules() -> BTreeSet<(Kind, String, String)> {
     fn collect(kind: Kind, node: &Value, path: &str, found: &mut BTreeSet<(Kind, String, String)>) {
         for rule in node["x-kubernetes-validations"].as_array().into_iter().flatten() {
@@ -235,7 +235,7 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
 }
 
 #[tokio::test]
-async fn no_rule_holds_a_stored_object_fast() {
+async fn no_rule_blocks_updating_or_deleting_a_stored_object() {
     let space = tokio::task::spawn_blocking(|| namespace("stored")).await.unwrap();
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "stored.test", true).await;

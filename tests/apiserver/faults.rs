@@ -1,4 +1,4 @@
-//! The rig does what it says: each fault once, seen from both sides.
+//! Tests of the fault rig: each fault, as the client and the API server see it.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -33,7 +33,7 @@ fn map(name: &str) -> ConfigMap {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_fault_is_what_it_says() {
+async fn each_write_fault_behaves_as_documented() {
     let (rig, space) =
         tokio::task::spawn_blocking(|| (rig("faults"), crate::support::namespace("rig"))).await.unwrap();
     let maps: Api<ConfigMap> =
@@ -72,7 +72,7 @@ async fn every_fault_is_what_it_says() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_read_fails_as_often_as_it_is_told() {
+async fn read_faults_fire_the_given_number_of_times() {
     let (rig, space) =
         tokio::task::spawn_blocking(|| (rig("reads"), crate::support::namespace("rig"))).await.unwrap();
     let maps: Api<ConfigMap> =

@@ -1,4 +1,5 @@
-//! What is shipped, on a real API server: it takes every object without a word, and the roles mean what they say.
+//! The shipped manifests on a real API server: every object is accepted without a warning, and the roles
+//! grant what they should.
 
 use std::process::Command;
 use std::sync::OnceLock;
@@ -23,8 +24,8 @@ fn apply_folder(more: &[&str], name: &str) -> covenant::controlplane::Output {
     kubectl(&[&arguments[..], more].concat())
 }
 
-/// Installs the definitions, the roles and the admission policies once, and waits until the policies are in force. The
-/// webhook is not registered here: nothing would answer, and each write of ours would wait for it.
+/// Installs the CRDs, roles and admission policies once, and waits until the policies are in force. The
+/// webhook is not registered: it does not run here, so each write would wait for it.
 pub(crate) fn install() {
     static INSTALLED: OnceLock<()> = OnceLock::new();
     INSTALLED.get_or_init(|| {
@@ -55,7 +56,7 @@ pub(crate) fn install() {
     });
 }
 
-/// Somebody who may do what a test grants, and nothing else.
+/// A user with only the permissions that a test grants.
 pub(crate) struct User {
     pub(crate) name: String,
 }
@@ -65,13 +66,13 @@ impl User {
         Self { name: name.to_owned() }
     }
 
-    /// Grants rules in one namespace, and waits until the API server knows it.
+    /// Grants rules in one namespace, and waits until they take effect.
     pub(crate) fn with_rules(self, namespace: &str, rules: &Value) -> Self {
         grant(namespace, &[(&self.name, rules.clone())]);
         self
     }
 
-    /// Grants rules in the whole cluster, and waits until the API server knows it.
+    /// Grants rules cluster-wide, and waits until they take effect.
     pub(crate) fn with_cluster_rules(self, rules: &Value) -> Self {
         let role = json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
@@ -82,7 +83,7 @@ impl User {
         self.with_cluster_role(&role)
     }
 
-    /// Binds a role of the cluster that exists, and waits until the API server knows it.
+    /// Binds an existing ClusterRole, and waits until it takes effect.
     pub(crate) fn with_cluster_role(self, role: &str) -> Self {
         let binding = json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
@@ -106,7 +107,7 @@ impl User {
         });
     }
 
-    /// Whether the API server says that this user may; `resource` is `plural.group` or `plural.group/subresource`.
+    /// Runs `kubectl auth can-i` for this user; `resource` is `plural.group` or `plural.group/subresource`.
     pub(crate) fn may(&self, namespace: Option<&str>, verb: &str, resource: &str, name: &str) -> bool {
         let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
         let target = if name.is_empty() { resource.to_owned() } else { format!("{resource}/{name}") };
@@ -124,7 +125,7 @@ impl User {
     }
 }
 
-/// Grants rules to users, all in one go, and waits until the API server knows the last, and so all.
+/// Grants rules to several users in one apply, and waits until the last grant takes effect.
 pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     let objects: Vec<Value> = users
         .iter()
@@ -148,7 +149,8 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     User::new(last).wait_until_granted(Some(namespace), &rules[0]);
 }
 
-/// Everything in a dry run, with warnings as errors: the Pods are held to the namespace's level by the API server itself.
+/// A dry run with warnings as errors, so the API server also checks Pod templates against the namespace's Pod
+/// Security level.
 #[test]
 fn the_api_server_takes_every_object_without_a_warning() {
     install();
@@ -158,8 +160,8 @@ fn the_api_server_takes_every_object_without_a_warning() {
     }
 }
 
-/// The API server compiles the policies when they are applied; that their expressions fit the definitions' schemas is found
-/// out afterwards, by kube-controller-manager.
+/// The API server compiles policies on apply; kube-controller-manager type-checks them against the CRDs
+/// later.
 #[test]
 fn the_policies_fit_the_definitions() {
     install();
@@ -184,7 +186,7 @@ fn the_policies_fit_the_definitions() {
 
 /// The script and the overlay together, as `docs/certificates.md` says, in a copy of `manifests/`.
 #[test]
-fn the_overlay_with_files_brings_the_certificate_and_its_authority() {
+fn files_overlay_installs_the_certificate_and_ca() {
     install();
     let scratch = control_plane().folder().join("files-overlay");
     let copied = Command::new("cp").arg("-R").arg(folder("")).arg(&scratch).status().unwrap();
@@ -213,7 +215,7 @@ fn the_overlay_with_files_brings_the_certificate_and_its_authority() {
     assert_eq!(secret["data"]["ca.crt"], authority.as_str());
 }
 
-/// The administrator's tenants, databases and contracts, as the samples say.
+/// Applies each sample as the administrator, and checks the result that the sample states.
 #[test]
 fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
     install();
@@ -231,7 +233,7 @@ fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
         kubectl(&["apply", "--dry-run=server", "--warnings-as-errors", "--namespace", &namespace, "-f", path])
     };
     for path in files("accepted") {
-        // One sample stands in another namespace in part; no `--namespace` there.
+        // One sample sets its own namespace, so omit `--namespace` for it.
         let path_text = path.to_str().unwrap();
         let output = if std::fs::read_to_string(&path).unwrap().contains("\n  namespace:") {
             kubectl(&["apply", "--dry-run=server", "--warnings-as-errors", "-f", path_text])
@@ -243,7 +245,7 @@ fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
     for path in files("refused") {
         let content = std::fs::read_to_string(&path).unwrap();
         if !content.starts_with("# Refused by the schema") {
-            // What only the webhook can see passes here: it is not registered.
+            // Errors that only the webhook detects pass here, because it is not registered.
             assert!(apply(&path).is_success(), "{} is refused without the webhook", path.display());
             continue;
         }
@@ -290,9 +292,9 @@ fn teams_ask_for_databases_with_the_built_in_roles_and_declare_contracts_only_wi
     }
 }
 
-/// The two service accounts, asked of the API server: a few rights that matter most, each way.
+/// Checks the most important allowed and denied permissions of the two service accounts.
 #[test]
-fn the_processes_may_do_what_they_must_and_not_what_would_hurt() {
+fn service_accounts_have_only_the_permissions_they_need() {
     install();
     let webhook = User::new("system:serviceaccount:covenant-system:covenant-webhook");
     let controller = User::new("system:serviceaccount:covenant-system:covenant-controller");

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::support::{control_plane, eventually, start_control_plane};
 
-/// Names the file in which a holder tells its folder; only set for a copy of this test binary.
+/// Names the file to which the holder writes its folder; only set for a copy of this test binary.
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
 /// Not a test of its own: a copy of this test binary runs it to be killed.
@@ -21,7 +21,7 @@ fn holder() {
     let partial = file.with_extension("partial");
     std::fs::write(&partial, plane.folder().to_str().unwrap()).unwrap();
     std::fs::rename(&partial, &file).unwrap();
-    // A command that is under way ends too.
+    // A running kubectl command must be killed too.
     plane.kubectl(&["get", "configmaps", "--watch"], None).unwrap();
 }
 

@@ -1,4 +1,4 @@
-//! The webhook behind a real API server, as people meet it through kubectl.
+//! The webhook behind a real API server, as users see it through kubectl.
 
 use std::process::Command;
 use std::sync::Mutex;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::installation::{Installation, installation, shipped};
 use crate::support::{COVENANT, Finished as _, eventually};
 
-/// Tests that take the webhook away hold this, and so do those that need it.
+/// Serializes the tests, because some of them stop the webhook.
 static WEBHOOK: Mutex<()> = Mutex::new(());
 
 fn with_webhook() -> (std::sync::MutexGuard<'static, ()>, &'static Installation) {
@@ -21,7 +21,7 @@ fn contract(namespace: &str, name: &str, spec: Value) -> Value {
         "metadata": {"name": name, "namespace": namespace}, "spec": spec})
 }
 
-/// The five lines of the sample with five faults, without what differs between forms of printing.
+/// The five error lines of the sample, without the prefixes that differ between output formats.
 fn five_faults() -> Vec<String> {
     let portable = "a portable environment variable name must consist of letters, digits or '_', and must not start with \
                     a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
@@ -37,7 +37,7 @@ fn five_faults() -> Vec<String> {
 }
 
 #[test]
-fn five_faults_are_five_lines() {
+fn five_errors_are_five_lines() {
     let (_guard, covenant) = with_webhook();
     let file = shipped("samples/refused/contract-five-faults.yaml");
     for arguments in [
@@ -53,7 +53,7 @@ fn five_faults_are_five_lines() {
 }
 
 #[test]
-fn two_failing_objects_have_all_faults_in_one_message_each() {
+fn two_invalid_objects_get_one_complete_message_each() {
     let (_guard, covenant) = with_webhook();
     let one = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
     let two = one.replace("name: five-faults", "name: five-more");
@@ -72,7 +72,7 @@ fn two_failing_objects_have_all_faults_in_one_message_each() {
 }
 
 #[test]
-fn the_schema_answers_first_and_the_command_line_says_everything() {
+fn schema_rejects_first_and_check_reports_all_errors() {
     let (_guard, covenant) = with_webhook();
     let file = shipped("samples/refused/contract-seven-faults.yaml");
     let printed = covenant.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
@@ -88,7 +88,7 @@ fn the_schema_answers_first_and_the_command_line_says_everything() {
     let findings = report["results"][0]["findings"].as_array().unwrap();
     let errors: Vec<&Value> = findings.iter().filter(|finding| finding["severity"] == "error").collect();
     assert!(errors.len() >= 7, "{report:#}");
-    // What the command line says of these two is what the API server says.
+    // `covenant check` reports the enum errors in the same words as the API server.
     for finding in errors.iter().filter(|finding| {
         ["FieldEnum", "enum"].iter().any(|word| finding["reason"].as_str().unwrap_or_default().contains(word))
     }) {
@@ -113,7 +113,7 @@ fn good_objects_pass_and_every_refused_sample_is_refused() {
 }
 
 #[test]
-fn an_old_fault_never_blocks() {
+fn existing_error_does_not_block_updates() {
     let (_guard, covenant) = with_webhook();
     let namespace = covenant.namespace("webhook-ratchet");
     let faulty = json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "a", "envName": "9BAD"}]});
@@ -136,7 +136,7 @@ fn an_old_fault_never_blocks() {
         ])
     };
     edit(json!({"metadata": {"labels": {"a": "b"}}})).success();
-    // An edit beside the fault passes and says what is still wrong.
+    // An unrelated edit passes, with a warning about the existing error.
     let output = edit(json!({"spec": {"secretRef": {"name": "other"}}}));
     assert!(
         output.is_success()
@@ -152,7 +152,7 @@ fn an_old_fault_never_blocks() {
 }
 
 #[test]
-fn a_webhook_that_is_away_blocks_nothing_and_the_definitions_still_hold() {
+fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
     let (_guard, covenant) = with_webhook();
     let namespace = covenant.namespace("webhook-away");
     covenant.kill_webhook();
@@ -174,9 +174,9 @@ fn a_webhook_that_is_away_blocks_nothing_and_the_definitions_still_hold() {
     covenant.wait_until_asked();
 }
 
-/// What the API server says by CEL and what the rules say must be the same words at the same fields.
+/// The CRDs' CEL rules and the library's rules must give the same messages for the same fields.
 #[test]
-fn definitions_and_rules_say_the_same() {
+fn crd_rules_and_library_rules_agree() {
     let (_guard, covenant) = with_webhook();
     let installation = covenant::rules::Installation::default();
     for (file, kind) in [

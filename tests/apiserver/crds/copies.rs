@@ -1,18 +1,18 @@
-//! Copies of our definitions in a group of a test's own. The rules are the same, but no webhook and no policy of another
-//! test speaks up, and they can be loosened to store what the real ones refuse.
+//! Copies of our CRDs in a per-test API group. The rules are the same, but other tests' webhooks and policies
+//! do not apply, and the copies can be loosened to store invalid objects.
 
 use covenant::api::{Kind, crd};
 use serde_json::{Value, json};
 
 use crate::support::rest::Rest;
 
-/// The definitions of all kinds in one group.
+/// The CRDs of all kinds in one group.
 pub struct Copies {
     group: &'static str,
 }
 
 impl Copies {
-    /// Installs the definitions in `group`, without their rules if `loosened`.
+    /// Installs the CRDs in `group`, without their rules if `loosened`.
     pub async fn install(rest: &Rest, group: &'static str, loosened: bool) -> Self {
         let copies = Self { group };
         for kind in Kind::ALL {
@@ -29,7 +29,7 @@ impl Copies {
         copies
     }
 
-    /// Brings the rules back and waits until they are in force: a rule at the end of the last schema refuses.
+    /// Restores the rules, and waits until they reject an invalid object of each database kind.
     pub async fn tighten(&self, rest: &Rest) {
         for kind in Kind::ALL {
             let path = format!("{DEFINITIONS}/{}.{}", kind.plural(), self.group);

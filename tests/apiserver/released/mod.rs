@@ -1,4 +1,5 @@
-//! What an earlier release has stored, key by key as etcd had it: today's manifests open it, and today's controller works on.
+//! Loads the etcd contents of an earlier release, and checks that today's manifests and controller work with
+//! them.
 
 mod rotations;
 mod store;
@@ -49,7 +50,7 @@ impl Cluster {
         self.kubectl(&[&["patch", "--type=merge", "-p", &edit.to_string()], object].concat());
     }
 
-    /// Finds what became of every row. Returns the custom resources: each as it was stored, and as it is now.
+    /// Checks that every row still exists. Returns each custom resource as stored and as it is now.
     #[track_caller]
     fn objects(&self) -> Vec<(Value, Value)> {
         let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
@@ -76,7 +77,7 @@ impl Cluster {
         list["items"].as_array().unwrap().iter().map(entry).collect()
     }
 
-    /// Points every Instance at a server of the test: nobody may dial the addresses that were stored.
+    /// Points every Instance at a test server, so that the stored addresses are never dialled.
     fn point_at(&self, servers: &[(&str, &PostgreSql)]) {
         for (name, server) in servers {
             let secret = &format!("{name}-admin");
@@ -100,7 +101,7 @@ impl Cluster {
         self.edit(&["postgresqlinstance", "main"], &confirmed);
     }
 
-    /// Whether the Secret that a Tenant was given lets its application in.
+    /// Whether the login in a Tenant's delivered Secret works.
     #[track_caller]
     fn logs_in(&self, tenant: &Value, server: &PostgreSql) -> bool {
         let namespace = tenant["metadata"]["namespace"].as_str().unwrap();
@@ -114,7 +115,7 @@ impl Cluster {
     }
 }
 
-/// Checks what no controller may change by itself: who is bound to what, what was released, and the verdicts on contracts.
+/// Checks that the controller has not changed bindings, releases or contract conditions.
 #[track_caller]
 fn assert_stands(stored: &Value, now: &Value) {
     let bindings = ["/spec/tenantRef", "/status/tenantRef", "/status/databaseRef", "/status/instanceUID"];
@@ -134,7 +135,7 @@ fn assert_stands(stored: &Value, now: &Value) {
 }
 
 #[test]
-fn what_597d864_stored_opens_and_works_on() {
+fn state_stored_by_597d864_loads_and_reconciles() {
     let cluster = Cluster::start(include_str!("597d864.jsonl"));
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
@@ -142,7 +143,7 @@ fn what_597d864_stored_opens_and_works_on() {
     let server = server(majors()[0]);
     cluster.point_at(&[("main", &server), ("spare", &server)]);
 
-    // The Lease of the former leader would only be waited for.
+    // Leader election would only wait for the former leader's Lease to expire.
     let arguments = ["--leader-elect=false"];
     let controller = Controller::start_as(cluster.plane(), "covenant-controller", "released", &arguments);
     let is_done = |(stored, now): &(Value, Value)| match stored["kind"].as_str() {
@@ -162,7 +163,7 @@ fn what_597d864_stored_opens_and_works_on() {
     assert_eq!(server.psql("postgres", released).success().trim(), "0", "nobody asks for it any more");
     assert_eq!(controller.stop(), Some(0));
 
-    // Not only as they are in the end: in every version that was written.
+    // Check every written version, not only the final state.
     for event in audit(cluster.plane()) {
         let is_ours = event.user.username.ends_with(":covenant-controller");
         assert!(!(is_ours && event.verb.starts_with("delete")), "{}", event.request_uri);
@@ -177,7 +178,7 @@ fn what_597d864_stored_opens_and_works_on() {
 }
 
 #[test]
-fn what_3bbf7ba_stored_opens_with_its_server_and_keeps_passwords_and_data() {
+fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     let cluster = Cluster::start(include_str!("3bbf7ba.jsonl"));
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");

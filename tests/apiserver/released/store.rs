@@ -1,4 +1,4 @@
-//! Puts rows into etcd as another API server has left them.
+//! Loads rows into etcd exactly as another API server stored them.
 
 use std::process::Command;
 use std::time::Duration;
@@ -35,7 +35,7 @@ impl Row {
     }
 }
 
-/// An object without what the API server keeps for itself.
+/// An object without managedFields and resourceVersion.
 pub fn content(mut object: Value) -> Value {
     let metadata = object["metadata"].as_object_mut().expect("metadata");
     metadata.remove("managedFields");
