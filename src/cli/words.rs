@@ -1,5 +1,5 @@
-//! Every word that Covenant answers with, and what it means. The meanings stand where the words are defined; here they are
-//! only brought together, for `covenant explain` and for the rules of SARIF.
+//! Collects every term in Covenant's output (rules, conditions, reasons, phases) with its meaning, for `covenant explain`
+//! and the SARIF rules. The meanings are written where the terms are defined.
 
 use crate::api::Kind;
 use crate::api::conditions::{
@@ -12,7 +12,7 @@ use crate::rules::finding::Fault;
 use crate::rules::id::{Layer, RuleId};
 use crate::rules::scan::ScanReason;
 
-/// Where a person meets a word, in the order in which `covenant explain` lists them.
+/// The headings under which `covenant explain` lists the terms, in order.
 pub const HEADINGS: [&str; 4] = [CONTRACT, CLAIM, REFUSAL, RULE];
 const CONTRACT: &str = "WHY A CONTRACT IS OR IS NOT READY";
 const CLAIM: &str = "WHY A POSTGRESQL OBJECT IS OR IS NOT READY";
@@ -24,7 +24,7 @@ const RULE: &str = "RULES FOR WHAT IS ADMITTED, AS LOGS AND CODE SCANNING NAME T
 pub struct Word {
     /// One of [`HEADINGS`].
     pub heading: &'static str,
-    /// As it stands in an answer: `KeysInvalid`, `contract/env-name-grammar`.
+    /// The term as it appears in output: `KeysInvalid`, `contract/env-name-grammar`.
     pub word: String,
     /// What kind of word it is: `reason of a condition of a SecretContract`.
     pub of: String,
@@ -85,7 +85,7 @@ pub fn all() -> Vec<Word> {
 
 impl Word {
     fn new(heading: &'static str, word: &str, of: &str, meaning: &str) -> Self {
-        // Its lines are broken as in the source.
+        // Undo the doc comment's line breaks.
         let meaning = meaning.split_whitespace().collect::<Vec<_>>().join(" ");
         Self { heading, word: word.to_owned(), of: of.to_owned(), meaning, next_step: "" }
     }
@@ -95,8 +95,8 @@ impl Word {
 fn rules() -> Vec<Word> {
     let mut words = Vec::new();
     for rule in RuleId::ALL {
-        let held: Vec<_> = rule.layers().iter().map(|layer| layer_name(*layer)).collect();
-        let meaning = format!("{} Held by: {}.", rule.sentence(), held.join(", "));
+        let layers: Vec<_> = rule.layers().iter().map(|layer| layer_name(*layer)).collect();
+        let meaning = format!("{} Enforced by: {}.", rule.sentence(), layers.join(", "));
         if *rule == RuleId::PodInjection {
             words.push(Word::new(RULE, rule.as_str(), "rule of Pod", &meaning));
         }
@@ -112,7 +112,7 @@ fn rules() -> Vec<Word> {
     words
 }
 
-/// The spelling and the next step of a reason of Ready; none for a reason of a later version.
+/// Looks up a reason of Ready and returns its name and remedy. `None` if this version does not know it.
 pub fn reason(kind: Kind, word: &str) -> Option<(&'static str, &'static str)> {
     match kind {
         Kind::SecretContract => ContractReason::from_word(word).map(|it| (it.as_str(), it.next_step())),
