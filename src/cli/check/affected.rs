@@ -21,8 +21,8 @@ use crate::rules::text::listed;
 /// How many keys a note names before it counts the rest.
 const KEYS: usize = 20;
 
-/// The stored contracts that name an object of the input, unless the input replaces them. Each is placed at that object,
-/// so that its findings annotate the file that changes.
+/// The cluster's contracts that refer to an input object, unless the input replaces them. Each gets the position of that
+/// object, so that its findings annotate the changed file.
 pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Object>, Failure> {
     let mut affected = Vec::new();
     for namespace in inventory.facts.namespaces() {
@@ -32,7 +32,7 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
                 inventory.diagnostics.push(lookup::not_known(Kind::SecretContract, failure));
                 break;
             }
-            // Success would claim that no contract breaks.
+            // Ignoring this error would wrongly report that no contract breaks.
             Err(failure) => {
                 let what =
                     format!("in namespace {namespace}, {}", lookup::not_known(Kind::SecretContract, failure));
@@ -62,7 +62,7 @@ fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Opt
     inventory.facts.secret_source(&contract, namespace).or_else(named).map(|fact| &fact.object.place)
 }
 
-/// A note for each Secret of the input that would replace stored values. It names the keys and nothing of the values.
+/// A note for each input Secret that would replace stored values. It names the keys, never the values.
 pub fn changed_values(server: &Server, inventory: &Inventory) -> Vec<Entry> {
     let note = |(namespace, Fact { object, .. }): (&str, &Fact)| {
         let is_plain = object.kind() == "Secret" && secret::encrypted_keys(object).is_none();

@@ -1,4 +1,4 @@
-//! Tells by `apiVersion` and `kind` what `check` does with an object.
+//! Classifies input objects by `apiVersion` and `kind`.
 
 use super::describe;
 use super::report::Finding;
@@ -24,17 +24,17 @@ const FACTS: [(&str, &str); 8] = [
     ("batch/v1", "Job"),
 ];
 
-/// What an object is for `check`.
+/// How `check` treats an object.
 pub enum Class {
-    /// One of Covenant's kinds: it is judged.
+    /// One of Covenant's kinds, which is validated.
     Ours(Kind),
-    /// Meant as one of them, but no cluster knows its version or kind. Skipping it would look like approval.
+    /// One of Covenant's kinds with a mistyped version or kind. Skipping it would look like approval.
     Misspelled(Finding),
-    /// Contracts may refer to it.
+    /// An object that contracts can refer to, such as a Secret or a workload.
     Fact,
-    /// Meant as a fact, but no cluster knows its version or kind.
+    /// A fact with a mistyped version or kind.
     MisspelledFact(Finding),
-    /// It is skipped.
+    /// Any other object, which is skipped.
     Other,
 }
 
@@ -56,7 +56,7 @@ fn misspelled(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
     let named = Kind::ALL.into_iter().find(|known| known.as_str() == kind);
     let group = api_version.split('/').next().unwrap_or_default();
-    // Nobody else has one of our kinds without a group, or in a group that is a typing error of ours.
+    // If the group is missing or close to ours, assume a typo and not another project's kind.
     let is_meant = |named: &Kind| !api_version.contains('/') || is_near(group, named.group());
     let (meant, field, given, supported) = if let Some(meant) = named.filter(is_meant) {
         (meant, "apiVersion", api_version, vec![meant.api_version()])
@@ -73,7 +73,7 @@ fn misspelled(object: &Object) -> Option<Finding> {
     Some(describe::finding(meant, &found, object))
 }
 
-/// The error about a Secret, a maker of one or a workload whose kind or version is mistyped.
+/// The error for a Secret, Secret producer or workload whose kind or version is mistyped.
 pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
     if is_fact(api_version, kind) {
@@ -97,7 +97,7 @@ fn is_fact(api_version: &str, kind: &str) -> bool {
     FACTS.iter().any(|(of_version, of_kind)| kind == *of_kind && is_of(api_version, of_version))
 }
 
-/// Whether a version is the one of [`FACTS`], or one of its group.
+/// Whether `api_version` matches an entry of [`FACTS`], which is a version or a whole group.
 fn is_of(api_version: &str, wanted: &str) -> bool {
     if wanted.ends_with('/') { api_version.starts_with(wanted) } else { api_version == wanted }
 }

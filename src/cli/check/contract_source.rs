@@ -1,5 +1,5 @@
-//! What a contract's checks find, line by line, for people: each fault at the line of the contract that asks for it, with the
-//! place in the input where it is mended.
+//! Maps a contract's findings to source lines: the contract line that states the requirement, and the place in the input to
+//! fix.
 
 use serde_json::Value;
 
@@ -18,29 +18,29 @@ use crate::rules::secret_contract::state::{
 };
 use crate::rules::suggestion;
 
-/// What to do where the input does not have what a contract refers to.
+/// The remedy when the input lacks an object that a contract refers to.
 const NOT_IN_INPUT: &str = ContractReason::NotInInput.next_step();
 
-/// The same of a Secret that nobody has in a file.
+/// The remedy when the missing Secret is created by an ExternalSecret.
 const MADE: &str = "an ExternalSecret makes it in the cluster, where --server looks it up";
 
-/// What to do about what the caller may not read.
+/// The remedy when the user may not read an object.
 const FORBIDDEN: &str =
     "ask for the right to read it, or apply the contract: covenant status tells what the controller finds";
 
 /// What to do about an ExternalSecret in a version that the installation does not read.
 const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";
 
-/// How a contract gets the name that kustomize gives its Secret.
+/// The remedy when kustomize has added a hash to the Secret's name, but not to the contract's reference.
 const FOLLOW: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the kustomization, so that \
                       the contract follows it";
 
-/// A contract as it is written, and what is around it.
+/// A contract's manifest and the input objects that it can refer to.
 #[derive(Clone, Copy)]
 pub struct ContractSource<'a> {
-    /// What it means.
+    /// The parsed contract, with defaults applied.
     pub contract: &'a EffectiveContract<'a>,
-    /// What stands in the file.
+    /// The contract as written in the file.
     pub object: &'a Object,
     /// The namespace of the contract, and so of all that it refers to.
     pub namespace: &'a str,
@@ -51,7 +51,7 @@ pub struct ContractSource<'a> {
 }
 
 impl<'a> ContractSource<'a> {
-    /// What a check that is False comes to: at least one part.
+    /// The findings of a False condition. Returns at least one part.
     pub fn faults(self, condition: ContractCondition, verdict: &Verdict, report: &Report) -> Vec<Part> {
         let parts = match condition {
             ContractCondition::KeysValid => self.keys(report),
@@ -61,14 +61,13 @@ impl<'a> ContractSource<'a> {
         if parts.is_empty() { vec![self.condition(condition, verdict)] } else { parts }
     }
 
-    /// What is not known: all that counts for Ready and is Unknown, each text once, and workloads that stand beside faulty
-    /// ones.
+    /// The Unknown conditions that affect Ready, without duplicates, and the workloads that could not be evaluated.
     pub fn unknowns(self, report: &Report) -> Vec<Part> {
         let mut unknowns: Vec<Part> = Vec::new();
         for (condition, verdict) in &report.conditions {
             let is_unknown = verdict.status == ConditionStatus::Unknown
                 && counts(*condition, self.contract.policy)
-                // That there is no Secret is a fault, and told as one.
+                // A missing Secret is already reported as an error.
                 && verdict.reason != ContractReason::SecretNotFound;
             let lists_workloads = *condition == ContractCondition::WorkloadsConfigured
                 && (is_unknown || verdict.status == ConditionStatus::False || self.has_workloads());
@@ -85,13 +84,13 @@ impl<'a> ContractSource<'a> {
         unknowns
     }
 
-    /// Whether the input gives workloads of the kinds that the contract names: then one that is missing may be mistyped.
+    /// Whether the input has workloads of the kinds that the contract names. If so, a missing workload may be a typo.
     fn has_workloads(self) -> bool {
         let mut kinds = self.contract.workloads.iter().filter_map(|reference| reference.kind);
         kinds.any(|kind| self.facts.has_any(kind.as_str()))
     }
 
-    /// Each workload of which nothing is known.
+    /// One part for each workload that could not be evaluated.
     fn unread_workloads(self) -> Vec<Part> {
         let unread = self.contract.workloads.iter().zip(self.workloads).filter_map(|(reference, lookup)| {
             let unknown = workload_doubt(reference, lookup)?;
@@ -105,13 +104,14 @@ impl<'a> ContractSource<'a> {
         unread.collect()
     }
 
-    /// What the caller may not read. The rules speak of the controller, which may have the right.
+    /// Reports that the user may not read an object. The rules' own message would blame the controller, which may have the
+    /// permission.
     fn forbidden(self, at: &Place, kind: &str, name: &str) -> Part {
         let message = format!("you may not read {kind} \"{name}\" in namespace {}", self.namespace);
         Part::at(at, &message, FORBIDDEN)
     }
 
-    /// What to do where the input does not have something: often it does, under a similar name or in another namespace.
+    /// The remedy for a missing object. Often the input has it under a similar name or in another namespace.
     fn remedy_for_missing(self, kind: &str, name: &str) -> String {
         if let Some(near) = self.facts.nearest(kind, self.namespace, name) {
             let (near, place) = (near.name().unwrap_or_default(), self.place(near, &[]));
@@ -134,7 +134,7 @@ impl<'a> ContractSource<'a> {
         (reference.kind.map_or("", WorkloadKind::as_str), reference.name.unwrap_or_default(), at)
     }
 
-    /// One part for all that a condition says.
+    /// A single part for a whole condition.
     pub fn condition(self, condition: ContractCondition, verdict: &Verdict) -> Part {
         let Message { summary, remedy } = &verdict.text;
         let is_missing = verdict.reason == ContractReason::NotInInput;
@@ -147,7 +147,7 @@ impl<'a> ContractSource<'a> {
             ContractCondition::Ready => &[],
         });
         let (kind, name, source) = match condition {
-            // These may speak of several objects, so there is no single remedy.
+            // These conditions can cover several objects, so there is no single remedy.
             ContractCondition::WorkloadsConfigured | ContractCondition::Ready => {
                 return Part::at(&at, summary, "");
             }
@@ -195,12 +195,12 @@ impl<'a> ContractSource<'a> {
         self.object.place_of(["spec"].iter().chain(path))
     }
 
-    /// Where a field of another object is, in words.
+    /// Formats the position of a field of another object.
     fn place(self, other: &Object, path: &[&str]) -> String {
         other.place_of(path).relative_to(&self.object.place.file)
     }
 
-    /// What kustomize has made of the contract's Secret, where the contract does not follow the name.
+    /// The contract's Secret under its kustomize-generated name, if the contract still uses the original name.
     fn generated(self) -> Option<&'a Object> {
         self.facts.generated(self.namespace, self.contract.secret_name?).filter(|_| self.secret().is_none())
     }
@@ -209,7 +209,7 @@ impl<'a> ContractSource<'a> {
         self.facts.secret_source(self.contract, self.namespace)
     }
 
-    /// Keys that are missing and rules that are broken, in the order of the contract.
+    /// Missing keys and violated rules, in the contract's order.
     fn keys(self, report: &Report) -> Vec<Part> {
         let source = self.secret().map(|fact| &fact.object);
         let present = source.map(secret::keys).unwrap_or_default();
@@ -229,13 +229,13 @@ impl<'a> ContractSource<'a> {
         let mut add = |key: &str, field: &str, message: &str, remedy: &str| {
             let (order, at) = match rule_of(key) {
                 Some(rule) => (rule.index, self.field(&["requiredKeys", &rule.index.to_string(), field])),
-                // A workload may make a variable of a key that no rule names.
+                // A workload can reference a key that has no rule.
                 None => (usize::MAX, self.field(&["secretRef", "name"])),
             };
             parts.push((order, Part::at(&at, message, remedy)));
         };
         for key in &report.missing_keys {
-            // A similar key that no rule asks for is probably a typing error.
+            // A similar key that has no rule is probably a typo.
             let undeclared = present.iter().map(|(key, _)| *key).filter(|key| rule_of(key).is_none());
             let similar = suggestion::nearest(key, undeclared).filter(|_| key.len() >= SHORTEST);
             let remedy = match similar.map(quote_bounded).zip(similar.and_then(place_of)) {
@@ -274,7 +274,7 @@ impl<'a> ContractSource<'a> {
         format!("the workload stands {}", self.place(workload, &[]))
     }
 
-    /// What is wrong with workloads, in the order of the contract's references to them.
+    /// The workload findings, in the order of `workloadRefs`.
     fn workloads(self, findings: &[WorkloadFinding]) -> Vec<Part> {
         let mut parts = Vec::new();
         for (reference, lookup) in self.contract.workloads.iter().zip(self.workloads) {
@@ -291,7 +291,7 @@ impl<'a> ContractSource<'a> {
             }));
             let own = findings.iter().filter(|found| found.kind == kind && found.name == name);
             let source = self.facts.get(kind, self.namespace, name).map(|fact| &fact.object);
-            parts.extend(group_by_fault(own).iter().map(|(found, keys)| {
+            parts.extend(group_by_problem(own).iter().map(|(found, keys)| {
                 let remedy = if self.generated().is_some() {
                     "first give the contract the generated name"
                 } else {
@@ -306,8 +306,8 @@ impl<'a> ContractSource<'a> {
     }
 }
 
-/// The findings without those that differ from an earlier one by their key alone; each with the keys that it is about.
-fn group_by_fault<'a>(
+/// Groups findings that differ only in their key. Returns the first of each group with the group's keys.
+fn group_by_problem<'a>(
     findings: impl Iterator<Item = &'a WorkloadFinding>,
 ) -> Vec<(&'a WorkloadFinding, Vec<&'a str>)> {
     let mut all: Vec<(&WorkloadFinding, Vec<&str>)> = Vec::new();
@@ -323,7 +323,7 @@ fn group_by_fault<'a>(
     all
 }
 
-/// Two things to know, of which there may be only one.
+/// Joins two texts with a semicolon, skipping empty ones.
 fn also(first: &str, second: &str) -> String {
     let said: Vec<&str> = [first, second].into_iter().filter(|text| !text.is_empty()).collect();
     said.join("; ")

@@ -1,4 +1,4 @@
-//! From what the rules find to findings of the report: the words of admission, the line of the field, the rule's name.
+//! Converts validation findings to report findings, adding the field's line and the rule's identifier.
 
 use std::borrow::Cow;
 
@@ -40,7 +40,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
     }
 }
 
-/// What somebody has mistyped in a value that is wrong, if it shows; or how to write one of the right type.
+/// A hint for an invalid value: the likely typo, or how to write the expected type.
 fn hint(finding: &rules::finding::Finding, value: Option<&Value>) -> Option<String> {
     if let Some(lookalike) = value.and_then(Value::as_str).and_then(|text| text.chars().find_map(lookalike)) {
         return Some(lookalike.to_string());

@@ -1,4 +1,5 @@
-//! The facts of the input, as it gave them: found by kind, namespace and name, and read when a contract asks for them.
+//! Index of the input objects that contracts can refer to ("facts"), by kind, namespace and name. They are parsed on
+//! demand.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +13,7 @@ use crate::rules::scan::makers::{self, Maker, Makers};
 use crate::rules::scan::{ObjectRef, without_hash};
 use crate::rules::suggestion;
 
-/// Kind, name and namespace of an object; the last is empty for a kind without namespaces.
+/// Kind, name and namespace of an object. The namespace is empty for cluster-scoped kinds.
 pub type Key = (String, String, String);
 
 /// The key of an object.
@@ -20,10 +21,10 @@ pub fn key(kind: &str, namespace: &str, name: &str) -> Key {
     (kind.to_owned(), name.to_owned(), namespace.to_owned())
 }
 
-/// The keys of all that a contract refers to.
+/// The keys of all objects that a contract refers to.
 pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
     let secret = ["Secret", "SealedSecret"].map(|kind| (kind, contract.secret_name));
-    // One of the Secret's own name makes it, where the contract names none.
+    // Without externalSecretRef, assume that an ExternalSecret has the Secret's name.
     let external = contract.external_secret.and_then(|reference| reference.name).or(contract.secret_name);
     let workloads = contract.workloads.iter();
     let workloads = workloads.filter_map(|workload| Some((workload.kind?.as_str(), workload.name)));
@@ -31,7 +32,7 @@ pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
     all.filter_map(|(kind, name)| Some(key(kind, namespace, name?))).collect()
 }
 
-/// The facts of an input. Of several with one name the last counts.
+/// The facts in the input. If a name occurs twice, the last object wins.
 #[derive(Default)]
 pub struct InputFacts {
     facts: BTreeMap<Key, Fact>,
@@ -42,12 +43,12 @@ pub struct InputFacts {
 pub struct Fact {
     /// The object.
     pub object: Object,
-    /// Whether what is in it can be read.
+    /// Whether its contents can be evaluated.
     pub is_readable: bool,
 }
 
 impl InputFacts {
-    /// Takes a fact. One without a name cannot be asked for.
+    /// Adds a fact. An unnamed object is not indexed.
     pub fn insert(&mut self, fact: Fact, namespace: &str) {
         if fact.is_readable {
             self.insert_makers(&fact.object, namespace);
@@ -63,7 +64,7 @@ impl InputFacts {
         self.makers.insert(&reference, Maker::of_object(&object.value, &reference));
     }
 
-    /// What the input says about a contract's world.
+    /// Looks up the objects that a contract refers to.
     pub fn of_contract(&self, contract: &EffectiveContract<'_>, namespace: &str) -> ContractFacts {
         let name = contract.secret_name.unwrap_or_default();
         let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
@@ -115,7 +116,7 @@ impl InputFacts {
         !self.makers.of_secret(namespace, name).is_empty()
     }
 
-    /// The keys that the input gives a Secret, if it tells all of them.
+    /// The keys of a Secret, if the input determines all of them.
     pub fn keys_of_secret(&self, namespace: &str, name: &str) -> Option<BTreeSet<String>> {
         makers::combined_keys(&self.makers.of_secret(namespace, name))
     }
@@ -125,7 +126,7 @@ impl InputFacts {
         self.facts.iter().map(|((_, _, namespace), fact)| (namespace.as_str(), fact))
     }
 
-    /// The namespaces that have a fact. A name that no namespace can have is left out.
+    /// The namespaces that have a fact. Invalid namespace names are skipped.
     pub fn namespaces(&self) -> BTreeSet<&str> {
         self.iter()
             .map(|(namespace, _)| namespace)
@@ -148,7 +149,8 @@ impl InputFacts {
         others.next().map(|((_, _, other), fact)| (other.as_str(), &fact.object))
     }
 
-    /// The fact of the same namespace that is meant by a mistyped name. Short names are alike by chance.
+    /// The fact in this namespace whose name is closest to a mistyped one. Short names are skipped, because they are
+    /// similar by chance.
     pub fn nearest(&self, kind: &str, namespace: &str, name: &str) -> Option<&Object> {
         /// How many names are compared.
         const COMPARED: usize = 1_000;
@@ -160,7 +162,7 @@ impl InputFacts {
         self.get(kind, namespace, nearest).map(|fact| &fact.object)
     }
 
-    /// The Secret that kustomize has generated for this name: a hash of the content stands behind it.
+    /// The Secret that kustomize generated from this name by appending a content hash.
     pub fn generated(&self, namespace: &str, name: &str) -> Option<&Object> {
         let named = self.facts.range(key("Secret", "", name)..);
         let mut named = named.take_while(|((kind, other, _), _)| kind == "Secret" && other.starts_with(name));
@@ -178,5 +180,5 @@ impl InputFacts {
     }
 }
 
-/// The shortest name, in bytes, of which a similar one is taken for the same with a typing error.
+/// The minimum length, in bytes, of a name for which typo corrections are suggested.
 pub const SHORTEST: usize = 5;

@@ -1,4 +1,5 @@
-//! What injection into a contract's workloads depends on: the other contracts of the input, or else those of the cluster.
+//! Looks up the other contracts that affect injection into a contract's workloads: first in the input, then in the
+//! cluster.
 
 use std::collections::HashMap;
 
@@ -24,7 +25,7 @@ impl InputContracts {
         Self(contracts.collect())
     }
 
-    /// Completes the facts of a contract, once they have its workloads.
+    /// Adds the injection facts. The workloads must already be in `facts`.
     pub fn complete(
         &self,
         facts: &mut ContractFacts,

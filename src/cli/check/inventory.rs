@@ -1,6 +1,6 @@
-//! Sorts the input and keeps it until all of it is read.
+//! Classifies and stores the input until all of it is read.
 //!
-//! Nothing is judged here: a contract needs its facts, and a claim the other claims, wherever they are in the input.
+//! Evaluation has to wait: a contract's Secret, or a conflicting Tenant or Database, can appear anywhere in the input.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -19,17 +19,17 @@ use crate::rules::finding::Severity;
 /// Everything that was read.
 #[derive(Default)]
 pub struct Inventory {
-    /// What the rules must know of the installation.
+    /// The installation settings that the rules use.
     pub installation: Installation,
     /// Namespace of objects that name none.
     namespace: String,
-    /// The entries of the report, in the order of the input. One with a key counts only if a contract refers to that key.
+    /// The report's entries, in input order. An entry with a key is reported only if a contract refers to that key.
     pub entries: Vec<(Entry, Option<Key>)>,
-    /// The objects to judge, by the index of their entry.
+    /// The objects to validate, by the index of their entry.
     pub objects: BTreeMap<usize, (Kind, Object)>,
-    /// That index and the place of each of them that has a name.
+    /// The entry index and position of each named object in `objects`.
     by_name: HashMap<Key, (usize, Place)>,
-    /// Their former versions, for the TRANSITION rules.
+    /// The previous versions from `--old`, for the rules that apply to updates.
     former: HashMap<Key, Value>,
     /// What contracts may refer to.
     pub facts: InputFacts,
@@ -76,7 +76,7 @@ impl Inventory {
         let class = classify(&object);
         if let Some(first) = object.repeated.first() {
             let problem = repeated_keys(&object.repeated);
-            // Do not guess which value of a Secret or of our own kinds is meant. Elsewhere the last one wins, as for kubectl.
+            // Do not guess which value is meant in a Secret or a Covenant object. Elsewhere the last one wins, as in kubectl.
             if let (Class::Ours(_) | Class::Misspelled(_), _) | (Class::Fact, "Secret") =
                 (&class, object.kind())
             {
@@ -127,7 +127,7 @@ impl Inventory {
             self.report_if_referred(&object, vec![given_twice(&before.object.place)]);
         }
         let faults = secret::faults(&object);
-        // Of an ExternalSecret in a version that the installation does not read, nothing is known.
+        // An ExternalSecret cannot be evaluated if the installation does not read its API version.
         let versions = &self.installation.external_secret_api_versions;
         let is_read =
             object.kind() != "ExternalSecret" || versions.iter().any(|of| of == object.api_version());
@@ -152,7 +152,7 @@ impl Inventory {
         self.former.get(&self.key(kind, object)?)
     }
 
-    /// Where an object of ours is in the input.
+    /// The position of a Covenant object in the input.
     pub fn place_of(&self, key: &Key) -> Option<&Place> {
         self.by_name.get(key).map(|(_, place)| place)
     }
@@ -162,7 +162,7 @@ impl Inventory {
         object.namespace().unwrap_or(&self.namespace)
     }
 
-    /// What identifies an object of ours; none when it has no name.
+    /// The key of a Covenant object, or `None` if it has no name.
     fn key(&self, kind: Kind, object: &Object) -> Option<Key> {
         let namespace = if kind.namespaced() { self.namespace_of(object) } else { "" };
         Some(key(kind.as_str(), namespace, object.name()?))
@@ -182,7 +182,7 @@ impl Inventory {
     }
 }
 
-/// The warning about an object that is at `before` too.
+/// The warning for a duplicate of the object at `before`.
 fn given_twice(before: &Place) -> Finding {
     let Place { file, document, line } = before;
     let fault = format!("is given twice, before at {file}:{line} (document {document})");

@@ -1,10 +1,10 @@
-//! `covenant check`: judges objects from files, offline, by the very rules of webhook and controller.
+//! `covenant check`: validates manifests offline, with the same rules as the webhook and the controller.
 //!
 //! It works in three steps:
 //!
 //! 1. Read: `environments` builds the kustomizations, and keeps overlays apart. `inventory` sorts each environment into
 //!    objects to evaluate and the `facts` that contracts refer to.
-//! 2. Evaluate: `judge` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
+//! 2. Evaluate: `evaluate` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
 //! 3. Print: `output` renders the report.
 
 mod affected;
@@ -12,10 +12,10 @@ pub(super) mod classify;
 mod contract_source;
 mod describe;
 mod environments;
+mod evaluate;
 mod facts;
 mod injection;
 mod inventory;
-mod judge;
 mod lookup;
 pub mod output;
 pub mod report;
@@ -119,7 +119,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let server = flags.cluster.connect_if(flags.server)?;
     let namespace = flags.namespace.as_deref().or(config.namespace.as_deref());
     let namespace = namespace.or(server.as_ref().map(Server::namespace)).unwrap_or("default").to_owned();
-    // A person who corrects a file wants all of its findings.
+    // Do not limit the findings: the user wants to fix them all at once.
     let installation = Installation { findings: usize::MAX, ..flags.rules.installation() };
     let named = |path: &PathBuf| Named::new(path, &flags.exclude, &config);
     let mut environments = Environments::new(installation, &namespace);
@@ -131,7 +131,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let evaluate = |mut inventory: Inventory, server: Option<Server>| {
         let affected = server.as_ref().filter(|_| flags.affected);
         let affected = affected.map(|server| affected::contracts(server, &mut inventory)).transpose()?;
-        let (report, diagnostics) = judge::judge(inventory, server, affected, now, strict);
+        let (report, diagnostics) = evaluate::run(inventory, server, affected, now, strict);
         diagnostics.iter().for_each(tell);
         Ok(report)
     };
@@ -140,7 +140,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     Ok(exit_code(&report.results))
 }
 
-/// RFC 3339, by the grammar that annotations are read by.
+/// Parses an RFC 3339 time with the same parser as for annotations.
 fn instant(text: &str) -> Result<Timestamp, String> {
     rfc3339::parse(text).ok_or_else(|| "must be an RFC 3339 time such as 2026-10-10T08:30:00Z".to_owned())
 }

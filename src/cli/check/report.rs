@@ -1,5 +1,4 @@
-//! What `covenant check` answers, in the form that programs read; every other format is made from the same. The field
-//! names and their order are fixed.
+//! The JSON report of `covenant check`, from which the other formats are rendered. Field names and order are stable.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -16,16 +15,15 @@ use crate::rules::finding::Severity;
 #[serde(rename_all = "camelCase")]
 #[schemars(title = "Report of covenant check", deny_unknown_fields)]
 pub struct Report {
-    /// Version of this form.
+    /// Version of the report format.
     #[schemars(extend("const" = API_VERSION))]
     api_version: &'static str,
-    /// One entry for every object of Covenant's kinds, every broken document and every fact that is given twice, in the
-    /// order of the input. Then the cluster's contracts that `--affected` found, without a verdict, and the findings about
-    /// Secrets and workloads.
+    /// One entry for each Covenant object, broken document and duplicate Secret or workload, in input order. Then the
+    /// cluster's contracts that `--affected` found, without a verdict, and the findings about Secrets and workloads.
     pub results: Vec<Entry>,
     /// The counts.
     pub summary: Summary,
-    /// Whether the input has only objects that a cluster's contracts may name, and `--affected` was not given.
+    /// Whether the input has objects that the cluster's contracts may refer to, and `--affected` was not given.
     #[serde(skip)]
     pub suggests_affected: bool,
 }
@@ -63,9 +61,9 @@ impl Report {
 pub struct Summary {
     /// Objects of our kinds.
     pub objects: usize,
-    /// Those that admission would take.
+    /// Objects that admission would accept.
     pub valid: usize,
-    /// Those that it would refuse.
+    /// Objects that admission would refuse.
     pub invalid: usize,
     /// Findings of severity error.
     pub errors: usize,
@@ -73,17 +71,17 @@ pub struct Summary {
     pub warnings: usize,
     /// Contracts whose Ready is Unknown.
     pub unknown: usize,
-    /// Objects that are neither ours nor facts.
+    /// Objects that are not of Covenant's kinds and that no contract can refer to.
     pub skipped: usize,
     /// Documents and files that cannot be read.
     pub unreadable: usize,
     /// Contracts that are Ready.
     #[serde(skip)]
     pub ready: usize,
-    /// Contracts that are not.
+    /// Contracts whose Ready is False.
     #[serde(skip)]
     pub not_ready: usize,
 }
 
-/// Version of the form.
+/// Version of the report format.
 pub const API_VERSION: &str = "covenant/v1";

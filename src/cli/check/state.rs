@@ -1,4 +1,4 @@
-//! STATE for contracts: what the rules say of a contract and its facts, written into its entry.
+//! Copies the result of a contract's evaluation into its report entry.
 
 use super::contract_source::ContractSource;
 use super::report::{Condition, Entry, Finding, Part, Violation, WorkloadFinding};
@@ -6,7 +6,7 @@ use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason}
 use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::{self, Report};
 
-/// Writes what a report says into the entry of its contract, lists whole and sorted.
+/// Fills in a contract's entry from `report`. Lists are not truncated.
 pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
     for (condition, verdict) in &report.conditions {
@@ -48,7 +48,7 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
     }
 }
 
-/// What is no fault but worth knowing.
+/// The evaluation's informational notes.
 fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     let note = |(condition, note): &(ContractCondition, String)| {
         let verdict = report.verdict(*condition)?;
@@ -59,8 +59,8 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     report.notes.iter().filter_map(note).collect()
 }
 
-/// Reports what is not known: as an error if Ready is Unknown and `strict` is set, otherwise as remarks beside any faults. For a
-/// spec that was not evaluated, its findings say so already.
+/// Reports unknowns: as an error if Ready is Unknown and `strict` is set, otherwise as remarks. A spec that was not evaluated
+/// gets no remarks, because its findings already say why.
 fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);

@@ -9,7 +9,7 @@ use crate::api::conditions::READY;
 use crate::cli::{conditions, words};
 use crate::rules::finding::Severity;
 
-/// A note on Ready of an object, whose `stored` version was looked up.
+/// A note about an object's Ready condition, taken from its `stored` version.
 pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let unknown = CheckReason::ReadyNotJudged.as_str();
     let say = |reason, fault: &str, remedy| Finding::new(Severity::Note, reason, fault, remedy);
@@ -39,7 +39,7 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     say(words::reason(kind, &ready.reason).map_or(unknown, |(reason, _)| reason), &fault, limit)
 }
 
-/// Whether all that is given is stored just so. What the API server added does not count.
+/// Whether every given field has the same value in `stored`. Fields that the API server added are ignored.
 fn holds(stored: Option<&Value>, given: Option<&Value>) -> bool {
     match (stored, given) {
         (_, None | Some(Value::Null)) => true,
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn the_stored_status_is_quoted_with_how_far_it_goes() {
+    fn stored_ready_is_quoted_and_flagged_if_stale() {
         let given = json!({"spec": {"a": {"b": 1}, "c": null}});
         let mut stored = json!({"metadata": {"generation": 2}, "spec": {"a": {"b": 1, "added": true}},
             "status": {"conditions": [{"type": "Ready", "status": "False", "reason": "Conflict", "observedGeneration": 2,

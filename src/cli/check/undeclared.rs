@@ -1,5 +1,5 @@
-//! Workloads of the input that need a key which a contract's Secret lacks, although no contract names them. The contract
-//! stays Ready, so without a warning this would look like approval.
+//! Warns about workloads that need a key missing from a contract's Secret, but are not in its `workloadRefs`. The
+//! contract stays Ready, so silence would look like approval.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -15,11 +15,11 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{ObjectRef, User, Way};
 
-/// One entry for each such workload, given the contracts that are stored and affected.
+/// One entry for each such workload. `affected` holds the cluster's contracts to consider as well.
 pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
     let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
     let mut secrets: HashSet<(&str, &str)> = HashSet::new();
-    // Each with the Secret of the contract that checks it.
+    // The workloads that a contract lists, each with that contract's Secret.
     let mut declared: HashSet<(Key, &str)> = HashSet::new();
     for object in given.map(|(_, object)| object).chain(affected) {
         let (contract, namespace) =

@@ -17,7 +17,7 @@ pub struct Merged {
     common_roots: HashMap<Identity, String>,
     /// The results of the common part by itself; filled when the first root is added.
     common_results: Option<HashSet<(Identity, String)>>,
-    /// The results of the roots with alternatives, as far as they differ from those.
+    /// The results of the roots that have alternatives, where they differ from `common_results`.
     results: Vec<Entry>,
 }
 
@@ -57,7 +57,7 @@ impl Merged {
 
     /// The report, with `more` entries at its end.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
-        // A common contract whose Secret only the overlays have is Unknown by itself; its results in the overlays count.
+        // A common contract is Unknown on its own if only the overlays have its Secret, so use the overlays' results.
         let replaced: HashSet<_> = self.results.iter().map(identity).collect();
         let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&identity(entry)));
         let common = common.map(|entry| Entry {
@@ -70,7 +70,7 @@ impl Merged {
             if !entry.roots.is_empty() {
                 let (file, line, mut object) = identity(&entry);
                 if !entry.findings.is_empty() {
-                    // Overlays often change the namespace or the name, and the line to edit is the same.
+                    // Overlays often change the namespace or name, but the line to edit is the same.
                     object = Default::default();
                 }
                 let index = *indices.entry((file, line, object, outcome(&entry))).or_insert(results.len());
@@ -92,7 +92,7 @@ fn identity(entry: &Entry) -> Identity {
     (entry.file.clone(), entry.line, [&entry.kind, &entry.namespace, &entry.name].map(Clone::clone))
 }
 
-/// All that the report says about an object, as text to compare.
+/// An entry's result as a string, for comparison.
 fn outcome(entry: &Entry) -> String {
     format!("{:?}", (entry.verdict, entry.ready, &entry.findings, &entry.unknowns))
 }

@@ -29,7 +29,7 @@ const LEFT_OUT: Message = Message::new(
     "add it to the resources, or remove it",
 );
 
-/// Everything that the paths name.
+/// All input from the given paths.
 pub struct Environments {
     /// What is common to all environments.
     common: Inventory,
@@ -40,7 +40,7 @@ pub struct Environments {
     former: BTreeMap<String, Vec<Object>>,
     /// The built roots, each with its folder below the path that was named.
     roots: Vec<(String, Root)>,
-    /// What plain files hold, if there are roots too. Otherwise it goes straight to `common`.
+    /// The contents of plain files, if there are also roots. Otherwise they go straight to `common`.
     plain: Vec<Item>,
     gaps: Gaps,
     /// Notes about the input as a whole.
@@ -105,7 +105,7 @@ impl Environments {
         let unused = paths.iter().zip(&repositories).filter(|(path, _)| path.folder().is_some());
         self.notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
         if let Some(folder) = paths.iter().find_map(Named::folder) {
-            // Each entry of the report is in a file, also the one about a flag.
+            // Every entry needs a file, even a note about a flag.
             let place = Place { file: folder.path.to_string_lossy().into(), document: 1, line: 1 };
             for note in self.notes.iter_mut().filter(|note| !note.has_position()) {
                 *note = Entry { findings: std::mem::take(&mut note.findings), ..Entry::at(&place) };
@@ -126,7 +126,7 @@ impl Environments {
                 Item::Object(object) | Item::Patch(object, _) => visit(Item::Patch(object, LEFT_OUT)),
                 _ => {}
             })?;
-            // Plain files have just been read, with their errors.
+            // Errors in plain files were already reported above.
             let plain: HashSet<&Path> = repository.plain_files.iter().map(AsRef::as_ref).collect();
             for problem in repository.problems.iter().filter(|it| !plain.contains(Path::new(&*it.place.file)))
             {
@@ -211,7 +211,7 @@ impl Environments {
         holdings
     }
 
-    /// Of several former versions of an object, the one from the same folder counts.
+    /// Adds the `--old` objects. If an object has several old versions, the one from the same folder wins.
     fn add_former(&self, inventory: &mut Inventory, folder: &str) {
         let others = self.former.iter().filter(|(other, _)| *other != folder).map(|(_, objects)| objects);
         others
@@ -221,8 +221,8 @@ impl Environments {
     }
 }
 
-/// The objects of the common part, by namespace. Those of the PostgreSQL kinds claim names across namespaces, and are under
-/// `None`.
+/// The objects of the common part, by namespace. PostgreSQL kinds are under `None`, because they can conflict across
+/// namespaces.
 #[derive(Default)]
 struct Shared {
     objects: HashMap<Option<String>, Vec<Object>>,
@@ -239,7 +239,7 @@ impl Shared {
         self.objects.entry(scope).or_default().push(object.clone());
     }
 
-    /// Those that can affect the result of `own`, or whose result `own` can affect.
+    /// The common objects that can affect the result of `own`, or be affected by `own`.
     fn beside(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
         let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
         let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));

@@ -25,12 +25,12 @@ pub enum Output {
 }
 
 impl Output {
-    /// What is written where none is asked for: annotations in a workflow, text for people.
+    /// The default format: annotations in GitHub Actions, otherwise text.
     pub fn by_default() -> Self {
         if shared::is_for_workflow() { Self::Github } else { Self::Text }
     }
 
-    /// Prints the report in this format. With `quiet`, the formats for people have only the counts.
+    /// Prints the report in this format. With `quiet`, `text` and `github` print only the counts.
     pub fn print(self, report: &Report, quiet: bool) -> Result<Code, Failure> {
         let counts = text::counts(&report.summary) + "\n";
         print(&match self {

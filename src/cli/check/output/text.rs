@@ -1,6 +1,5 @@
-//! The report for people: objects with errors first, each fault on a line of its own that begins with `file:line`, what to do
-//! below it, and one line of counts at the end. A check that finds several faults is one error, as it is for programs: its
-//! faults stand below it.
+//! The text report. Objects with errors come first, each problem has a `file:line` line with its remedy below, and a line of
+//! counts ends the report. As in JSON, a check that finds several problems counts as one error; they are listed under it.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;
@@ -14,9 +13,9 @@ use crate::cli::report::painted;
 use crate::rules::finding::Severity;
 use crate::rules::text::counted;
 
-/// What stands before a finding, and before what to do about it.
+/// The indentation of a finding.
 const FINDING: usize = 2;
-/// How much further in the faults of one finding stand, where it has several; and what to do about a fault.
+/// The extra indentation of a finding's parts and of remedies.
 const STEP: usize = 2;
 
 /// How many objects without an error or a warning are shown. The rest are counted, so that they do not bury what is wrong.
@@ -50,7 +49,7 @@ pub fn render(report: &Report, style: Style) -> String {
                 continue;
             }
         }
-        // Broken items of one list all have the heading of its document.
+        // Broken items of the same list share their document's heading.
         let document = entry.kind.is_none().then_some((&entry.file, entry.document));
         if std::mem::replace(&mut last_document, document) != document || document.is_none() {
             let gap = if text.is_empty() { "" } else { "\n" };
@@ -65,7 +64,7 @@ pub fn render(report: &Report, style: Style) -> String {
     if text.is_empty() { text } else { text + "\n" }
 }
 
-/// The line for an input without a contract, of whose Secrets `check` says nothing.
+/// Suggests `covenant scan` if the input has no contract, because `check` then does not evaluate its Secrets.
 pub fn pointer_to_scan(report: &Report) -> &'static str {
     let is_contract = |entry: &Entry| entry.kind.as_deref() == Some(Kind::SecretContract.as_str());
     if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
@@ -78,7 +77,7 @@ pub fn pointer_to_scan(report: &Report) -> &'static str {
     }
 }
 
-/// Where an object is, what it is called, and what would become of it.
+/// An object's position, name and outcome.
 fn heading(entry: &Entry) -> String {
     let title = match entry.kind.as_deref() {
         Some("") => entry.title(),
@@ -104,17 +103,17 @@ fn outcome(entry: &Entry) -> &'static str {
     }
 }
 
-/// One fault, laid out, and what to do about it.
+/// One formatted problem and its remedies.
 struct ReportLine<'a> {
     text: String,
-    /// Of the remedies.
+    /// The indentation of the remedies.
     indentation: usize,
     /// The remedy and the hint; either may be empty.
     remedies: [&'a str; 2],
 }
 
 impl<'a> ReportLine<'a> {
-    /// A finding with a single fault, or without a severity something that is unknown.
+    /// The line for a finding with one part, or for an unknown if `severity` is `None`.
     fn single(
         entry: &Entry,
         severity: Option<Severity>,
@@ -159,12 +158,12 @@ fn label(severity: Option<Severity>, style: Style) -> String {
         + ": "
 }
 
-/// `web.yaml:7: `; empty for a fault of the whole entry.
+/// The `web.yaml:7: ` prefix. Empty if the part applies to the whole entry.
 fn position(entry: &Entry, part: &Part) -> String {
     part.line.map(|_| entry.prefix(part)).unwrap_or_default()
 }
 
-/// Adjacent faults with the same remedy get it once, below the last of them.
+/// Joins the lines. A remedy that adjacent lines share is printed once, after the last of them.
 fn with_remedies(lines: &[ReportLine<'_>], style: Style) -> String {
     let mut text = String::new();
     for group in

@@ -1,4 +1,4 @@
-//! Judges the objects of the input, one after another, by the rules that webhook and controller run.
+//! Evaluates the input objects with the same rules as the webhook and the controller.
 
 use std::collections::HashSet;
 
@@ -23,9 +23,9 @@ use crate::rules::secret_contract::state;
 use crate::rules::text::listed;
 use crate::rules::world::Objects;
 
-/// Judges all objects at the time `now`. What the input lacks is looked up in `server`. With `--affected`, `affected` has
-/// the stored contracts to evaluate too. Returns the report, and the lines for standard error.
-pub fn judge(
+/// Evaluates all objects at time `now`, looking up missing ones in `server`. With `--affected`, `affected` holds the
+/// cluster's contracts to evaluate as well. Returns the report and the lines for standard error.
+pub fn run(
     mut inventory: Inventory,
     server: Option<Server>,
     affected: Option<Vec<Object>>,
@@ -54,13 +54,13 @@ pub fn judge(
     let suggests_affected = !is_preview && inventory.facts.iter().next().is_some();
     let injecting = InputContracts::new(&inventory);
     let entries = std::mem::take(&mut inventory.entries);
-    // Each object is freed once it is judged, which makes room for the report.
+    // Free each object after evaluating it, to limit peak memory.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut judge = Judge { inventory, claims, injecting, server, now, strict, is_preview };
+    let mut evaluator = Evaluator { inventory, claims, injecting, server, now, strict, is_preview };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
-            judge.object(&mut entry, kind, &object);
+            evaluator.object(&mut entry, kind, &object);
             results.push(entry);
         } else if !entry.findings.is_empty() && fact.is_none_or(|fact| references.contains(&fact)) {
             results.push(entry);
@@ -68,18 +68,21 @@ pub fn judge(
     }
     for object in &affected {
         let mut entry = Entry::of_object(object, "", Vec::new());
-        let shape =
-            rules::shape(Kind::SecretContract, &rules::spec_of(&object.value), &judge.inventory.installation);
-        judge.contract(&mut entry, object, &shape);
+        let shape = rules::shape(
+            Kind::SecretContract,
+            &rules::spec_of(&object.value),
+            &evaluator.inventory.installation,
+        );
+        evaluator.contract(&mut entry, object, &shape);
         results.push(entry);
     }
     results.extend(of_facts);
-    let mut report = Report::new(results, judge.inventory.skipped);
+    let mut report = Report::new(results, evaluator.inventory.skipped);
     report.suggests_affected = suggests_affected;
-    (report, judge.inventory.diagnostics)
+    (report, evaluator.inventory.diagnostics)
 }
 
-struct Judge {
+struct Evaluator {
     inventory: Inventory,
     /// The objects of the PostgreSQL kinds. Those of the input replace the stored ones.
     claims: Objects,
@@ -92,7 +95,7 @@ struct Judge {
     is_preview: bool,
 }
 
-impl Judge {
+impl Evaluator {
     fn object(&mut self, entry: &mut Entry, kind: Kind, object: &Object) {
         let stored = self.stored(kind, entry);
         let former = self.inventory.former(kind, object).or(stored.as_ref());
@@ -102,7 +105,7 @@ impl Judge {
             None => shape.clone(),
         };
         entry.verdict = Some(if findings.has_errors() { Verdict::Invalid } else { Verdict::Valid });
-        // They come before the warning about a duplicate.
+        // Insert these before any duplicate-object warning.
         entry.findings.splice(..0, findings.iter().map(|found| describe::finding(kind, found, object)));
         if kind == Kind::SecretContract {
             return self.contract(entry, object, &shape);
@@ -124,15 +127,15 @@ impl Judge {
         })
     }
 
-    /// What admission would say of the object alone: SHAPE, and before that the API server's checks of `metadata`.
+    /// Validates the object on its own: the API server's `metadata` checks, then the shape rules.
     fn shape(&self, kind: Kind, object: &Value) -> Findings {
         let mut findings = rules::metadata::check(kind, object);
         findings.extend(rules::shape(kind, object, &self.inventory.installation));
         findings
     }
 
-    /// What a controller with its default settings would say of a contract. Its own faults count for Ready, whether admission
-    /// lets old ones pass or not.
+    /// Evaluates a contract as a controller with default settings would. Spec errors affect Ready even if admission would let
+    /// them pass as pre-existing.
     fn contract(&self, entry: &mut Entry, object: &Object, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
@@ -158,14 +161,14 @@ impl Judge {
         let mut facts = given.of_contract(contract, namespace);
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
-            // The stored Secret would hide that its maker is about to drop a key.
+            // Ignore the stored Secret: it would hide that its producer is about to drop a key.
             if self.is_preview && lacks_required_key(contract, &facts) {
                 stored.secret = Lookup::NotInInput;
             }
             lookup::complete(&mut facts, stored);
         }
         self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
-        // A Secret under a name that kustomize has changed will never have the name that the contract gives.
+        // If kustomize renamed the Secret, no Secret will ever have the name in the contract.
         let is_unseen =
             matches!(facts.secret, Lookup::NotInInput | Lookup::Absent) && facts.sealed_keys.is_none();
         if is_unseen
@@ -177,7 +180,7 @@ impl Judge {
         facts
     }
 
-    /// What is wrong with an object of a PostgreSQL kind beside the others.
+    /// Validates an object of a PostgreSQL kind against the other objects.
     fn claim(&self, entry: &mut Entry, kind: Kind, object: &Object, former: Option<&Value>) {
         let namespace = self.inventory.namespace_of(object);
         let new = as_stored(kind, &object.value, former, namespace);
@@ -194,7 +197,7 @@ impl Judge {
         }
     }
 
-    /// Says which object has a value already, if that object is in the input.
+    /// Names the conflicting object, if it is in the input.
     fn holder_hint(&self, Holder { kind, namespace, name }: &Holder, file: &str) -> Option<String> {
         let place = self.inventory.place_of(&key(kind, namespace, name))?;
         let title = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
@@ -209,7 +212,7 @@ fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
 }
 
-/// The note about ciphertext in a Secret that has no `sops` field, which a tool may or may not decrypt.
+/// The note for a Secret that has ciphertext but no `sops` field, so it may never be decrypted.
 fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     /// How many keys are named.
     const KEYS: usize = 5;
@@ -225,7 +228,7 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     )
 }
 
-/// A manifest as a cluster would store it: in its namespace, and with the UID and the status of its former version.
+/// The manifest as a cluster would store it: with its namespace, and the UID and status of its previous version.
 fn as_stored(kind: Kind, manifest: &Value, former: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
     let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());
