@@ -19,11 +19,11 @@ use crate::rules::scan::makers::Maker;
 /// What to do about a controller that does not act.
 pub(super) fn check_controller() -> Remedy {
     let command = "kubectl --namespace covenant-system get deployment covenant-controller".to_owned();
-    Remedy { step: "check that the controller is running", command: Some(command), is_in_faults: false }
+    Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// The next step for a Tenant or Database whose message has a command that gets the data back. The step of its reason would
-/// advise choosing another database or giving this one up.
+/// The remedy for a Tenant or Database whose message has a recovery command. The reason's usual remedy would suggest
+/// choosing another database or giving this one up.
 pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
     let sets = |annotation| message.contains(&format!("{annotation}="));
     if sets(names::HAND_BACK_ANNOTATION) {
@@ -56,7 +56,7 @@ pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     })
 }
 
-/// The workloads whose Pods are not current, those with the same reason together.
+/// The workloads with outdated Pods, grouped by reason.
 pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Problem> {
     use PodsReason as R;
     let problem = |reason: &R| {
@@ -83,16 +83,16 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
             reason: reason.to_string(),
             counts_for_ready: false,
             faults: workloads.iter().map(ToString::to_string).collect(),
-            remedy: Some(Remedy { step: reason.next_step(), command, is_in_faults: false })
+            remedy: Some(Remedy { step: reason.next_step(), command, is_in_messages: false })
                 .filter(|remedy| !remedy.step.is_empty()),
         })
     };
     R::ALL.iter().filter_map(problem).collect()
 }
 
-/// Replaces the advice to create or change a Secret that a Tenant or an ExternalSecret makes, which would undo the change.
+/// Replaces the advice to create or edit a Secret if a Tenant or ExternalSecret manages it and would undo the edit.
 pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
-    // By namespace; none where the caller may not list them.
+    // Cached by namespace. Empty if the user may not list them.
     let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());
     for Subject { object: contract, report, .. } in subjects {
         let (Some(namespace), Some(secret)) =
@@ -119,7 +119,7 @@ pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
             if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);
                 if problem.reason == ContractReason::SecretNotFound.as_str() {
-                    // The condition's advice is for any maker, and this one is known.
+                    // Drop the condition's generic advice, because the producer is known.
                     problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
                 }
             }
@@ -140,7 +140,7 @@ fn of_external_secret(reason: &str, maker: &Value) -> Option<Remedy> {
     let [namespace, name] =
         ["/metadata/namespace", "/metadata/name"].map(|field| quote(text_at(maker, field)));
     let command = format!("kubectl --namespace {namespace} describe externalsecret {name}");
-    Some(Remedy { step, command: Some(command), is_in_faults: false })
+    Some(Remedy { step, command: Some(command), is_in_messages: false })
 }
 
 fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy> {
@@ -172,5 +172,5 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
         ),
         _ => return None,
     };
-    Some(Remedy { step, command: Some(command), is_in_faults: false })
+    Some(Remedy { step, command: Some(command), is_in_messages: false })
 }

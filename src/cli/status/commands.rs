@@ -1,4 +1,4 @@
-//! The command that helps with a reason of a contract. What to do in words stands with the reason itself.
+//! Suggested commands for a contract's reasons. The remedy text is defined with each reason.
 
 use serde_json::Value;
 
@@ -6,7 +6,7 @@ use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
 use crate::format::shell::quote;
 
-/// The command to begin with; none where none helps.
+/// The first command to run for this reason, if any helps.
 pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
     use ContractReason as R;
     let contract = EffectiveContract::of_object(object);
@@ -19,7 +19,7 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
         (R::SecretNotFound, None) => format!("{here} get secrets"),
         (R::ExternalSecretNotFound, _) => format!("{here} get externalsecrets"),
         (
-            // By hand a Secret that is made by something else is changed in vain.
+            // Editing the Secret by hand is pointless if an ExternalSecret manages it.
             R::SecretNotFound
             | R::KeysInvalid
             | R::TypeMismatch

@@ -1,5 +1,4 @@
-//! What happened to an object of late: the last of its Events, as `kubectl describe` lists them. Who may not read Events is
-//! told so in one line; that is no fault of the object.
+//! An object's recent Events. If the user may not read Events, one line says so, and the exit code is not affected.
 
 use std::fmt::Write as _;
 
@@ -36,7 +35,7 @@ impl Events {
         self.0.is_ok()
     }
 
-    /// The last Events of an object, oldest first, under a line of their own; nothing where there are none.
+    /// Formats an object's latest Events, oldest first, under a heading. Empty if there are none.
     pub(super) fn of(&self, object: &Value, now: Timestamp) -> String {
         let events = match &self.0 {
             Ok(events) => events,
@@ -51,7 +50,7 @@ impl Events {
         if shown.is_empty() {
             return String::new();
         }
-        let mut told = if all > SHOWN {
+        let mut output = if all > SHOWN {
             format!("  Events (the last {SHOWN} of {all}):\n")
         } else {
             String::from("  Events:\n")
@@ -59,13 +58,14 @@ impl Events {
         let conditions = conditions(object);
         let said: Vec<&str> = conditions.iter().map(|condition| condition.message.as_str()).collect();
         for event in shown {
-            told.push_str(&fault(&printable(&line(event, &said, now)), 4, Style::of_output().width));
+            output.push_str(&fault(&printable(&line(event, &said, now)), 4, Style::of_output().width));
         }
-        told
+        output
     }
 }
 
-/// `Warning KeysInvalid, 5m ago, 3 times: …`. What the object's conditions have `said` is not said again.
+/// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. A message that is already in a condition (`said`) is
+/// omitted.
 fn line(event: &Value, said: &[&str], now: Timestamp) -> String {
     let mut line = format!("{} {}", text_at(event, "/type"), text_at(event, "/reason"));
     if let Some(last) = last(event) {
@@ -83,7 +83,7 @@ fn line(event: &Value, said: &[&str], now: Timestamp) -> String {
     format!("{line}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// When an Event was last seen. Who writes Events by the older API fills other fields than who writes by the newer one.
+/// When an Event was last seen. The core and events.k8s.io APIs use different fields for it.
 fn last(event: &Value) -> Option<Timestamp> {
     let times = ["/series/lastObservedTime", "/lastTimestamp", "/eventTime", "/metadata/creationTimestamp"];
     times.iter().find_map(|field| event.pointer(field)?.as_str()?.parse().ok())
@@ -116,13 +116,13 @@ mod tests {
     }
 
     #[test]
-    fn the_last_events_of_the_object_are_told_oldest_first() {
+    fn latest_events_are_listed_oldest_first() {
         let mut events: Vec<Value> = (20..27).rev().map(|number| event(number, "1")).collect();
         events.push(event(28, "2"));
         events[0]["series"] = json!({"count": 3, "lastObservedTime": "2026-10-10T08:29:30.000000Z"});
-        let told = Events(Ok(events)).of(&json!({"metadata": {"uid": "1"}}), now());
+        let output = Events(Ok(events)).of(&json!({"metadata": {"uid": "1"}}), now());
         assert_eq!(
-            told,
+            output,
             "  Events (the last 5 of 7):\n\
              \u{20}   Warning Reason22, 8m ago: what happened \\x1b[31m22\n\
              \u{20}   Warning Reason23, 7m ago: what happened \\x1b[31m23\n\
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn no_events_are_no_words_and_forbidden_ones_are_a_line() {
+    fn no_events_print_nothing_and_forbidden_events_one_line() {
         let object = json!({"metadata": {"uid": "1"}});
         assert_eq!(Events(Ok(vec![event(1, "2")])).of(&object, now()), "");
         let forbidden = Events(Err("not shown: you may not list events in namespace shop".to_owned()));

@@ -1,5 +1,5 @@
-//! `covenant status`: why an object of the cluster is not Ready, and what to do next. It reads what the controller wrote, and
-//! the Events about it; nothing is judged here and nothing written.
+//! `covenant status`: why an object in the cluster is not Ready, and what to do next. It only reads the status and the
+//! Events; it evaluates nothing and writes nothing.
 
 mod advice;
 mod commands;
@@ -70,11 +70,11 @@ pub enum Output {
     Json,
 }
 
-/// What is asked about.
+/// A kind or object named on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
     kind: Kind,
-    /// None: all of the kind.
+    /// `None` selects all objects of the kind.
     name: Option<String>,
 }
 
@@ -180,7 +180,7 @@ fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subjec
     let mut texts = Vec::new();
     for Subject { kind, object, report, is_named, .. } in subjects {
         let mut text = text::of(report, Style::of_output());
-        // That Events cannot be read is said once.
+        // Report unreadable Events only once per kind.
         if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
             let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
             text += &events.of(object, now());
@@ -190,7 +190,7 @@ fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subjec
     texts.join("\n")
 }
 
-/// Where objects are, for the end of a sentence.
+/// A message suffix such as ` in namespace shop`.
 fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
     match namespace {
         _ if !is_namespaced => String::new(),

@@ -1,4 +1,4 @@
-//! What there is to say of a namespace: its own objects, and those of the platform's that they use.
+//! Collects a namespace's objects, and the cluster-scoped Databases and Instances that they use.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use crate::cli::server::Server;
 use crate::cli::text_at;
 use crate::rules::facts::ReadFailure;
 
-/// All of it, in the order of the kinds, and whether all could be read. Without a namespace: all that the cluster has. An
-/// Instance or Database that is not Ready is no fault of a namespace that uses it.
+/// Returns the objects ordered by kind, and whether all could be read. Without a namespace, returns all objects in the
+/// cluster. With one, Instances and Databases do not affect the exit code.
 ///
 /// # Errors
 /// Nothing of it could be read.
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_the_platforms_objects_only_those_in_use_are_told() {
+    fn only_databases_and_instances_in_use_are_listed() {
         let database = |name: &str, namespace: &str, instance: &str| json!({"metadata": {"name": name}, "spec": {"tenantRef": {"namespace": namespace}, "instanceRef": {"name": instance}}});
         let databases = vec![
             database("kept", "shop", "old"),

@@ -1,4 +1,4 @@
-//! What there is to say of one object: whether it is Ready, what keeps it from that fault by fault, and the next step.
+//! The status report for one object: whether it is Ready, each problem, and the next step.
 
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -16,7 +16,7 @@ use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
 use crate::rules::{Installation, shape, spec_of};
 
-/// How many faults of one condition are shown.
+/// How many problems are shown per condition.
 const SHOWN: usize = 20;
 
 /// One object. The field names are those of `covenant status -o json`.
@@ -26,15 +26,15 @@ pub(super) struct Report {
     pub(super) kind: &'static str,
     pub(super) namespace: Option<String>,
     pub(super) name: String,
-    /// Whether it is Ready as its spec is now.
+    /// Whether it is Ready for its current generation.
     pub(super) ready: ConditionStatus,
-    /// The reason of Ready; none where the controller has not looked at the object yet.
+    /// The reason of Ready, or `None` if the controller has not reconciled the object yet.
     pub(super) reason: Option<String>,
     pub(super) phase: Option<String>,
     pub(super) problems: Vec<Problem>,
     /// The whole message of each condition that is True and has a note.
     pub(super) notes: Vec<String>,
-    /// What Ready says, perhaps of an older spec.
+    /// The stored status of Ready, which may be for an older generation.
     #[serde(skip)]
     pub(super) stored: ConditionStatus,
     #[serde(skip)]
@@ -57,13 +57,13 @@ pub(super) struct Problem {
     pub(super) remedy: Option<Remedy>,
 }
 
-/// What to do, and the command to begin with.
+/// What to do, and the first command to run.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Remedy {
     pub(super) step: &'static str,
     pub(super) command: Option<String>,
-    /// Whether the faults say what to do already, so that a person needs only the command.
-    pub(super) is_in_faults: bool,
+    /// Whether the messages already include the remedy, so that only the command is printed.
+    pub(super) is_in_messages: bool,
 }
 
 impl Serialize for Remedy {
@@ -76,7 +76,7 @@ impl Serialize for Remedy {
 }
 
 impl Report {
-    /// What the status of an object says.
+    /// Builds the report from an object's status.
     pub(super) fn of(kind: Kind, object: &Value) -> Self {
         let text_at = |pointer: &str| object.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
         let conditions = conditions(object);
@@ -122,13 +122,13 @@ impl Report {
 fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condition) -> Vec<Problem> {
     let status: SecretContractStatus = crate::status::stored(object);
     let problem = |(condition, counts_for_ready): (&Condition, bool)| {
-        // The other conditions of the PostgreSQL kinds say themselves what to do.
+        // The other conditions of the PostgreSQL kinds have the remedy in their message.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
         let step = advice::recovery_step(&condition.message).unwrap_or(step);
         let listed = listed(condition, &status);
         let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
-        let is_in_faults =
+        let is_in_messages =
             kind == Kind::SecretContract && (has_findings || says_what_to_do(&condition.reason));
         let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
         let is_made = EffectiveContract::of_object(object).external_secret.is_some();
@@ -144,7 +144,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             reason: condition.reason.clone(),
             counts_for_ready,
             faults,
-            remedy: (!step.is_empty()).then_some(Remedy { step, command, is_in_faults }),
+            remedy: (!step.is_empty()).then_some(Remedy { step, command, is_in_messages }),
         }
     };
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
@@ -158,17 +158,17 @@ fn next_step(kind: Kind, reason: &str) -> &'static str {
     step.unwrap_or("this reason is of a later version; use the covenant of that version")
 }
 
-/// Whether a contract's condition with this reason has the next step in its message. Those that list faults leave it out.
+/// Whether a contract's message for this reason includes the remedy. Messages that list problems do not.
 fn says_what_to_do(reason: &str) -> bool {
     use ContractReason as R;
     let lists_faults = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
     R::from_word(reason).is_some_and(|reason| !lists_faults.contains(&reason))
 }
 
-/// The next step of findings that all have one reason. It says more than that of the condition.
+/// The remedy for findings that share one reason. It is more specific than the condition's remedy.
 fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
-    // A finding about a pull Secret has another step than its reason.
+    // A finding about an image pull Secret has its own remedy.
     let is_about_pull = |finding: &WorkloadFinding| {
         ["ImagePull", "imagePullSecrets"].iter().any(|word| finding.message.contains(word))
     };
@@ -178,8 +178,7 @@ fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     findings.iter().all(|finding| finding.reason == reason.as_str()).then_some(reason.next_step())
 }
 
-/// The conditions that a person has to know of, and whether each counts for Ready: all that are not True, those first that do.
-/// One that only repeats another is left out.
+/// The conditions to show, and whether each affects Ready. Those that do come first, and repeats are omitted.
 fn failing<'a>(
     kind: Kind,
     object: &Value,
@@ -190,7 +189,7 @@ fn failing<'a>(
         if ready.status != ConditionStatus::True {
             return vec![(ready, true)];
         }
-        // Such as that the server of a database is away.
+        // For example, ServerReachable can be False while the object is Ready.
         let others = conditions.iter().filter(|condition| condition.status == ConditionStatus::False);
         return others.map(|condition| (condition, false)).collect();
     }
@@ -205,24 +204,24 @@ fn failing<'a>(
         .map(|condition| (condition, counted(condition)))
         .collect();
     failing.sort_by_key(|(condition, counts)| (!counts, condition.status == ConditionStatus::Unknown));
-    let mut told: Vec<(&Condition, bool)> = Vec::new();
+    let mut selected: Vec<(&Condition, bool)> = Vec::new();
     for (condition, counts) in failing {
         let repeats = |(before, _): &(&Condition, bool)| {
             before.reason == condition.reason
                 && (before.message == condition.message || condition.reason == "SecretNotFound")
         };
-        if !told.iter().any(repeats) {
-            told.push((condition, counts));
+        if !selected.iter().any(repeats) {
+            selected.push((condition, counts));
         }
     }
-    if told.is_empty() && ready.status != ConditionStatus::True {
-        told.push((ready, true));
+    if selected.is_empty() && ready.status != ConditionStatus::True {
+        selected.push((ready, true));
     }
-    told
+    selected
 }
 
-/// The faults of the spec one by one, where the message lists them. They are computed again, for a fault may hold what stands
-/// between two of them.
+/// Splits a message that lists several spec errors. The errors are recomputed, because an error's text can contain the
+/// separator.
 fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     let findings = shape(kind, &spec_of(object), &Installation::default());
     let faults: Vec<String> = findings.errors().map(Finding::line).collect();
@@ -230,7 +229,7 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     (faults.len() > 1 && (message == all || message == all + ".")).then_some(faults)
 }
 
-/// The faults that the status lists one by one; none where the condition says something else too.
+/// The individual problems from the status lists, or `None` if the condition's message says more than they do.
 fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<String>> {
     let (mut faults, count): (Vec<String>, _) = match ContractCondition::from_word(&condition.type_)? {
         ContractCondition::KeysValid if condition.reason != ContractReason::TypeMismatch.as_str() => {
@@ -287,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_with_a_way_back_to_the_data_decides_the_next_step() {
+    fn recovery_command_overrides_the_default_remedy() {
         let step = |reason: &str, annotation: &str| {
             let message = format!("kubectl annotate pgdb orders {annotation}=1");
             let ready =
@@ -304,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn a_database_that_is_ready_says_that_its_server_is_away() {
+    fn ready_tenant_still_reports_an_unreachable_server() {
         let condition = |type_: &str, status: &str, reason: &str| serde_json::json!({"type": type_, "status": status, "reason": reason, "message": "no answer"});
         let conditions =
             [condition("Ready", "True", "Ready"), condition("ServerReachable", "False", "ServerUnreachable")];

@@ -1,5 +1,5 @@
-//! Follows the requests for a new password during `covenant status --wait`. An annotation raises no generation, so Ready says
-//! nothing about it, and a GitOps tool may take it back at any time.
+//! Tracks rotate and revoke requests during `covenant status --wait`. Annotations do not change the generation, so Ready does
+//! not reflect them, and a GitOps tool may revert them at any time.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -13,10 +13,10 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::cli::text_at;
 use crate::status::stored;
 
-/// How many readings a vanished request is waited for. The controller may have seen it, and be about to record it.
+/// How many polls to wait for a request that has vanished. The controller may be about to record it.
 const GRACE: u32 = 5;
 
-/// What one reading shows of the requests on a Tenant or a Database.
+/// The requests on a Tenant or Database, as seen in one poll.
 pub(super) struct Reading {
     uid: String,
     title: String,
@@ -29,7 +29,7 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    /// `database` is the Tenant's, if it may be read.
+    /// `database` is the Tenant's Database, if the user may read it.
     pub(super) fn of_tenant(tenant: &Value, database: Option<&Value>) -> Self {
         let status: PostgreSQLTenantStatus = stored(tenant);
         Self {
@@ -38,7 +38,7 @@ impl Reading {
             in_force: status.requests(tenant),
             answered: status.answered(),
             is_import: database.is_some_and(is_import),
-            // The first password of a new Tenant answers every annotation.
+            // A new Tenant's first password satisfies any request.
             can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
             recorded: status.pending_requests,
         }
@@ -57,7 +57,7 @@ impl Reading {
         }
     }
 
-    /// Why a request of this kind is never carried out.
+    /// Why this request will never be carried out, if so.
     fn refusal(&self, request: Request) -> Option<&'static str> {
         if self.is_import {
             Some("the password of an imported database is never changed; remove the annotation")
@@ -79,19 +79,19 @@ const fn value(requests: &Requests, request: Request) -> Option<&String> {
     }
 }
 
-/// A request that was seen unanswered.
+/// A request that was seen pending.
 struct Awaited {
     uid: String,
     title: String,
     request: Request,
     value: String,
     is_recorded: bool,
-    /// In how many readings in a row it was neither pending nor answered.
+    /// The number of consecutive polls in which it was neither pending nor completed.
     missed: u32,
 }
 
 impl Awaited {
-    /// Takes in a reading of its object, and returns whether the request is done.
+    /// Updates the request from a poll of its object, and returns whether it is done.
     fn update(&mut self, reading: Option<&Reading>) -> bool {
         let has = |requests: &Requests| value(requests, self.request) == Some(&self.value);
         match reading {
@@ -100,7 +100,8 @@ impl Awaited {
                 self.is_recorded |= has(&reading.recorded);
                 self.missed = 0;
             }
-            // The controller gives up a record only for an answer, or for a later request, which is awaited in its place.
+            // The controller clears a recorded request only when it is done or superseded. The newer request is tracked
+            // separately.
             Some(reading) if self.is_recorded && reading.refusal(self.request).is_none() => return true,
             _ => self.missed += 1,
         }
@@ -112,13 +113,13 @@ impl Awaited {
     }
 }
 
-/// The requests that one `--wait` has seen and that are not done.
+/// The unfinished requests that this `--wait` has seen.
 #[derive(Default)]
 pub(super) struct Tracker(Vec<Awaited>);
 
 impl Tracker {
-    /// Takes in the newest readings. Continues with the first request that is not done; breaks with the reason if one never
-    /// will be.
+    /// Processes the latest poll. Returns `Continue` with the first unfinished request, or `Break` with the reason if a
+    /// request will never finish.
     pub(super) fn update(&mut self, readings: &[Reading]) -> ControlFlow<String, Option<String>> {
         for reading in readings {
             self.add(reading);
@@ -164,7 +165,7 @@ mod tests {
 
     use super::*;
 
-    /// The annotation `revoke` of a Database, its record and its answer.
+    /// A Database's `revoke` request: as annotated, as recorded, and as completed.
     type State = (Option<&'static str>, Option<&'static str>, Option<&'static str>);
 
     /// Whether the wait succeeds or fails with the last state; `None` if it goes on. It must not end before.
@@ -184,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_that_is_taken_back_counts_only_if_it_was_recorded() {
+    fn reverted_request_succeeds_only_if_it_was_recorded() {
         let (git, leak) = (Some("git"), Some("leak"));
         let (asked, reverted, recorded) = ((leak, None, git), (git, None, git), (git, leak, git));
         assert_eq!(outcome(&[asked, reverted, reverted, reverted, reverted, reverted]), Some(false));

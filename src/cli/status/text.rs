@@ -1,4 +1,4 @@
-//! A report in a person's words: the verdict, below it each fault, and the next step.
+//! The text output of `covenant status`: the verdict, each problem, and the next step.
 
 use std::fmt::Write as _;
 
@@ -8,7 +8,7 @@ use crate::api::conditions::{ConditionStatus, READY};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy};
 
-/// What stands before a condition, before a fault and before what to do about it.
+/// The indentation of a condition, and of its problems and remedy.
 const CONDITION: usize = 2;
 const FAULT: usize = 4;
 
@@ -40,7 +40,7 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     }
     for problem in &report.problems {
         let mut indentation = CONDITION;
-        // The first line has said that of Ready.
+        // Ready is already on the first line.
         if problem.condition != READY {
             let beside = if problem.counts_for_ready { "" } else { "; it does not count for Ready" };
             let (condition, reason) = (printable(&problem.condition), printable(&problem.reason));
@@ -58,9 +58,13 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     text
 }
 
-/// What to do, and below it the command, whole, to be copied.
-fn remedy_lines(Remedy { step, command, is_in_faults }: &Remedy, indentation: usize, style: Style) -> String {
-    if *is_in_faults {
+/// Formats the remedy, with its command unwrapped on the next line so that it can be copied.
+fn remedy_lines(
+    Remedy { step, command, is_in_messages }: &Remedy,
+    indentation: usize,
+    style: Style,
+) -> String {
+    if *is_in_messages {
         return command
             .as_ref()
             .map_or_else(String::new, |command| remedy(&printable(command), indentation, usize::MAX));
@@ -169,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn each_fault_of_a_spec_has_its_own_line() {
+    fn each_spec_error_has_its_own_line() {
         let mut object = contract(&json!([]), &json!({}));
         object["spec"]["requiredKeys"] =
             json!([{"name": "a", "envName": "9; A"}, {"name": "b", "envName": "8"}]);
@@ -185,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_steers_the_terminal() {
+    fn control_characters_are_escaped() {
         let ready = json!([condition("Ready", "False", "SecretNotFound", "\u{1b}[31m no\u{202e}")]);
         let (text, _) = of_contract(&contract(&ready, &json!({})), 100);
         assert!(text.contains(r"\x1b[31m no\u202e") && !text.contains('\u{1b}'), "{text}");

@@ -1,5 +1,5 @@
-//! `covenant status --wait`. Right after a Secret changes, the status of its contract still speaks of the old content, so
-//! the conditions alone do not say that the wait is over.
+//! `covenant status --wait`. Right after a Secret changes, its contract's status still describes the old content, so the
+//! conditions alone cannot end the wait.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::{Duration, Instant};
@@ -21,20 +21,20 @@ use crate::status::stored;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Reads until nothing is left to wait for, or the time is over. Returns the last reading, and whether all is well.
+/// Polls until nothing is pending or the timeout expires. Returns the last objects read, and whether the wait succeeded.
 pub(super) fn wait(
     server: &Server,
     limit: Duration,
     read: impl Fn() -> Result<(Vec<Subject>, bool), Failure>,
 ) -> Result<(Vec<Subject>, bool), Failure> {
     let begun = Instant::now();
-    // A wrong name or a missing right ends the command at once. Later failures may pass.
+    // Fail at once on a wrong name or a missing permission. Later errors may be transient.
     let (mut subjects, true) = read()? else {
         return Err(Failure::new("not all objects can be read", "name those to wait for, as in sctr/web"));
     };
     let mut requests = Tracker::default();
     loop {
-        // Before the Secrets' versions are compared, so that a rotation that ends meanwhile shows in them.
+        // Check this before comparing Secret versions, so that they reflect a rotation that finishes in between.
         let password = match awaited_password(server, &subjects, &mut requests) {
             Ok(Continue(password)) => password,
             Ok(Break(failure)) => {
@@ -57,7 +57,7 @@ pub(super) fn wait(
     }
 }
 
-/// The first thing that is still to be waited for. `password` is the result of [`awaited_password`].
+/// Describes the first thing that is still pending. `password` is the result of [`awaited_password`].
 fn awaited(
     server: &Server,
     subjects: &[Subject],
@@ -94,7 +94,7 @@ fn awaited(
     Ok(None)
 }
 
-/// What is still to be waited for, as far as the object itself shows it.
+/// Describes what is still pending according to the object's own status.
 fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String> {
     let title = report.title();
     let SecretContractStatus { conditions, workload_findings, .. } = stored(object);
@@ -114,8 +114,8 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
     }
 }
 
-/// Continues with a new password that is not set or not delivered yet: for one of the objects, or for the Secret of one of the
-/// contracts. Breaks if one will not come. The end of an overlap is not waited for, because it can take days.
+/// Returns `Continue` with any new password that is not yet set or delivered, for a selected object or a contract's Secret.
+/// Returns `Break` if it never will be. Does not wait for an overlap to end, which can take days.
 fn awaited_password(
     server: &Server,
     subjects: &[Subject],
@@ -155,7 +155,8 @@ fn awaited_password(
     Ok(requests.update(&readings).map_continue(|awaited| awaited.or(undelivered)))
 }
 
-/// To wait for a contract takes no right on the PostgreSQL kinds, and they need not be installed.
+/// Treats 403 and 404 as empty: waiting for a contract must work without access to the PostgreSQL kinds, or without their
+/// CRDs.
 fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure> {
     if matches!(read, Err(ReadFailure::Status(403 | 404))) { Ok(T::default()) } else { read }
 }
