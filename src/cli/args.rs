@@ -1,4 +1,4 @@
-//! The command tree and how a wrong command line is told.
+//! The command-line arguments and their parsing.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
@@ -27,7 +27,7 @@ pub struct Arguments {
     pub command: Command,
 }
 
-/// What `covenant` can do. The help of each command is what stands here; that of its flags stands with them.
+/// The subcommands. Their doc comments are their help text.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Find references to Secrets and keys that nothing makes, in manifests or in a cluster. It needs no contract.
@@ -93,7 +93,7 @@ pub enum Command {
     Demo(super::demo::Flags),
 }
 
-/// Which cluster is asked, by the names that kubectl has for it.
+/// Selects the cluster, with the same flags as kubectl.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct ClusterFlags {
     /// Context of the kubeconfig; by default the current one.
@@ -137,7 +137,7 @@ pub fn namespace(text: &str) -> Result<String, &'static str> {
     }
 }
 
-/// Reads a command line, the program's name first. Help and version come back as errors too.
+/// Parses a command line that starts with the program name. Help and version are returned as errors.
 pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Command, clap::Error> {
     let arguments = without_separator(arguments);
     let name = called(arguments.first());
@@ -145,8 +145,7 @@ pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Command, cl
     Ok(Arguments::from_arg_matches(&command.try_get_matches_from(arguments)?)?.command)
 }
 
-/// An environment variable that is set to nothing counts as one that is not set: that is how CI systems hand on what nobody has
-/// filled in.
+/// Treats an empty environment variable as unset, because CI systems pass undefined inputs as empty strings.
 fn without_empty_variables(command: clap::Command) -> clap::Command {
     command.mut_args(|argument| {
         let value = argument.get_env().and_then(std::env::var_os);
@@ -154,8 +153,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
     })
 }
 
-/// What people type to get here. A program named `kubectl-covenant` is a plugin, which kubectl runs as one of its own
-/// commands.
+/// The command name for usage text. kubectl runs a binary named `kubectl-covenant` as a plugin.
 fn called(program: Option<&OsString>) -> &'static str {
     let name = program.and_then(|path| Path::new(path).file_stem());
     if name.is_some_and(|name| name == "kubectl-covenant" || name == "kubectl_covenant") {
@@ -165,8 +163,8 @@ fn called(program: Option<&OsString>) -> &'static str {
     }
 }
 
-/// `cargo demo -- --once` reaches us as `demo -- --once`: Cargo hands on the `--` that follows an alias which has one
-/// of its own. The demo takes no operands, so the separator can only be that one.
+/// Removes the `--` that Cargo passes on in `cargo demo -- --once`, because the alias already has one. The demo takes no operands, so a
+/// separator has no other use there.
 fn without_separator(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<_> = arguments.into_iter().collect();
     if arguments.get(1).is_some_and(|command| command == "demo")
@@ -195,12 +193,12 @@ mod tests {
     }
 
     #[test]
-    fn the_tree_is_sound() {
+    fn clap_definition_is_valid() {
         Arguments::command().debug_assert();
     }
 
     #[test]
-    fn a_wrong_line_is_one_line() {
+    fn usage_errors_are_one_line() {
         for (arguments, expected) in [
             (
                 &["chekc"][..],
@@ -247,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plugin_of_kubectl_goes_by_its_name_there() {
+    fn help_uses_the_kubectl_plugin_name() {
         let help = |program| text(&[program, "check", "--help"], ErrorKind::DisplayHelp);
         assert!(help("/usr/bin/kubectl-covenant").contains("Usage: kubectl covenant check "));
         assert!(help("kubectl-covenant.exe").contains("Usage: kubectl covenant check "));

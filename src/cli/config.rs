@@ -44,7 +44,7 @@ pub struct Config {
 
 /// An entry of a list.
 pub struct Listed<T> {
-    /// What it means.
+    /// The parsed value.
     pub value: T,
     /// As it is written.
     pub text: String,
@@ -106,7 +106,7 @@ fn find(path: &Path) -> Option<(String, Location)> {
     Some((file, location))
 }
 
-/// The one document of the file; none if it is empty.
+/// Reads the file's only document. Returns `None` if the file is empty.
 fn read(path: &Path, name: &str) -> Result<Option<Object>, Failure> {
     let failure = |Unreadable { line, problem }| Failure::unusable(format!("{name}:{line}: {problem}"));
     let text = source::read(path).map_err(failure)?;

@@ -58,7 +58,7 @@ fn value(kind: Kind) -> Result<Value, Failure> {
 /// The CRD of one kind as a YAML document.
 pub fn yaml(kind: Kind) -> Result<String, Failure> {
     let text = serde_saphyr::to_string(&Folded(&value(kind)?)).map_err(Failure::internal)?;
-    // The serializer ends a folded text with a line break; `-` takes it away again.
+    // A folded scalar (`>`) ends in a line break; `>-` strips it.
     let mut lines = String::with_capacity(text.len());
     for line in text.lines() {
         lines.push_str(line);
@@ -73,7 +73,7 @@ fn begins_folded_text(line: &str) -> bool {
     name.is_some_and(|name| name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-'))
 }
 
-/// A value whose long texts are folded into lines that a person can read.
+/// Serializes long strings as folded scalars, for readability.
 struct Folded<'a>(&'a Value);
 
 impl Serialize for Folded<'_> {
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_format_says_the_same() {
+    fn yaml_and_json_are_equivalent() {
         for kind in Kind::ALL {
             let expected = crd::to_value(kind).unwrap();
             let yaml: Value = serde_saphyr::from_str(&render(&[kind], CrdFormat::Yaml).unwrap()).unwrap();

@@ -1,4 +1,4 @@
-//! How a command ends: one line for a person, one code for a pipeline.
+//! Exit codes and error messages.
 
 use std::fmt::Display;
 use std::io::{self, Write as _};
@@ -9,11 +9,11 @@ use crate::go::quote;
 /// The exit codes of every command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Code {
-    /// Done, nothing to complain about.
+    /// The command finished and found no errors.
     Good = 0,
-    /// Done, and something is wrong with what was looked at.
+    /// The command found errors, or failed partway.
     Found = 1,
-    /// A flag is wrong, or something that is needed cannot be read or had.
+    /// A flag is wrong, or required input is unreadable or missing.
     Unusable = 2,
 }
 
@@ -23,7 +23,7 @@ impl From<Code> for ExitCode {
     }
 }
 
-/// Why a command does not do, or not finish, its work. The text is one line that names what is wrong and what to do.
+/// Why a command failed. The text is one line with the problem and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub struct Failure {
@@ -42,12 +42,12 @@ impl Failure {
         Self::new(what, "this is a fault of the program; please report it")
     }
 
-    /// Nothing was done, for a reason that says what to do. Exit code 2.
+    /// Nothing was done. `why` already includes the remedy. Exit code 2.
     pub fn unusable(why: impl Display) -> Self {
         Self { code: Code::Unusable, text: one_line(&why.to_string()) }
     }
 
-    /// Something went wrong on the way. Exit code 1.
+    /// The command failed partway. Exit code 1.
     pub fn stopped(what: impl Display) -> Self {
         Self { code: Code::Found, text: one_line(&what.to_string()) }
     }
@@ -58,21 +58,20 @@ impl Failure {
     }
 }
 
-/// Tells a person on standard error. Where that cannot be written, as when its reader has gone or the disk is full, the work
-/// goes on: the report and the exit code still count.
+/// Prints a message to standard error. Write errors (closed pipe, full disk) are ignored, because the report and the exit
+/// code still matter.
 pub fn tell(what: impl Display) {
     let _ = writeln!(io::stderr(), "covenant: {}", printable(&what.to_string()));
 }
 
-/// The text on one line: whatever breaks a line becomes a space, and nothing steers the terminal.
+/// Replaces line breaks with spaces and escapes control characters.
 fn one_line(text: &str) -> String {
     printable(&crate::process::exit::one_line(text))
 }
 
-/// Text from a file or a cluster must not steer the terminal, nor read as something else than it is: what does not print,
-/// line breaks too, is written as an escape. So is a leading colon: the text may begin a line, and GitHub Actions runs a
-/// line that begins with `::` as a workflow command. So is the start of `##[` and `##vso[`, which GitHub Actions and Azure
-/// Pipelines run anywhere in a line.
+/// Escapes untrusted text for terminals and CI logs. Unprintable characters, including line breaks, become escapes. So does
+/// a leading colon, because GitHub Actions runs a line that starts with `::` as a workflow command. `##[` and `##vso[` are
+/// escaped too, because GitHub Actions and Azure Pipelines act on them anywhere in a line.
 pub fn printable(text: &str) -> String {
     let mut visible = quote::visible(text);
     if visible.contains("##") {
@@ -86,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_from_the_input_is_no_command_of_a_ci_system() {
+    fn ci_commands_in_input_are_escaped() {
         for (text, printed) in [
             (" ::error::x", r" \x3a:error::x"),
             ("a ##[error]b ###[group]", r"a #\x23[error]b ##\x23[group]"),

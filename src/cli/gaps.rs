@@ -1,4 +1,4 @@
-//! What could not be followed or read when the roots of a repository were built, as `scan` and `check` report it.
+//! Reports the files and build steps that were skipped or unreadable when a repository's roots were built.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -20,7 +20,7 @@ const NAMED: usize = 4;
 pub enum Effect {
     /// The input cannot be read: exit code 2.
     Unreadable,
-    /// A root that was built at the base revision no longer is: an error.
+    /// A root that built at the base revision no longer builds. This is an error.
     NewlyBroken,
     /// A root cannot be built, and is left out.
     Broken,
@@ -31,7 +31,8 @@ pub enum Effect {
 }
 
 impl Effect {
-    /// The effect of a problem of `root`, or of no root. With `is_strict`, all that should be readable must be.
+    /// The effect of a problem in `root`, or outside any root. With `is_strict`, everything but an unsupported
+    /// build feature counts as unreadable input.
     pub fn of(problem: &Problem, root: Option<&Root>, is_strict: bool) -> Self {
         use ProblemKind::{Chart, Plugin, Remote, Replacements, Syntax};
         match (problem.kind, root) {
@@ -77,7 +78,8 @@ impl Gaps {
         })
     }
 
-    /// One note for each effect. `is_lowered` is whether the errors of roots with skipped steps are warnings.
+    /// One note for each effect. `is_lowered` says that errors in roots with skipped steps were downgraded to
+    /// warnings.
     pub fn notes(&self, is_lowered: bool, names_all: bool) -> Vec<Finding> {
         let note = |(effect, problems): (&Effect, &BTreeMap<Problem, Vec<String>>)| {
             let roots = counted(problems.values().flatten().collect::<BTreeSet<_>>().len(), "root");
@@ -124,7 +126,7 @@ fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: 
     note
 }
 
-/// A note as an entry at its first cause. Each entry of `check` is in a file.
+/// Turns a note into an entry at the position of its first cause, because every entry of `check` needs a file.
 pub fn at_first_cause(note: Finding) -> Entry {
     let first = note.related().first();
     let file = first.and_then(|part| part.file.as_deref()).unwrap_or_default().to_owned();

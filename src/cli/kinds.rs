@@ -1,10 +1,10 @@
-//! Our kinds by the names that a person may call them.
+//! Parses the names of Covenant's kinds on the command line.
 
 use kube::CustomResourceExt as _;
 
 use crate::api::{Kind, PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant, SecretContract};
 
-/// What else kubectl calls a kind: `sctr`.
+/// A kind's short names, such as `sctr`.
 pub fn short_names(kind: Kind) -> &'static [&'static str] {
     match kind {
         Kind::SecretContract => SecretContract::shortnames(),

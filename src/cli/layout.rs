@@ -1,10 +1,10 @@
-//! How text for people looks: its colours, and lines no wider than is good to read.
+//! Colours and line wrapping for text output.
 
 use std::io::{self, IsTerminal as _};
 
 use terminal_size::{Width, terminal_size};
 
-/// How wide a line may be where no terminal is there to ask, in characters.
+/// The line width, in characters, if the output is not a terminal.
 const WIDTH: usize = 100;
 
 /// How a message introduces a command to paste. The command reaches to the end of the message.
@@ -20,11 +20,11 @@ pub struct Style {
 }
 
 impl Style {
-    /// As the terminal has it; where there is none, plain.
+    /// The style for standard output: the terminal's width and colours, or plain text if it is redirected.
     pub fn of_output() -> Self {
         let is_terminal = io::stdout().is_terminal();
         let terminal = if is_terminal { terminal_size() } else { None };
-        // Some say 0 where they do not know.
+        // Some terminals report 0 if the width is unknown.
         let columns = terminal.map(|(Width(columns), _)| usize::from(columns)).filter(|columns| *columns > 0);
         let colour = is_terminal
             && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
@@ -47,30 +47,30 @@ impl Style {
 /// The few colours in use.
 #[derive(Clone, Copy, Debug)]
 pub enum Paint {
-    /// What begins something new.
+    /// Headings.
     Bold,
-    /// What is wrong.
+    /// Errors.
     Red,
-    /// What may be.
+    /// Warnings.
     Yellow,
     /// A command.
     Cyan,
 }
 
-/// A fault after so many spaces, its further lines after two more. One with a command in it stays whole, to be copied.
+/// Formats a problem with a hanging indent. Text with a kubectl command is not wrapped, so that it can be copied.
 pub fn fault(text: &str, indentation: usize, width: usize) -> String {
     let width = if text.contains("kubectl ") { usize::MAX } else { width };
     format!("{:indentation$}{}\n", "", wrapped(text, indentation, indentation + 2, width))
 }
 
-/// What to do, on lines of its own below a fault.
+/// Formats a remedy, to be printed below its problem.
 pub fn remedy(text: &str, indentation: usize, width: usize) -> String {
     let words = wrapped(text, indentation + 2, indentation + 2, width);
     format!("{:indentation$}→ {words}\n", "")
 }
 
-/// `text` broken at spaces so that no line is wider than `width`: the first begins after `taken` characters, each other one
-/// after `indentation` spaces. A word is never broken, nor is a suggested command. Without a line break at the end.
+/// Wraps `text` at spaces to `width`. The first line starts at column `taken`, the others at `indentation`. Words and
+/// suggested commands are never split. No final line break is added.
 pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> String {
     let commands = COMMANDS.iter().filter_map(|start| text.find(start));
     let (prose, command) =
@@ -97,7 +97,7 @@ pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> St
     lines
 }
 
-/// Paragraphs, broken by an empty line, each line after so many spaces and with a line break at its end.
+/// Wraps and indents paragraphs that are separated by blank lines. Every line ends in a line break.
 pub fn paragraphs(text: &str, indentation: usize, width: usize) -> String {
     let paragraphs = text.split("\n\n").map(|paragraph| {
         let words = paragraph.split_whitespace().collect::<Vec<_>>().join(" ");

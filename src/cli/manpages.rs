@@ -1,4 +1,4 @@
-//! Completions for shells and pages for `man`, made from the command tree.
+//! Generates shell completions and man pages from the clap command.
 
 use std::path::Path;
 
@@ -16,9 +16,9 @@ pub fn completions(shell: Shell) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
-/// The manual page as text for `man`; with a folder the pages are written there instead, and the text is empty.
+/// Returns the man page. With a folder, writes one page per command there and returns an empty string.
 pub fn man(folder: Option<&Path>) -> Result<String, Failure> {
-    // A page has a one-line version.
+    // The usual version text has several lines, and a man page needs one.
     let command = Arguments::command().version(env!("CARGO_PKG_VERSION")).disable_help_subcommand(true);
     let Some(folder) = folder else {
         let mut text = Vec::new();

@@ -1,8 +1,7 @@
 //! The command-line tool. No other module prints.
 //!
-//! `args` is the command tree, `kinds` what a person may call a kind, `layout` how wide lines are, `exit` how a command ends;
-//! `paths`, `config`, `input`, `repository`, `gaps`, `secret` and `report` are what `check` and `scan` share; each command
-//! has a module of its own.
+//! Each command has its own module. `args` defines the arguments, `kinds` parses kind names, `layout` formats text and `exit`
+//! holds the exit codes. `check` and `scan` share `paths`, `config`, `input`, `repository`, `gaps`, `secret` and `report`.
 
 pub mod args;
 pub mod check;
@@ -89,7 +88,7 @@ fn print_json(value: &impl Serialize) -> Result<Code, Failure> {
 fn write_stdout(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<Code, Failure> {
     let mut out = io::BufWriter::new(io::stdout().lock());
     match write(&mut out).and_then(|()| out.flush()) {
-        // The reader has seen enough.
+        // A broken pipe is fine: the reader, such as `head`, has stopped.
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(Failure::new(format!("cannot write: {error}"), "check standard output"))
         }

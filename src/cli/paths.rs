@@ -66,12 +66,12 @@ impl Folder {
         self.read_from(&WorkTree::new(&self.location))
     }
 
-    /// The same in other files, such as those of a revision.
+    /// Like [`read`](Self::read), but from other files, such as those of a Git revision.
     pub fn read_from(&self, files: &dyn Files) -> Repository {
         repository::read(files, &self.location, &self.excludes)
     }
 
-    /// Whether nothing below it holds a document. That is an error, because what should be there would pass unseen.
+    /// Whether the folder holds no document. That is an error, so that missing input does not pass unnoticed.
     pub fn is_empty(repository: &Repository) -> bool {
         let Repository { roots, problems, charts, left_out, plain_files, .. } = repository;
         let has_no_document =

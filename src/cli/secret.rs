@@ -17,7 +17,7 @@ use crate::rules::facts::{OwnerReference, SecretBytes, SecretFacts};
 use crate::rules::secret_contract::state::is_sops_ciphertext;
 use crate::rules::suggestion;
 
-/// As the API server decodes: it does not look at the bits that the last letter has too many.
+/// Ignores trailing bits in the last character, as the API server does.
 const BASE64: GeneralPurpose =
     GeneralPurpose::new(&STANDARD, GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true));
 
@@ -44,7 +44,7 @@ pub fn keys(object: &Object) -> Vec<(&str, Place)> {
     maps.flat_map(|(path, map)| map.keys().map(move |key| (key.as_str(), place(path, key)))).collect()
 }
 
-/// The Secret as the API server would store it; or all that is wrong with it, from top to bottom.
+/// The Secret as the API server would store it, or all its errors in line order.
 pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
     let mut faults = unknown_fields(object);
     let bytes = |text: &str| SecretBytes::new(text.as_bytes().to_vec());
@@ -103,7 +103,7 @@ pub fn encode_placeholders(object: &mut Object) {
 /// The fields of a Secret.
 const FIELDS: [&str; 7] = ["apiVersion", "kind", "metadata", "immutable", "data", "stringData", "type"];
 
-/// The API server takes no others, as kubectl asks it to.
+/// Reports unknown top-level fields, which kubectl's strict field validation rejects.
 fn unknown_fields(secret: &Object) -> Vec<Finding> {
     let fields = secret.value.as_object().into_iter().flat_map(Map::keys);
     let unknown = fields.filter(|field| !FIELDS.contains(&field.as_str())).map(|field| {
@@ -115,7 +115,7 @@ fn unknown_fields(secret: &Object) -> Vec<Finding> {
     unknown.collect()
 }
 
-/// The keys of a Secret whose values SOPS has encrypted, as it stands in a repository; none for a Secret as a cluster has it.
+/// The keys of a SOPS-encrypted Secret, or `None` if it is not encrypted.
 pub fn encrypted_keys(object: &Object) -> Option<BTreeSet<String>> {
     let secret = &object.value;
     if secret.get("sops").is_none() && undecrypted_keys(object).is_empty() {
@@ -125,8 +125,8 @@ pub fn encrypted_keys(object: &Object) -> Option<BTreeSet<String>> {
     Some(holders.flat_map(Map::keys).cloned().collect())
 }
 
-/// The keys with ciphertext of SOPS in a manifest without a `sops` field, as kustomize generates it from encrypted files.
-/// None for a Secret that was read from a cluster: there it is too late to decrypt them.
+/// The keys that hold SOPS ciphertext, as when kustomize generates a Secret from encrypted files. Empty for a Secret exported
+/// from a cluster, where it is too late to decrypt them.
 pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
     let data = parse(secret).ok().filter(|facts| facts.uid.is_empty()).map(|facts| facts.data);
     let is_encrypted =
@@ -134,7 +134,7 @@ pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
     data.into_iter().flatten().filter(|(_, value)| is_encrypted(value)).map(|(key, _)| key).collect()
 }
 
-/// What keeps a cluster from taking a fact.
+/// The errors for which a cluster would reject a Secret or SealedSecret.
 pub fn faults(object: &Object) -> Vec<Finding> {
     let mut faults = Vec::new();
     if object.kind() == "SealedSecret" {
@@ -166,7 +166,7 @@ fn owner(reference: &Value) -> OwnerReference {
     }
 }
 
-/// The value of a key in the map at `path` is something that may not stand there.
+/// The error for an invalid value of `key` in the map at `path`.
 fn of_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
     let (holder, path) = (path.join("."), [path, &[key]].concat());
     let remedy = match object.at(&path) {
@@ -179,14 +179,14 @@ fn of_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
     Finding { key, ..Finding::unreadable_at(&object.place_of(&path), &problem, remedy) }
 }
 
-/// The texts of the map at `path`, which may be absent. `key: null` is present and empty, as the API server stores it. All
-/// else is one more of the `faults`.
+/// The string entries of the map at `path`, which may be absent. `key: null` is an empty string, as in the API server. Other
+/// types are added to `faults`.
 fn texts<'a>(object: &'a Object, path: &[&str], faults: &mut Vec<Finding>) -> Vec<(&'a String, &'a str)> {
     let entries = match object.at(path) {
         None | Some(Value::Null) => return Vec::new(),
         Some(Value::Object(entries)) => entries,
         Some(_) => {
-            // A list begins below its name.
+            // If it is a list, point at its first item.
             let place = object.place_of(path.iter().chain(&["0"]));
             let problem = format!("{} is no map", path.join("."));
             let remedy = "write it as lines of KEY: VALUE, with a space after the colon";
@@ -247,7 +247,7 @@ stringData: {both: new, empty: null}",
     }
 
     #[test]
-    fn all_that_the_api_server_would_not_take_is_told_with_its_key_and_line() {
+    fn invalid_values_are_reported_with_key_and_line() {
         let text = "metadata:
   annotations: {on: true}
 data:

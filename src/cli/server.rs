@@ -1,5 +1,5 @@
-//! The caller's own cluster, read with the caller's own rights. Nothing is ever written: a closed fence stands before the
-//! wire. What is read goes to the same rules as in the controller; what may not be read is said.
+//! Read-only access to the user's cluster, with the user's permissions. A closed write fence in the client blocks every
+//! write. Objects are read as in the controller, and denied reads are reported.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use crate::rules::injection::{Contract, Coverage};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::references::Schema;
 
-/// How often an API server that is busy is asked again.
+/// How many times a list is retried after status 429.
 const BUSY: u32 = 5;
 
 /// How many Secrets are read at a time.
@@ -73,7 +73,7 @@ impl Server {
         self.client.default_namespace()
     }
 
-    /// Whether the cluster says that a namespace does not exist. Somebody who may not read namespaces is not told.
+    /// Whether the namespace is known not to exist. False if the user may not read namespaces.
     pub fn lacks_namespace(&self, namespace: &str) -> bool {
         matches!(self.wait(objects::read(&self.client, "/api/v1/namespaces", namespace)), Lookup::Absent)
     }
@@ -112,7 +112,7 @@ impl Server {
     pub fn list(&self, kind: Kind, namespace: Option<&str>) -> Result<Vec<Value>, ReadFailure> {
         let path = objects::collection(kind, namespace);
         let list = || self.wait(objects::list(&self.client, &path, &[]));
-        // An API server that is busy, or has only just learned of a kind, says to come again in a second.
+        // The API server answers 429 when it is busy or a kind was just installed.
         for _ in 0..BUSY {
             match list() {
                 Err(ReadFailure::Status(429)) => std::thread::sleep(Duration::from_secs(1)),
@@ -139,7 +139,7 @@ impl Server {
         self.wait(contract_facts::read(&self.client, namespace, contract, installation))
     }
 
-    /// Reads a contract for injection. One that does not inject is absent.
+    /// Reads a contract for injection. A contract that does not inject counts as absent.
     pub fn injecting_contract(
         &self,
         namespace: &str,
@@ -234,8 +234,8 @@ impl Server {
     }
 }
 
-/// Parses an object. The API server accepts 10,000 levels and the parser 128, so a deeper one is taken apart, and what is
-/// nested too deeply for any real field is dropped.
+/// Parses an object. The API server accepts 10,000 levels of nesting and serde_json 128, so a deeper object is parsed
+/// piecewise, dropping levels that no real field reaches.
 fn parse(json: &RawValue, depth: usize) -> Value {
     const MAX_DEPTH: usize = 64;
     let text = json.get();
@@ -249,7 +249,7 @@ fn parse(json: &RawValue, depth: usize) -> Value {
     serde_json::from_str(text).unwrap_or_else(|_| if depth < MAX_DEPTH { in_parts() } else { Value::Null })
 }
 
-/// The address of a collection; none for a namespace that no cluster can have.
+/// The URL path of a collection, or `None` if the namespace is not a valid path segment.
 fn collection(api_version: &str, plural: &str, namespace: Option<&str>) -> Option<String> {
     let root = if api_version.contains('/') { "apis" } else { "api" };
     let place = namespace.map(|namespace| format!("namespaces/{namespace}/")).unwrap_or_default();

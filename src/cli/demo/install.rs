@@ -1,4 +1,4 @@
-//! Installs what is shipped with `kubectl apply -k`, as people do. The manifests are in the program.
+//! Installs the embedded manifests with `kubectl apply -k`, as a user would.
 
 use std::fs;
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use include_dir::{Dir, include_dir};
 
 use crate::controlplane::{ControlPlane, Error};
 
-/// The parts of `manifests/` that this needs. Not the whole: a certificate's key may lie in the folder of an overlay.
+/// Only the needed parts of `manifests/` are embedded, because an overlay's folder may contain a private key.
 static MANIFESTS: [(&str, Dir<'_>); 8] = [
     ("crds", include_dir!("$CARGO_MANIFEST_DIR/manifests/crds")),
     ("injection", include_dir!("$CARGO_MANIFEST_DIR/manifests/injection")),
@@ -19,8 +19,8 @@ static MANIFESTS: [(&str, Dir<'_>); 8] = [
     ("webhook", include_dir!("$CARGO_MANIFEST_DIR/manifests/webhook")),
 ];
 
-/// Writes the manifests beside the control plane's files, and applies them for a webhook on this port of this machine.
-/// Returns their folder.
+/// Writes the manifests to the control plane's folder and applies them, with the webhook on this local port. Returns
+/// their folder.
 pub fn install(plane: &ControlPlane, port: u16) -> Result<PathBuf, Error> {
     let folder = plane.folder().join("manifests");
     write(&folder, port).map_err(Error::file(&folder))?;

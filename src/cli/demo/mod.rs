@@ -1,6 +1,6 @@
-//! `covenant demo`: a local control plane with Covenant in it, shown at work, and left running for a person to try.
+//! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and stays up for the user to try.
 //!
-//! `install` applies what is shipped, `scenes`, `rotation` and `injection` are what is shown.
+//! `install` applies the manifests. `scenes`, `rotation` and `injection` hold the tour.
 
 mod injection;
 mod install;
@@ -61,8 +61,8 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     Ok(Code::Good)
 }
 
-/// Starts webhook and controller with the rights of their service accounts, and waits until they work: then the controller
-/// has issued the webhook's certificate and made the webhook mandatory.
+/// Starts the webhook and the controller under their service accounts. Waits until the controller has issued the webhook's
+/// certificate and set its failurePolicy to Fail.
 fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
     let listen = format!("--listen=127.0.0.1:{port}");
     let secret = format!("--tls-secret={}/{}", names::NAMESPACE, names::WEBHOOK_SECRET);
@@ -86,7 +86,7 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
     )
 }
 
-/// Stays up until somebody asks for the end.
+/// Runs until a termination signal arrives.
 fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Code> {
     say(bold("\nCovenant runs until you press Ctrl-C. To try it, run this in another terminal:"));
     say(exports);
@@ -96,7 +96,8 @@ fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Cod
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         let asked = signals::termination().map_err(io::Error::other)?;
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {
-            // As a Deployment does. The controller ends when it loses its Lease, for example while a laptop sleeps.
+            // Restart them as a Deployment would. The controller exits when it loses its Lease, for example while a laptop
+            // sleeps.
             for name in [names::WEBHOOK, names::CONTROLLER] {
                 if let Some(status) = plane.processes().exited(name) {
                     say(format_args!("{name} ended with {status}; starting it again"));
@@ -109,12 +110,12 @@ fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Cod
     })
 }
 
-/// What is missing can be mended before a start: exit code 2. Everything else went wrong on the way.
+/// A missing prerequisite gives exit code 2, any other error exit code 1.
 fn failure(error: Error) -> Failure {
     match error {
         Error::Missing(_) => Failure::unusable(error),
         Error::NotReady(_) => {
-            // With the lines of a log.
+            // Print the error directly, because it includes several log lines.
             let _ = writeln!(io::stderr(), "{error}");
             Failure::stopped("the demo cannot go on")
         }
@@ -122,7 +123,7 @@ fn failure(error: Error) -> Failure {
     }
 }
 
-/// Says what is done, does it, and says how long it took.
+/// Runs one step, printing its name and duration.
 fn step<T>(what: &str, work: impl FnOnce() -> Result<T, Error>) -> Result<T, Failure> {
     let begun = Instant::now();
     let _ = write!(io::stdout(), "{what} … ").and_then(|()| io::stdout().flush());
@@ -131,7 +132,7 @@ fn step<T>(what: &str, work: impl FnOnce() -> Result<T, Error>) -> Result<T, Fai
     done.map_err(failure)
 }
 
-/// Prints one line. A reader that has gone is no reason to stop.
+/// Prints one line. Write errors, such as a closed pipe, are ignored.
 fn say(line: impl Display) {
     let _ = writeln!(io::stdout(), "{line}");
 }

@@ -1,4 +1,4 @@
-//! What the demo shows: commands that a person would type, and what must come of them.
+//! The demo's script: shell commands and their expected output.
 
 use std::fs;
 use std::io;
@@ -33,7 +33,7 @@ impl Scene {
         Self { heading, ..self }
     }
 
-    /// What differs from what must come.
+    /// How the output differs from the expected result.
     fn differences(&self, output: &Output) -> Vec<String> {
         let text = format!("{}{}", output.stdout, output.stderr);
         let missing = self.contains.iter().filter(|part| !text.contains(**part));
@@ -167,7 +167,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
     ))
 }
 
-/// Shows every scene, and returns how much was not as expected.
+/// Runs every scene and returns the number of unexpected results.
 pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
     for scene in SCENES.iter().chain(rotation::SCENES).chain(injection::SCENES) {
@@ -230,7 +230,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_differs_is_told() {
+    fn unexpected_output_is_reported() {
         let scene = shows("get x", &["one", "two"]);
         let output =
             |code, stdout: &str| Output { code: Some(code), stdout: stdout.into(), stderr: String::new() };

@@ -11,8 +11,8 @@ use crate::cli::exit::Failure;
 use crate::cli::layout::{Style, paragraphs};
 use crate::rules::suggestion::nearest;
 
-/// What there is to say about the field at `path` of a kind; of an empty path, about the kind. Indices are passed over:
-/// `spec.requiredKeys[2].name` is the field of every item.
+/// Describes the field at `path`, or the kind itself if `path` is empty. Indices are ignored:
+/// `spec.requiredKeys[2].name` means the `name` of any item.
 pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
     let mut schema = kind.schema();
     let mut required = false;
@@ -51,7 +51,7 @@ fn steps(path: &str) -> impl Iterator<Item = String> {
     names.filter(|name| !name.is_empty())
 }
 
-/// The schema that has the fields: that of a list's items, or of a map's values, where it is one of these.
+/// The schema of a list's items or a map's values; otherwise `schema` itself.
 fn inside(schema: &JSONSchemaProps) -> &JSONSchemaProps {
     match (&schema.items, &schema.additional_properties) {
         (Some(JSONSchemaPropsOrArray::Schema(items)), _) => inside(items),
@@ -86,7 +86,7 @@ fn type_of(schema: &JSONSchemaProps) -> String {
     }
 }
 
-/// What the schema says; it may not say anything of `metadata`, which is Kubernetes' own.
+/// The field's description, with a fallback for `metadata`, which a CRD schema may not describe.
 fn description(schema: &JSONSchemaProps, name: Option<&String>) -> String {
     match (&schema.description, name.map(String::as_str)) {
         (Some(text), _) => text.clone(),
@@ -102,7 +102,7 @@ fn first_sentence(text: &str) -> &str {
     paragraph.get(..end).unwrap_or(paragraph)
 }
 
-/// What the schema lets stand in the field, one sentence a constraint.
+/// The field's constraints, one sentence each.
 fn valid(schema: &JSONSchemaProps) -> Vec<String> {
     let range = |least: Option<String>, most: Option<String>, of: &str| match (least, most) {
         (Some(least), Some(most)) => Some(format!("{of}: {least} to {most}.")),

@@ -1,5 +1,5 @@
-//! `covenant explain`: what a word of an answer means, and what a field of a kind is for. The texts are those of the words'
-//! own definitions and of the kinds' schemas; none is written here.
+//! `covenant explain`: describes a term in Covenant's output, or a field of a kind. The texts come from the terms'
+//! definitions and the CRD schemas.
 
 mod field;
 
@@ -12,7 +12,7 @@ use super::words::{self, Word};
 use crate::api::Kind;
 use crate::rules::suggestion::nearest;
 
-/// What there is to say about a topic.
+/// Explains a term or field. Without a topic, lists all terms.
 pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     let Some(topic) = topic else { return Ok(listed()) };
     let topic = topic.trim();
@@ -25,11 +25,11 @@ pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     if meant.is_empty() {
         return Err(unknown(topic, &known));
     }
-    let told: Vec<String> = meant.into_iter().map(told).collect();
-    Ok(told.join("\n"))
+    let texts: Vec<String> = meant.into_iter().map(entry_text).collect();
+    Ok(texts.join("\n"))
 }
 
-fn told(word: &Word) -> String {
+fn entry_text(word: &Word) -> String {
     let width = Style::of_output().width;
     let step = if word.next_step.is_empty() { String::new() } else { remedy(word.next_step, 4, width) };
     format!("{}  ({})\n\n{}{step}", word.word, word.of, paragraphs(&word.meaning, 4, width))
@@ -49,7 +49,7 @@ fn unknown(topic: &str, known: &[Word]) -> Failure {
     Failure::new(format!("{topic:?} is no word or kind of Covenant's"), remedy)
 }
 
-/// Every word, by where a person meets it and what it is a word of.
+/// Lists every term, grouped by heading and category.
 fn listed() -> String {
     let kinds = Kind::ALL.map(|kind| format!("{kind} ({})", short_names(kind).join(", "))).join(", ");
     let mut text = format!(
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_mistyped_gets_a_proposal() {
+    fn typos_get_a_suggestion() {
         for (topic, proposal) in [
             ("KeysInvald", "KeysInvalid"),
             ("env-name-grammar", "contract/env-name-grammar"),

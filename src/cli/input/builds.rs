@@ -8,7 +8,7 @@ use super::{source, yaml};
 use crate::api::Message;
 use crate::format::shell;
 
-/// The Helm chart in whose `templates` a file is, as an argument of a command.
+/// The Helm chart whose `templates` folder contains `file`, quoted as a shell argument.
 pub fn chart_of(file: &Path) -> Option<String> {
     let is_of_chart =
         |folder: &&Path| folder.ends_with("templates") && folder.with_file_name("Chart.yaml").is_file();
@@ -24,11 +24,11 @@ pub fn template_note(file: &Path) -> Option<Message> {
     })
 }
 
-/// A folder as an argument of a command.
+/// Quotes a folder as a shell argument.
 pub fn argument(folder: &Path) -> String {
     match folder.to_string_lossy().as_ref() {
         "" => ".".to_owned(),
-        // It would be read as a flag.
+        // A leading dash would be parsed as a flag.
         path if path.starts_with('-') => shell::quote(&format!("./{path}")).into_owned(),
         path => shell::quote(path).into_owned(),
     }
@@ -39,7 +39,7 @@ pub fn argument(folder: &Path) -> String {
 pub struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
 
 impl Kustomizations {
-    /// The note about a file that the kustomization in its folder, or else the next one above, lists as a patch.
+    /// The note for a file that the nearest kustomization, in its folder or above, lists as a patch.
     pub fn patch_note(&mut self, file: &Path) -> Option<Message> {
         let mut candidates = file
             .parent()?
@@ -55,7 +55,8 @@ impl Kustomizations {
     }
 }
 
-/// A kustomization that cannot be read has no patches; its fault is reported when it is checked itself.
+/// The patch files of a kustomization. An unreadable one has none; its error is reported when the file itself is
+/// read.
 fn patches(kustomization: &Path) -> HashSet<PathBuf> {
     let text = source::read(kustomization).unwrap_or_default();
     let root = yaml::documents(&text).next().and_then(|document| document.root.ok());

@@ -1,4 +1,4 @@
-//! Reading what a person hands to the command line: files, folders and standard input, down to single objects.
+//! Reads files, folders and standard input, and splits them into objects.
 
 pub(crate) mod builds;
 pub mod object;
@@ -16,19 +16,19 @@ use object::{Item, Part, Place};
 use source::MAX_BYTES;
 use yaml::Unreadable;
 
-/// What is read in one run.
+/// The state of reading input during one run.
 #[derive(Default)]
 pub struct Input {
-    /// The Helm charts of which a template was skipped, each as an argument of a command.
+    /// The Helm charts with a skipped template, each quoted as a shell argument.
     pub unrendered_charts: BTreeSet<String>,
-    /// How many bytes of it may hold objects, which are kept.
+    /// The total size in bytes of the files that may hold objects, which stay in memory.
     kept: usize,
     kustomizations: Kustomizations,
 }
 
 impl Input {
-    /// Reads all that `path` names and gives what is in it, in order, and every file that cannot be read. A path in which
-    /// there is not a single document cannot be used either: what should have been there would pass unseen.
+    /// Visits every item under `path` in order, including unreadable files. A path without any document is an error, so
+    /// that missing input does not pass unnoticed.
     pub fn each(&mut self, path: &Path, mut visit: impl FnMut(Item)) -> Result<(), Failure> {
         let mut is_empty = true;
         for file in source::find(path) {
@@ -40,7 +40,7 @@ impl Input {
         Ok(())
     }
 
-    /// Reads files that were found in a folder, and gives what is in them as [`each`](Self::each) does.
+    /// Like [`each`](Self::each), for files that were already found in a folder.
     pub fn each_found(&mut self, files: &[PathBuf], mut visit: impl FnMut(Item)) -> Result<(), Failure> {
         files.iter().try_for_each(|file| self.file(file, true, &mut visit).map(drop))
     }
@@ -81,7 +81,7 @@ impl Input {
         let file: Arc<str> = path.to_string_lossy().into();
         let patched = self.kustomizations.patch_note(path);
         let chart = builds::template_note(path);
-        // Files of other tools, in forms of their own.
+        // Helm templates and other tools' files need not parse as manifests.
         let are_others = chart.is_some() || !may_hold_objects && in_folder;
         let is_ours = Kind::ALL.iter().any(|kind| text.contains(kind.group()));
         let mut count = 0;

@@ -1,4 +1,4 @@
-//! From documents to Kubernetes objects: lists are taken apart, and every object says where it stands.
+//! Splits documents into Kubernetes objects, unpacking lists and recording each object's position.
 
 use std::sync::Arc;
 
@@ -11,12 +11,12 @@ use super::yaml::{
 use crate::api::Message;
 use crate::cli::text_at;
 
-/// Where something stands in the input.
+/// A position in the input.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
     /// The file, as it was named; `-` is standard input.
     pub file: Arc<str>,
-    /// Which document of the file, from 1. Items of a list have the list's.
+    /// The document's number in the file, from 1. Items of a list share the list's number.
     pub document: u32,
     /// Line in the file, from 1.
     pub line: u32,
@@ -30,7 +30,7 @@ impl Place {
         Self { file, document, line: node.line }
     }
 
-    /// `at secret.yaml:7`, which editors and terminals follow; `on line 7` within standard input, if that is `file` too.
+    /// Formats as `at secret.yaml:7`, or as `on line 7` if both this place and `file` are standard input.
     pub fn relative_to(&self, file: &str) -> String {
         let Self { file: own, line, .. } = self;
         if **own == *file && file == "-" { format!("on line {line}") } else { format!("at {own}:{line}") }
@@ -43,16 +43,16 @@ impl Place {
     }
 }
 
-/// One object. It may be a Secret, so it cannot be printed.
+/// One object. It has no `Debug`, because it may be a Secret.
 #[derive(Clone)]
 pub struct Object {
     /// Where it begins.
     pub place: Place,
-    /// All of it.
+    /// Its contents.
     pub value: Value,
-    /// Where its parts stand.
+    /// The positions of its fields.
     pub lines: Lines,
-    /// Keys that a map of it has several times.
+    /// Duplicate keys in its maps.
     pub repeated: Vec<RepeatedKey>,
 }
 
@@ -82,7 +82,7 @@ impl Object {
         Some(text_at(&self.value, "/metadata/namespace")).filter(|namespace| !namespace.is_empty())
     }
 
-    /// A part of it, if all steps of `path` exist.
+    /// The value at `path`, if it exists.
     pub fn at<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> Option<&Value> {
         path.into_iter().try_fold(&self.value, |value, step| match value {
             Value::Array(items) => items.get(step.as_ref().parse::<usize>().ok()?),
@@ -105,11 +105,11 @@ impl Object {
 pub enum Item {
     /// An object.
     Object(Object),
-    /// Some fields of an object, which kustomize adds to the rest.
+    /// A kustomize patch, which holds only some fields of an object.
     Patch(Object, Message),
-    /// What Helm makes an object from.
+    /// A Helm template.
     Template(Place, Message),
-    /// Something of another tool: a list of patches, say.
+    /// Another tool's document, such as a list of JSON patches.
     Other,
     /// A document that cannot be read. The message quotes nothing of it.
     Broken(Place, Message),
@@ -131,7 +131,7 @@ const NO_ITEMS: Message =
 const ITEM_IS_NO_OBJECT: Message =
     Message::new("an item of this list is no object", "remove it, or fix its indentation");
 
-/// Gives what one document of `file` holds.
+/// Visits the items in one document of `file`.
 #[doc(hidden)]
 pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {
     let place = |line| Place { file: Arc::clone(file), document: document.number, line };
@@ -161,7 +161,7 @@ impl Part {
     }
 }
 
-/// Gives the object of a document, or each item of a list.
+/// Visits the document's object, or each item if it is a list.
 pub(crate) fn split(tree: Tree, visit: &mut impl FnMut(Part)) {
     let Tree { node, repeated } = &tree;
     let has_text = |item: &Node, key| item.get(key).and_then(Node::text).is_some();
@@ -200,7 +200,7 @@ fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
             continue;
         }
         let mut node = item.clone();
-        // The items of a typed list need not say what they are.
+        // Items of a typed list may omit `apiVersion` and `kind`.
         if kind != "List" && item.get("kind").is_none() {
             node = node.with("apiVersion", item.with_text(api_version));
             node = node.with("kind", item.with_text(kind.trim_end_matches("List")));

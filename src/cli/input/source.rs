@@ -1,4 +1,4 @@
-//! Where text comes from: files, folders, standard input. Finds and reads it; what it means is others' work.
+//! Finds and reads input text from files, folders and standard input. It does no parsing.
 
 use std::collections::HashSet;
 use std::fs::{self, File};
@@ -11,14 +11,14 @@ use crate::api::Message;
 /// The largest text that is read, in bytes: 100 MiB.
 pub const MAX_BYTES: usize = 100 << 20;
 
-/// The ending of a name that makes a file of a folder an input.
+/// The file extensions that are read in a folder.
 const ENDINGS: [&str; 3] = ["yaml", "yml", "json"];
 
 /// The names that kustomize looks for.
 pub(crate) const KUSTOMIZATION_NAMES: [&str; 3] =
     ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// The message about something in a folder that has the name of a manifest.
+/// The error for a pipe, socket or device that is named like a manifest.
 pub(crate) const NO_FILE: Message =
     Message::new("is no file but a pipe, a socket or a device", "name it itself if it is meant");
 
@@ -27,7 +27,7 @@ pub(crate) fn has_manifest_ending(file: &Path) -> bool {
     file.extension().is_some_and(|ending| ENDINGS.iter().any(|known| ending == *known))
 }
 
-/// What a file is called in a sentence.
+/// The file's name for use in messages.
 pub fn display_name(name: &str) -> &str {
     if name == "-" { "standard input" } else { name }
 }
@@ -44,7 +44,7 @@ pub(crate) fn bytes(reader: impl Read) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The text in what was read, without a byte-order mark.
+/// Decodes the bytes that were read, dropping a byte-order mark.
 pub(crate) fn text(read: io::Result<Vec<u8>>) -> Result<String, Unreadable> {
     let after = |text: &str, problem| Unreadable { line: 1 + line_breaks(text), problem };
     let bytes = read.map_err(|error| after("", describe(&error)))?;
@@ -73,7 +73,7 @@ pub(crate) fn describe(error: &io::Error) -> Message {
     }
 }
 
-/// Text in UTF-8, or in UTF-16 with a byte-order mark, as Windows saves it; else as much of it as is text.
+/// Decodes UTF-8, or UTF-16 with a byte-order mark as Windows writes it. The error holds the valid UTF-8 prefix.
 fn decoded(bytes: Vec<u8>) -> Result<String, String> {
     let utf16 = |text: &[u8], unit: fn([u8; 2]) -> u16| {
         let (units, rest) = text.as_chunks();
@@ -93,9 +93,8 @@ fn decoded(bytes: Vec<u8>) -> Result<String, String> {
     }
 }
 
-/// What `path` names: a file itself whatever it is called, `-` standard input, and of a folder every file below it whose
-/// name ends in `.yaml`, `.yml` or `.json`, sorted by name. Links are followed; a folder or file that is reached a second
-/// time in one walk is left out, so a loop of links ends.
+/// Expands `path` to files. A file or `-` is returned as is. A folder gives every `.yaml`, `.yml` and `.json` file below
+/// it, sorted by name. Symlinks are followed, but each target is visited once, so loops end.
 pub fn find(path: &Path) -> Vec<PathBuf> {
     if path.as_os_str() == "-" { vec![path.to_owned()] } else { walk(path.to_owned(), &mut HashSet::new()) }
 }

@@ -1,14 +1,14 @@
-//! Annotations of a GitHub Actions workflow: one command a finding, which GitHub shows at its line of the pull request.
+//! GitHub Actions annotations: one workflow command per finding, which GitHub shows inline in the pull request.
 //!
-//! The commands are `::level key=value,…::message`; what would end a part of them is escaped, so a name in a manifest
-//! can neither end its command nor begin another one.
+//! The format is `::level key=value,…::message`. Delimiters are escaped, so that a name in a manifest cannot end a
+//! command or start another.
 
 use super::files::Files;
 use super::{Entry, Finding, findings};
 use crate::cli::exit::printable;
 use crate::rules::finding::Severity;
 
-/// How many annotations of one level GitHub shows of a step.
+/// GitHub shows at most this many annotations per level and step.
 const SHOWN: usize = 10;
 
 /// One command for each finding.
@@ -48,12 +48,12 @@ fn message(entry: &Entry, finding: &Finding) -> String {
     lines.join("\n")
 }
 
-/// A message: what would end the line is escaped, what would steer the terminal of a log too.
+/// Escapes line breaks and control characters in a message.
 fn data(text: &str) -> String {
     printable(&text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A"))
 }
 
-/// A property: what would end it is escaped too.
+/// Escapes a property value, in which `:` and `,` are delimiters too.
 fn property(text: &str) -> String {
     data(text).replace(':', "%3A").replace(',', "%2C")
 }
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_in_a_name_ends_a_command_or_a_part_of_it() {
+    fn command_delimiters_are_escaped() {
         assert_eq!(data("100%\r\n::error::x\u{1b}\u{202e}"), r"100%25%0D%0A::error::x\x1b\u202e");
         assert_eq!(property("a,b:c%\n"), "a%2Cb%3Ac%25%0A");
     }

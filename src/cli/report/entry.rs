@@ -49,12 +49,12 @@ pub struct Entry {
     pub violations: Vec<Violation>,
     /// What keeps workloads from getting the Secret's keys, sorted.
     pub workload_findings: Vec<WorkloadFinding>,
-    /// Every finding of every chain.
+    /// All findings about the object.
     pub findings: Vec<Finding>,
     /// The roots for which this is the result. Absent for manifests that kustomize, Flux or Argo CD do not build.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub roots: Vec<String>,
-    /// What keeps people from knowing whether a contract is Ready, where no finding says it.
+    /// Why a contract could not be fully evaluated, unless a finding already says so.
     #[serde(skip)]
     pub unknowns: Vec<Part>,
     /// Whether it is printed on standard error, and so left out of the text.
@@ -83,9 +83,9 @@ pub struct Condition {
     pub type_: &'static str,
     /// Whether it holds.
     pub status: ConditionStatus,
-    /// A word of the closed list.
+    /// The machine-readable reason.
     pub reason: &'static str,
-    /// A sentence for people.
+    /// The human-readable message.
     #[schemars(length(min = 1))]
     pub message: String,
 }
@@ -98,9 +98,9 @@ pub struct Violation {
     pub key: String,
     /// The field of the rule that is broken, or `representation`.
     pub rule: &'static str,
-    /// A word for programs.
+    /// The machine-readable reason.
     pub reason: &'static str,
-    /// A sentence for people.
+    /// The human-readable message.
     pub message: String,
 }
 
@@ -116,9 +116,9 @@ pub struct WorkloadFinding {
     pub container: String,
     /// The key; null where no key is concerned.
     pub key: Option<String>,
-    /// A word of the closed list.
+    /// The machine-readable reason.
     pub reason: &'static str,
-    /// A sentence for people.
+    /// The human-readable message.
     pub message: String,
 }
 
@@ -126,34 +126,34 @@ pub struct WorkloadFinding {
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Finding {
-    /// How much it weighs.
+    /// How serious the finding is.
     #[serde(serialize_with = "severity")]
     #[schemars(with = "String", extend("enum" = ["error", "warning", "note"]))]
     pub severity: Severity,
-    /// A word for programs.
+    /// The machine-readable reason.
     pub reason: &'static str,
-    /// Where in the object; null where the whole of it is meant.
+    /// The field's path; null if the finding is about the whole object.
     pub field: Option<String>,
-    /// Which key of the Secret; null where no single one is meant.
+    /// The Secret's key; null if the finding is not about a single key.
     pub key: Option<String>,
     /// What is wrong and what is right.
     #[schemars(length(min = 1))]
     pub message: String,
-    /// The rule that found it, by its identifier. None where no rule of admission did: then the reason says which check.
+    /// The identifier of the admission rule. `None` for other checks, which the reason identifies.
     #[serde(skip)]
     pub rule: Option<String>,
-    /// The field with every keyed item named by its key, so that it stays the same when items are moved.
+    /// The field path with list items named by key instead of index, so that it survives reordering.
     #[serde(skip)]
     pub place: Option<String>,
-    /// What people are told: at least one fault, each with the line that it is about.
+    /// The individual problems for text output, each with its line. There is at least one.
     #[serde(skip)]
     pub parts: Vec<Part>,
-    /// What else may help a person, beside the API server's own words.
+    /// An extra hint, in addition to the API server's wording.
     #[serde(skip)]
     pub hint: Option<String>,
 }
 
-/// A fault, and the line that it is about.
+/// One problem of a finding, with its line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Part {
     /// Line of the file, from 1; none where the whole entry is meant.
@@ -162,7 +162,7 @@ pub struct Part {
     pub file: Option<Arc<str>>,
     /// What is wrong there.
     pub message: String,
-    /// What to do, and in which file and line if it is another one.
+    /// What to do, including the file and line if the fix is elsewhere.
     pub remedy: String,
 }
 
@@ -196,7 +196,7 @@ fn severity<S: serde::Serializer>(severity: &Severity, serializer: S) -> Result<
 }
 
 impl Entry {
-    /// An entry for what stands at `place`, with nothing said about it yet.
+    /// An empty entry at `place`.
     pub fn at(place: &Place) -> Self {
         Self { file: place.file.to_string(), document: place.document, line: place.line, ..Self::default() }
     }
@@ -251,7 +251,7 @@ impl Entry {
         finding.parts.first().map_or(self.line, |first| self.line_at(first)).max(1)
     }
 
-    /// The line of one of its faults.
+    /// The line of one part of a finding.
     pub fn line_at(&self, part: &Part) -> u32 {
         part.line.unwrap_or(self.line)
     }
@@ -288,12 +288,12 @@ impl Entry {
 }
 
 impl Part {
-    /// A fault on a line, and what to do.
+    /// A problem on a line, with its remedy.
     pub fn new(line: u32, message: &str, remedy: &str) -> Self {
         Self { line: Some(line), file: None, message: message.to_owned(), remedy: remedy.to_owned() }
     }
 
-    /// The same at a place, which may be in another file than the object.
+    /// A problem at `place`, which may be in another file than the object.
     pub fn at(place: &Place, message: &str, remedy: &str) -> Self {
         Self { file: Some(Arc::clone(&place.file)), ..Self::new(place.line, message, remedy) }
     }
@@ -347,7 +347,7 @@ impl Finding {
         self.at(place.line)
     }
 
-    /// The same finding with other words for people, if there are any. It stands at the line of the first.
+    /// Replaces the finding's parts, unless `parts` is empty. The first part determines the finding's line.
     #[must_use]
     pub fn with_parts(mut self, parts: Vec<Part>) -> Self {
         if !parts.is_empty() {
@@ -356,12 +356,12 @@ impl Finding {
         self
     }
 
-    /// Its faults beside the first.
+    /// All parts after the first.
     pub fn related(&self) -> &[Part] {
         self.parts.get(1..).unwrap_or_default()
     }
 
-    /// Field and message, as they stand in one line.
+    /// The field and the message on one line.
     pub fn sentence(&self) -> String {
         match &self.field {
             Some(field) => format!("{field}: {}", self.message),
@@ -369,7 +369,7 @@ impl Finding {
         }
     }
 
-    /// What the finding goes by, for tools that group findings: its rule, else its reason.
+    /// The ID by which tools group findings: the rule, or else the reason.
     pub fn identifier(&self) -> &str {
         self.rule.as_deref().unwrap_or(self.reason)
     }

@@ -1,19 +1,19 @@
-//! How the tools that show findings in a repository name its files: relative to its root, with `/`.
+//! File names for CI tools: relative to the repository root, with `/` as separator.
 
 use std::path::{Component, Path, PathBuf};
 
 /// What the names of files are relative to.
 pub struct Files {
-    /// Where the process runs.
+    /// The working directory.
     folder: PathBuf,
-    /// Root of the repository: what the workflow says, else the folder itself.
+    /// The repository root: `GITHUB_WORKSPACE`, or else the working directory.
     root: PathBuf,
-    /// Whether GitHub's own action uploads what is written about them.
+    /// Whether this runs in GitHub Actions, where GitHub's own action uploads the report.
     pub in_workflow: bool,
 }
 
 impl Files {
-    /// Those of this process, in a GitHub Actions workflow or anywhere else.
+    /// Reads the working directory and the environment.
     pub fn of_process() -> Self {
         let folder = std::env::current_dir().unwrap_or_default();
         let root = std::env::var_os("GITHUB_WORKSPACE").filter(|root| !root.is_empty());
@@ -21,31 +21,31 @@ impl Files {
         Self { root: root.map_or_else(|| folder.clone(), PathBuf::from), folder, in_workflow }
     }
 
-    /// The name of a file as the repository knows it; none for standard input and for the cluster. A file outside keeps
-    /// its whole path.
+    /// The file's path relative to the repository root, or its absolute path if it is outside. `None` for standard
+    /// input and cluster objects.
     pub fn name(&self, file: &str) -> Option<String> {
         if file == "-" || file.is_empty() {
             return None;
         }
-        let path = straight(&self.folder.join(file));
-        let inside = path.strip_prefix(straight(&self.root)).unwrap_or(&path);
+        let path = normalized(&self.folder.join(file));
+        let inside = path.strip_prefix(normalized(&self.root)).unwrap_or(&path);
         Some(inside.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/"))
     }
 }
 
-/// The path without `.` and `..`, as it is written: links are not followed.
-fn straight(path: &Path) -> PathBuf {
-    let mut straight = PathBuf::new();
+/// Removes `.` and `..` lexically, without following symlinks.
+fn normalized(path: &Path) -> PathBuf {
+    let mut normalized = PathBuf::new();
     for component in path.components() {
         match component {
             Component::CurDir => {}
             Component::ParentDir => {
-                straight.pop();
+                normalized.pop();
             }
-            other => straight.push(other),
+            other => normalized.push(other),
         }
     }
-    straight
+    normalized
 }
 
 #[cfg(test)]

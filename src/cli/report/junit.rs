@@ -1,5 +1,5 @@
-//! JUnit XML: a suite for each file, a case for each object. An error of an object fails its case; what cannot be read is
-//! a case with an error; everything else is told beside it.
+//! JUnit XML: one suite per file, one test case per object. Errors become `failure`, unreadable input `error`, and other
+//! findings `system-out`.
 
 use std::fmt::Write as _;
 
@@ -50,7 +50,7 @@ fn case(entry: &Entry) -> String {
     let position = entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(file)));
     let mut xml = format!(
         "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
-        // Of cases with one class and name GitLab keeps the last.
+        // GitLab keeps only the last of several cases with the same class and name.
         escaped(origin(entry)),
         escaped(&name),
         position.unwrap_or_default(),
@@ -89,7 +89,8 @@ fn details(entry: &Entry, findings: &[&Finding]) -> String {
     lines.join("\n")
 }
 
-/// Text for an element or an attribute. What does not print, and so all that XML cannot hold, is written as it is for people.
+/// Escapes text for an element or attribute. Unprintable characters, some of which XML forbids, are escaped as in text
+/// output.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {
@@ -98,7 +99,7 @@ fn escaped(text: &str) -> String {
             '<' => escaped.push_str("&lt;"),
             '>' => escaped.push_str("&gt;"),
             '"' => escaped.push_str("&quot;"),
-            // In an attribute a parser would make spaces of them.
+            // In an attribute, a parser would normalize these to spaces.
             '\t' | '\n' | '\r' => {
                 let _ = write!(escaped, "&#{};", u32::from(letter));
             }
@@ -114,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_ends_no_element_and_holds_nothing_that_xml_cannot() {
+    fn markup_and_unprintable_characters_are_escaped() {
         assert_eq!(
             escaped("]]></a> \"&\"\n\u{0}\u{1b}\u{ffff}\u{202e}é"),
             r"]]&gt;&lt;/a&gt; &quot;&amp;&quot;&#10;\x00\x1b\uffff\u202eé"

@@ -1,4 +1,4 @@
-//! SARIF 2.1.0 (OASIS), for code scanning: one run, one result a finding, the rules as `covenant explain` tells them.
+//! SARIF 2.1.0 (OASIS) for code scanning: one run, one result per finding, and the rule texts of `covenant explain`.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -18,13 +18,13 @@ const ROOT: &str = "%SRCROOT%";
 /// The name of our fingerprints, with the version of what goes into them.
 const FINGERPRINT: &str = "covenantFinding/v1";
 
-/// The fingerprint that GitHub goes by. Its action for uploads makes one of its own, and complains of any other.
+/// The fingerprint that GitHub uses. Its upload action computes its own and warns about a different one.
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
 pub fn log(entries: &[Entry], files: &Files) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
-    // How often each fingerprint was given.
+    // How often each fingerprint has occurred.
     let mut fingerprints = HashMap::new();
     // Code scanning refuses a result without a location, so what concerns the whole run is a notification.
     let (general, located): (Vec<_>, Vec<_>) =
@@ -148,8 +148,7 @@ fn logical(entry: &Entry, finding: &Finding) -> Value {
     }
 }
 
-/// What makes a finding the same one in another version of the file: everything but lines and texts. Of several alike,
-/// each has a number of its own.
+/// Identifies a finding across versions of a file, ignoring lines and messages. Identical findings are numbered.
 fn fingerprint(entry: &Entry, finding: &Finding, files: &Files, given: &mut HashMap<u128, usize>) -> String {
     let file = files.name(&entry.file).unwrap_or_default();
     let parts = [
@@ -173,13 +172,13 @@ fn fingerprint(entry: &Entry, finding: &Finding, files: &Files, given: &mut Hash
     format!("{hash:032x}:{count}")
 }
 
-/// A message: braces would be placeholders in SARIF, and `[…](…)` a link. People read it, so what does not print is escaped.
+/// A SARIF message, with placeholders (braces), links (`[…](…)`) and unprintable characters escaped.
 fn message(text: &str) -> Value {
     let text = text.split('\n').map(printable).collect::<Vec<_>>().join("\n");
     json!({"text": text.replace('{', "{{").replace('}', "}}").replace("](", "\\](")})
 }
 
-/// A path as a reference: what RFC 3986 lets stand in a segment stays.
+/// Percent-encodes a path as an RFC 3986 URI reference.
 fn encoded(path: &str) -> String {
     uri::escape(path).replace("%2F", "/")
 }
@@ -195,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_is_a_reference() {
+    fn paths_are_percent_encoded() {
         assert_eq!(encoded("a b/ü:%.yaml"), "a%20b/%C3%BC%3A%25.yaml");
     }
 

@@ -1,4 +1,4 @@
-//! From the parser's events to the value of a document: anchors, merge keys, repeated keys, limits.
+//! Builds a document from the parser's events, handling anchors, merge keys, duplicate keys and limits.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,8 +14,7 @@ use crate::api::Message;
 /// How deep lists and maps may nest. Kubernetes objects stay below a hundred levels; the largest are other people's
 /// CustomResourceDefinitions.
 pub const MAX_DEPTH: usize = 200;
-/// How much a document may grow through aliases, by [`Node::weight`]. A small document that expands to gigabytes is
-/// refused long before.
+/// How much a document may grow through aliases, by [`Node::weight`]. This stops "billion laughs" documents early.
 const MAX_ALIAS_WEIGHT: usize = 16 << 20;
 
 type Found<'a> = (Event<'a>, Span);
@@ -44,7 +43,7 @@ pub(super) fn trees(
                 Err(error) => break Err(Unreadable::scan(&error, text, first_line)),
             }
         };
-        // What is left of a broken document is skipped up to the next `---`.
+        // Skip the rest of a broken document, up to the next `---`.
         if root.is_err() && !matches!(parser.proceed_next_document(), Ok(true)) {
             remaining = None;
         }
@@ -56,7 +55,7 @@ pub(super) fn trees(
 struct Composer<'p, 'a> {
     parser: &'p mut Parser<'a, StrInput<'a>>,
     text: &'a str,
-    /// The document may be a part of its file.
+    /// The line of the file on which `text` begins.
     first_line: u32,
     origin: Option<Arc<Origin>>,
     anchors: HashMap<usize, Node>,
@@ -65,7 +64,7 @@ struct Composer<'p, 'a> {
 }
 
 impl<'a> Composer<'_, 'a> {
-    /// The root of the document whose start was just read, and the end of that document.
+    /// Reads the document whose start event was just consumed, through its end event.
     fn root(mut self) -> Result<Tree, Unreadable> {
         let first = self.next()?;
         let node = self.node(first, 0)?;
@@ -125,8 +124,7 @@ impl<'a> Composer<'_, 'a> {
         Ok(node)
     }
 
-    /// Whether only white space with a tab stands before a value on its line. The parser lets that pass at the top
-    /// level; kubectl's does not.
+    /// Whether a value is indented with a tab. Our parser accepts that at the top level; kubectl's does not.
     fn follows_tab(&self, span: &Span) -> bool {
         let before = span.start.byte_offset().and_then(|offset| self.text.get(..offset)).unwrap_or_default();
         let indentation = before.rsplit('\n').next().unwrap_or_default();
@@ -147,7 +145,7 @@ impl<'a> Composer<'_, 'a> {
     }
 
     fn map(&mut self, depth: usize) -> Result<Vec<Entry>, Unreadable> {
-        // Each entry, and whether it came with a merge: then its key may be written again.
+        // The flag marks entries from a merge key, which may be overridden without counting as duplicates.
         let mut entries: Vec<(Entry, bool)> = Vec::new();
         loop {
             let (event, span) = match self.next()? {
@@ -214,8 +212,8 @@ impl<'a> Composer<'_, 'a> {
     }
 }
 
-/// `<<: *other`: the entries of another map, which later ones of this map may replace. Like kubectl's reader, and unlike
-/// YAML's own text, an entry that was written before the `<<` is replaced too. Of several maps the first counts.
+/// The entries that `<<: *other` adds. Later entries override them. As in kubectl, and unlike the YAML spec, they
+/// override entries written before the `<<`. If several maps are merged, the first wins.
 fn merge(source: &Node) -> Option<Vec<Entry>> {
     let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
     maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())

@@ -40,11 +40,11 @@ pub struct Document {
 
 /// What a document holds.
 pub struct Root {
-    /// Its value. Of a key that a map has several times the last one counts, as for kubectl.
+    /// Its value. For duplicate keys the last one wins, as in kubectl.
     pub value: Value,
-    /// Where everything in it stands.
+    /// The positions of its fields.
     pub lines: Lines,
-    /// The keys that a map has several times.
+    /// Duplicate keys in its maps.
     pub repeated: Vec<RepeatedKey>,
 }
 
@@ -52,7 +52,7 @@ pub struct Root {
 #[derive(Clone)]
 pub(crate) struct Tree {
     pub node: Node,
-    /// The keys that a map has several times.
+    /// Duplicate keys in its maps.
     pub repeated: Vec<RepeatedKey>,
 }
 
@@ -90,7 +90,7 @@ pub fn portability_warning(text: &str) -> Option<Message> {
     (text.trim_start().starts_with('{') && json_values(text).is_none()).then_some(problem::YAML_LIKE_JSON)
 }
 
-/// A `---` after a lone CR. It ends a document in YAML, but kubectl splits its input only after LF.
+/// Finds a `---` after a lone CR. It ends a document in YAML, but kubectl splits its input only after LF.
 fn hidden_separator(text: &str) -> Option<Unreadable> {
     let is_separator = |(start, found): &(usize, &str)| {
         text.as_bytes().get(start + found.len()).is_some_and(u8::is_ascii_whitespace)
@@ -121,7 +121,7 @@ fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
     Some(Ok(parts))
 }
 
-/// What is wrong with a text that is meant as JSON, where `error` follows so many complete values.
+/// Recognizes typical JSON mistakes. `complete` is the number of values parsed before `error`.
 fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Option<Unreadable> {
     let line_start: usize =
         text.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
@@ -138,8 +138,8 @@ fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Optio
     Some(Unreadable { line: 1 + line_breaks(before), problem })
 }
 
-/// JSON is read as YAML, for its lines. It may have longer keys than YAML, and other characters: then only the line on
-/// which it begins is known.
+/// Parses JSON as YAML to get line numbers. JSON allows longer keys and more characters than YAML; in those cases only
+/// the first line is known.
 fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unreadable> {
     let read = compose::trees(text, line, || origin.clone()).next();
     read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {
@@ -149,7 +149,7 @@ fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unre
     })
 }
 
-/// How many lines end in a text. As for YAML, and the editors that people read it in, a carriage return ends one too.
+/// Counts line breaks. A lone carriage return counts too, as in YAML and in editors.
 pub fn line_breaks(text: &str) -> u32 {
     let ends = text.matches(['\n', '\r']).count() - text.matches("\r\n").count();
     u32::try_from(ends).unwrap_or(u32::MAX)

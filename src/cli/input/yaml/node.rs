@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde_json::{Number, Value};
 
-/// What one value adds to [`Node::weight`], whatever it holds.
+/// The fixed cost of one value in [`Node::weight`].
 const NODE_WEIGHT: usize = 64;
 
 /// The document in which a node was written.
@@ -72,7 +72,7 @@ impl Node {
         self.origin.as_deref()
     }
 
-    /// The last step of `path` that exists, so that an absent field is found where it would have to be written.
+    /// The deepest existing node on `path`. A missing field is thus reported at its parent.
     pub(crate) fn nearest<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> &Self {
         let mut node = self;
         for step in path {
@@ -87,7 +87,7 @@ impl Node {
         self.nearest(path).line
     }
 
-    /// One part; a null on its own line if there is no such part.
+    /// A copy of one child, or a null on this node's line if the child is missing.
     #[doc(hidden)]
     #[must_use]
     pub fn take(&mut self, step: &str) -> Self {
@@ -300,7 +300,7 @@ impl Node {
         self.with_entries(self.entries().iter().filter(|(other, _)| **other != *key).cloned())
     }
 
-    /// Replaces each item or field value for which `change` returns one. `None` if that is none of them.
+    /// Replaces each child for which `change` returns `Some`. Returns `None` if no child was replaced.
     pub(crate) fn with_children(&self, mut change: impl FnMut(&Self) -> Option<Self>) -> Option<Self> {
         let children = self.items().iter().chain(self.entries().iter().map(|(_, value)| value));
         let changed = children.enumerate().filter_map(|(index, child)| Some((index, change(child)?)));

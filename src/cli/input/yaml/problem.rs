@@ -1,5 +1,5 @@
-//! Why a document cannot be read. The texts are ours: a parser's own words may quote what stands in the document, and
-//! that may be a secret.
+//! Errors for unreadable documents. The parser's own messages are not used, because they may quote a secret from the
+//! document.
 
 use granit_parser::{ErrorKind, ScanError};
 
@@ -58,7 +58,7 @@ pub const ALIAS: Message = Message::new("an alias (*…) has no anchor before it
 pub const ALIASES: Message = Message::new("aliases unfold to more than 16 MiB", "write the parts out");
 pub const DEPTH: Message = Message::new("nests deeper than 200 levels", "");
 
-/// What is wrong with a character that word processors and web pages put in the place of another one.
+/// The error for a lookalike character that word processors and web pages substitute, such as a curly quote.
 pub const fn lookalike(character: char) -> Option<Message> {
     match character {
         '\u{a0}' | '\u{2007}' | '\u{202f}' | '\u{3000}' => {
@@ -71,38 +71,38 @@ pub const fn lookalike(character: char) -> Option<Message> {
     }
 }
 
-/// The same of the first character of a text.
+/// Applies [`lookalike`] to the first character of `text`.
 pub fn lookalike_before(text: &str) -> Option<Message> {
     text.chars().next().and_then(lookalike)
 }
 
-/// A key that a map has already. It is never named: what reads as a key may be a piece of a Secret's value that lost its
+/// A duplicate key in a map. Its name is never reported, because it may be part of a Secret's value that lost its
 /// indentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RepeatedKey {
-    /// Line of the one before it.
+    /// The line of the previous occurrence.
     pub first: u32,
-    /// Its own line.
+    /// The line of the duplicate.
     pub line: u32,
-    /// Whether it is the root's `apiVersion` or `kind`: then it is not clear what the document is.
+    /// Whether it is the top-level `apiVersion` or `kind`, which makes the document's type ambiguous.
     pub is_type_field: bool,
 }
 
-/// What is wrong with a document that has such keys, and what to do.
+/// The error message for duplicate keys.
 pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
-    /// How many are told one by one.
-    const TOLD: usize = 5;
+    /// How many duplicates are listed.
+    const LISTED: usize = 5;
     if let [only] = keys {
         let summary = format!("a key stands twice in one map, first on line {}", only.first);
         return Message { summary: summary.into(), remedy: "keep one of them".into() };
     }
-    let told = keys.iter().take(TOLD).map(|key| format!("on lines {} and {}", key.first, key.line));
-    let told = told.collect::<Vec<_>>().join(", ");
-    let more = match keys.len().saturating_sub(TOLD) {
+    let pairs = keys.iter().take(LISTED).map(|key| format!("on lines {} and {}", key.first, key.line));
+    let pairs = pairs.collect::<Vec<_>>().join(", ");
+    let more = match keys.len().saturating_sub(LISTED) {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
-    let summary = format!("{} stand twice in one map: {told}{more}", counted(keys.len(), "key"));
+    let summary = format!("{} stand twice in one map: {pairs}{more}", counted(keys.len(), "key"));
     let remedy = match keys.iter().find(|key| key.is_type_field) {
         Some(key) => format!("if another object begins on line {}, put --- before it", key.line).into(),
         None => "keep one of each".into(),
@@ -119,8 +119,8 @@ impl Unreadable {
         Self { line: line_of(line, first_line), problem }
     }
 
-    /// The same, unless its line of `text`, which begins on `first_line`, shows what led to it: something that another tool
-    /// was to take away, or a typing error. Of a mistyped line the parser may complain a few lines later.
+    /// Replaces the error with its likely cause, if the source shows an unrendered template, a merge conflict or a typo.
+    /// The parser may report a typo a few lines late, so earlier lines are checked too.
     pub(super) fn explained(self, text: &str, first_line: u32) -> Self {
         /// How many lines above are looked at.
         const ABOVE: u32 = 3;
@@ -135,7 +135,7 @@ impl Unreadable {
             if let Some(problem) = left_over.or_else(|| mistyped(text)) {
                 return Self { line, problem };
             }
-            // What stands above an item of a list has nothing to do with it.
+            // Lines above the current list item are unrelated.
             if text.trim_start().starts_with("- ") {
                 break;
             }
@@ -144,7 +144,7 @@ impl Unreadable {
     }
 }
 
-/// What other tools were to take out of a line.
+/// Detects leftovers of other tools: template syntax, merge conflict markers and Markdown fences.
 fn left_over(line: &str) -> Option<Message> {
     if ["{{", "${", "{%"].iter().any(|mark| line.contains(mark)) {
         Some(TEMPLATE)
@@ -157,7 +157,7 @@ fn left_over(line: &str) -> Option<Message> {
     }
 }
 
-/// What somebody has mistyped in a line.
+/// Detects common typos in a line.
 fn mistyped(line: &str) -> Option<Message> {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words = line.split([' ', ':', ',', '{', '[']);
@@ -181,13 +181,13 @@ pub fn lacks_space(text: &str) -> bool {
     is_key && !value.is_empty() && !value.starts_with([' ', '/', ':'])
 }
 
-/// How many lines after `line`, from 1, the first one is that a tab indents.
+/// The distance from `line` (from 1) to the first tab-indented line at or after it.
 fn lines_to_tab(text: &str, line: usize) -> usize {
     let is_indented = |line: &str| line.trim_start_matches(' ').starts_with('\t');
     text.lines().skip(line.saturating_sub(1)).position(is_indented).unwrap_or_default()
 }
 
-/// What the parser complains of.
+/// Maps a parser error to our message.
 const fn problem_of(kind: &ErrorKind) -> Message {
     use ErrorKind as K;
     match kind {

@@ -1,8 +1,8 @@
-//! What a scalar means: the reading of the API server's tools, which is YAML 1.1.
+//! Resolves scalars by YAML 1.1, as kubectl does.
 //!
-//! kubectl turns YAML into JSON before it sends anything, and reads a plain `yes`, `on`, `y`, `0777` or `1_000` as a
-//! boolean or a number. What counts here is what the cluster will see, so the same table is used, and not that of YAML
-//! 1.2. Where a word differs between the two (`on` as a string for 1.2), the schema's type fault shows it.
+//! kubectl converts YAML to JSON before sending it, and reads a plain `yes`, `on`, `y`, `0777` or `1_000` as a boolean
+//! or a number. We do the same, to validate what the cluster will see. If the author meant a string, as in YAML 1.2,
+//! schema validation reports a type error.
 
 use base64::Engine as _;
 use granit_parser::{ScalarStyle, Tag};
@@ -11,7 +11,7 @@ use serde_json::{Number, Value};
 use super::problem;
 use crate::api::Message;
 
-/// What a scalar means. Without a tag, a plain scalar is guessed and a quoted one is text.
+/// Resolves a scalar. Without a tag, a plain scalar's type is inferred and a quoted scalar is a string.
 pub(super) fn resolve(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value, Message> {
     let guess_as = |fits: fn(&Value) -> bool| Some(guess(text)?).filter(fits).ok_or(problem::TAG);
     match tag.and_then(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:")).as_deref() {
@@ -30,7 +30,7 @@ pub(super) fn resolve(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Resu
     }
 }
 
-/// The key that a mapping key means in JSON; `None` for what cannot be one.
+/// Converts a mapping key to a JSON key, or `None` if it cannot be one.
 pub(super) fn key(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Option<String> {
     match resolve(text, style, tag).ok()? {
         Value::String(text) => Some(text),
@@ -92,7 +92,7 @@ fn integer(text: &str) -> Option<Number> {
         Ok(value) if negative => Some(Number::from(-value)),
         Ok(value) => Some(Number::from(value)),
         Err(_) if negative => (magnitude == i64::MIN.unsigned_abs()).then(|| Number::from(i64::MIN)),
-        // The API server holds whole numbers in 64 bits with a sign, and all beyond as floating point.
+        // The API server stores integers as int64, and larger ones as floats.
         Err(_) if !text.starts_with('+') => approximate(magnitude),
         Err(_) => None,
     }
@@ -103,12 +103,12 @@ fn approximate(magnitude: u64) -> Option<Number> {
     Number::from_f64(magnitude as f64)
 }
 
-/// Up to here Go's JSON writes a whole number without an exponent, and it comes back as an integer.
+/// The largest float that still decodes as an integer after Go encodes it as JSON.
 const WHOLE: f64 = 9_223_372_036_854_774_784.0;
 
-/// A decimal floating-point number; whole ones are whole numbers, because JSON writes them alike.
+/// Parses a decimal float. Whole values become integers, because JSON does not distinguish them.
 fn float(text: &str) -> Option<Number> {
-    // Apart from `inf` and `nan`, Rust has the same grammar for them as kubectl's reader.
+    // Apart from `inf` and `nan`, Rust's float syntax is the same as kubectl's.
     let value: f64 = text.parse().ok().filter(|value: &f64| value.is_finite())?;
     if value.fract() == 0.0 && value.abs() <= WHOLE {
         #[expect(clippy::cast_possible_truncation, reason = "whole and within 64 bits")]

@@ -60,7 +60,7 @@ fn scalars_mean_what_they_mean_to_kubectl() {
 }
 
 #[test]
-fn empty_documents_count_but_do_not_come() {
+fn empty_documents_are_numbered_but_skipped() {
     let numbers = |text| read(text).into_iter().map(|(number, _)| number).collect::<Vec<_>>();
     assert_eq!(numbers("a: 1\n---\nb: 2\n"), [1, 2]);
     assert_eq!(numbers("---\n---\n# nothing\n---\na: 1\n---\n"), [3]);
@@ -95,7 +95,7 @@ fn every_node_knows_its_line() {
     assert_eq!(root.lines.line_of(["a", "b"]), 3);
     assert_eq!(root.lines.line_of(["a", "c", "1"]), 7);
     assert_eq!(root.lines.line_of(["a", "c", "1", "z"]), 8);
-    // Absent: the nearest parent.
+    // A missing field gets the line of its nearest parent.
     assert_eq!(root.lines.line_of(["a", "d", "e"]), 2);
     let second = documents("{\n\"a\": 1}\n\n\n{\t\"b\":\n\t[\n\t\t7]}").nth(1).unwrap();
     let root = second.root.unwrap_or_else(|error| panic!("{error:?}"));
@@ -114,7 +114,7 @@ fn json_is_read_as_json() {
 }
 
 #[test]
-fn small_documents_do_not_unfold_to_large_ones() {
+fn alias_expansion_and_depth_are_limited() {
     let mut laughs = String::from("a0: &a0 [lol, lol, lol, lol, lol, lol, lol, lol, lol]\n");
     for level in 1..12 {
         let line = format!("a{level}: &a{level} [{}]\n", vec![format!("*a{}", level - 1); 9].join(", "));
@@ -139,7 +139,7 @@ fn small_documents_do_not_unfold_to_large_ones() {
 }
 
 #[test]
-fn of_a_key_that_stands_twice_the_last_counts_and_both_are_known() {
+fn duplicate_keys_are_reported_and_the_last_wins() {
     let repeated = |text: &str| {
         let root = documents(text).next().unwrap().root.unwrap_or_else(|error| panic!("{error:?}"));
         (root.value, repeated_keys(&root.repeated))
