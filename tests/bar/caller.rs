@@ -1,5 +1,5 @@
-//! Calls an admission endpoint as an API server does: TLS without resumption, HTTP/1.1 with kept connections, POST with
-//! `?timeout=`, and judges every answer as an API server does.
+//! Calls an admission endpoint as an API server does: TLS without resumption, HTTP/1.1 keep-alive, POST with
+//! `?timeout=`, and the same validation of each response.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use tokio_rustls::client::TlsStream;
 use crate::reviews::Template;
 use crate::rig::{NAME, Rig};
 
-/// Where to call, and whom to trust.
+/// The webhook's address and the CA to trust.
 #[derive(Clone)]
 pub(crate) struct Endpoint {
     pub(crate) address: SocketAddr,
@@ -29,10 +29,10 @@ pub(crate) struct Endpoint {
     path: &'static str,
 }
 
-/// What went wrong with a call, in the words of the table.
+/// Why a call failed, as shown in the results.
 pub(crate) type Failure = String;
 
-/// An answer that is complete.
+/// A complete HTTP response.
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
@@ -40,7 +40,7 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    /// The `response` of the review, if an API server would take it.
+    /// The review's `response`, if an API server would accept it.
     pub(crate) fn review(&self, uid: &str) -> Result<Value, Failure> {
         if self.status != StatusCode::OK {
             return Err(format!("http {}", self.status.as_u16()));
@@ -102,7 +102,7 @@ fn tls(rig: &Rig) -> ClientConfig {
     config
 }
 
-/// A connection that is kept.
+/// A keep-alive connection.
 pub(crate) struct Connection {
     sender: http1::SendRequest<Full<Bytes>>,
     host: &'static str,
@@ -127,7 +127,7 @@ impl Connection {
         Ok(Answer { status: parts.status, headers: parts.headers, body })
     }
 
-    /// Sends a review of the template; its `response`, where an API server would take it.
+    /// Sends a review from the template and returns its `response`, if an API server would accept it.
     pub(crate) async fn ask(&mut self, template: &Template) -> Result<Value, Failure> {
         let (uid, body) = template.review();
         self.post(body).await?.review(&uid)

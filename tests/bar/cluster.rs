@@ -1,5 +1,5 @@
-//! The control plane that the rows share: real etcd, kube-apiserver and kube-controller-manager with everything that is
-//! shipped, and the webhook as a process behind it. It is started when the first row asks for it, and ends with this program.
+//! The control plane that the rows share: real etcd, kube-apiserver and kube-controller-manager, with the shipped manifests
+//! and a webhook process. It starts on first use and ends with this program.
 
 use std::future::Future;
 use std::sync::OnceLock;
@@ -22,15 +22,14 @@ pub(crate) struct Cluster {
     runtime: Runtime,
 }
 
-/// Runs a check on the shared cluster, in which everything is as it should be. Where the machine has no control plane, the
-/// row is skipped.
+/// Runs a check on the shared cluster, reset to its normal state. The row is skipped if no control plane can start.
 pub(crate) fn on_cluster(check: impl FnOnce(&'static Cluster) -> Outcome) -> Outcome {
     static SHARED: OnceLock<Result<Cluster, String>> = OnceLock::new();
     run(SHARED.get_or_init(|| Cluster::start(&audit::FLAGS)), check)
 }
 
-/// Runs a check on a cluster that ends with it, whose API server has these flags. Starting one is much quicker than deleting
-/// thousands of objects.
+/// Runs a check on a fresh cluster whose API server has these flags. Starting one is much quicker than deleting thousands of
+/// objects.
 pub(crate) fn on_own_cluster(flags: &[&str], check: impl FnOnce(&Cluster) -> Outcome) -> Outcome {
     run(&Cluster::start(flags), check)
 }
@@ -38,7 +37,7 @@ pub(crate) fn on_own_cluster(flags: &[&str], check: impl FnOnce(&Cluster) -> Out
 fn run<'a>(cluster: &'a Result<Cluster, String>, check: impl FnOnce(&'a Cluster) -> Outcome) -> Outcome {
     match cluster {
         Ok(cluster) => {
-            cluster.as_it_should_be();
+            cluster.restore_defaults();
             check(cluster)
         }
         Err(why) => Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " "))),
@@ -55,14 +54,14 @@ impl Cluster {
         Ok(Self { covenant, rest, runtime })
     }
 
-    /// Waits for something on the cluster's own runtime, where its client lives.
+    /// Runs a future on the cluster's runtime, which owns its client.
     pub(crate) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 
-    /// What a row may have left otherwise is put right: the configuration is strict, as the controller leaves it, and the
-    /// webhook runs. The configuration comes first: while it trusts somebody else's certificate, the webhook is not ready.
-    pub(crate) fn as_it_should_be(&self) {
+    /// Undoes what an earlier row changed: restores failurePolicy Fail and a running webhook. The configuration comes first,
+    /// because the webhook is not ready while the caBundle holds another CA.
+    pub(crate) fn restore_defaults(&self) {
         let covenant = &self.covenant;
         covenant.configure_own("Fail");
         let answers = |path| covenant.webhook_health(path).is_some_and(|(code, _)| code == 200);
@@ -78,7 +77,7 @@ impl Cluster {
         self.empty();
     }
 
-    /// Deletes every object of our kinds. What still stands in the way of another, as the webhook sees it, is tried again.
+    /// Deletes all Covenant objects, retrying those that the webhook still protects because others use them.
     fn empty(&self) {
         eventually("no object of ours is left", || {
             let mut left = 0;
@@ -106,7 +105,7 @@ impl Cluster {
         });
     }
 
-    /// Does something while the webhook is not asked about anything.
+    /// Runs `act` with the webhook configuration removed.
     pub(crate) fn unasked<T>(&self, act: impl FnOnce() -> T) -> T {
         let name = "covenant";
         self.covenant
@@ -119,14 +118,14 @@ impl Cluster {
         done
     }
 
-    /// Waits until a faulty contract is refused in the webhook's own words.
+    /// Waits until the webhook itself refuses an invalid contract.
     pub(crate) fn until_asked(&self) {
         self.until("the webhook is asked", &faulty_contract("probe"), |answer| {
             answer.code == 422 && answer.body["message"].as_str().is_some_and(|text| text.contains("9BAD"))
         });
     }
 
-    /// Rehearses a creation until the answer is as told.
+    /// Repeats a dry-run create until the response satisfies `holds`.
     pub(crate) fn until(&self, what: &str, object: &Value, holds: impl Fn(&Answer) -> bool) -> Answer {
         let path = format!("{}?dryRun=All", collection_of(object));
         eventually(what, || Some(self.wait(self.rest.post(&path, object))).filter(|answer| holds(answer)))
@@ -138,7 +137,7 @@ impl Cluster {
         name.to_owned()
     }
 
-    /// Lets everything be stored: no webhook is asked, and the definitions take whatever comes.
+    /// Lets invalid objects be stored, by removing the webhook configuration and the CRDs' validation rules.
     pub(crate) fn loosen(&self) {
         self.covenant
             .kubectl(&["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"])
@@ -154,7 +153,7 @@ impl Cluster {
         }
     }
 
-    /// Brings the shipped definitions back and waits until they are in force.
+    /// Restores the shipped CRDs and waits until they are in force.
     pub(crate) fn tighten(&self) {
         self.replace_schemas(shipped_schema);
         for kind in Kind::ALL {
@@ -178,7 +177,7 @@ fn shipped_schema(kind: Kind) -> Value {
     definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
 }
 
-/// Leaves the types and takes every rule away, but for what the keys of a list need.
+/// Removes the rules for values, and `required` except on the items of a list-map. Types stay.
 fn without_rules(schema: &mut Value, is_keyed_item: bool) {
     let Some(keywords) = schema.as_object_mut() else { return };
     for rule in [
@@ -200,13 +199,13 @@ fn without_rules(schema: &mut Value, is_keyed_item: bool) {
     if let Some(items) = keywords.get_mut("items") {
         without_rules(items, has_keys);
     }
-    // Below `properties` are names and no keywords.
+    // The keys of `properties` are field names, not keywords.
     if let Some(properties) = keywords.get_mut("properties").and_then(Value::as_object_mut) {
         properties.values_mut().for_each(|property| without_rules(property, false));
     }
 }
 
-/// Looks until something is so, at most this long.
+/// Polls until `look` returns `Some`, or the time limit expires.
 pub(crate) async fn within<T, F: Future<Output = Option<T>>>(
     patience: Duration,
     mut look: impl FnMut() -> F,
@@ -229,14 +228,14 @@ pub(crate) fn collection(kind: Kind, namespace: &str) -> String {
     format!("/apis/{}/{}/{place}{}", kind.group(), kind.version(), kind.plural())
 }
 
-/// The path of all objects beside this one.
+/// The path of this object's collection.
 pub(crate) fn collection_of(object: &Value) -> String {
     let kind =
         object["kind"].as_str().and_then(|kind| Kind::ALL.into_iter().find(|ours| ours.as_str() == kind));
     collection(kind.expect("a kind of ours"), object["metadata"]["namespace"].as_str().unwrap_or("default"))
 }
 
-/// An object of ours.
+/// Builds a Covenant object.
 pub(crate) fn object(kind: Kind, namespace: &str, name: &str, spec: &Value) -> Value {
     let mut object = json!({
         "apiVersion": format!("{}/{}", kind.group(), kind.version()), "kind": kind.as_str(),
@@ -248,13 +247,13 @@ pub(crate) fn object(kind: Kind, namespace: &str, name: &str, spec: &Value) -> V
     object
 }
 
-/// A contract with a fault that only the webhook sees.
+/// A contract with an error that only the webhook detects.
 pub(crate) fn faulty_contract(name: &str) -> Value {
     let spec = json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "a", "envName": "9BAD"}]});
     object(Kind::SecretContract, "default", name, &spec)
 }
 
-/// A contract without any.
+/// A valid contract.
 pub(crate) fn good_contract(name: &str) -> Value {
     object(Kind::SecretContract, "default", name, &json!({"secretRef": {"name": "web"}}))
 }

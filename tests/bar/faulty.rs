@@ -1,4 +1,4 @@
-//! Objects of our kinds that are wrong, each in its own way: from the corpus of contracts, and from the table of claims.
+//! Invalid Covenant objects, from the contract corpus and the table of claim cases.
 
 use std::collections::BTreeSet;
 
@@ -12,20 +12,20 @@ use crate::cluster::object;
 use crate::corpus::Case;
 use crate::support::claims;
 
-/// What goes into a command line and its answer without being cut.
+/// The largest size that fits into a command line and its output without truncation.
 const LONGEST: usize = 16 * 1024;
 
-/// A wrong object.
+/// An invalid object.
 #[derive(Clone)]
 pub(crate) struct Faulty {
-    /// What is wrong, in few words; unlike that of any other.
+    /// A short, unique description of the error.
     pub(crate) what: String,
     pub(crate) kind: Kind,
     pub(crate) object: Value,
 }
 
 impl Faulty {
-    /// Everything that the rules say about it, in the order of its fields.
+    /// The validation findings, in field order.
     pub(crate) fn findings(&self) -> Findings {
         rules::shape(self.kind, &self.object, &Installation::default())
     }
@@ -37,13 +37,13 @@ impl Faulty {
         object
     }
 
-    /// What the rules say, as an API server does: `field: body`.
+    /// The errors as an API server formats them: `field: body`.
     pub(crate) fn lines(&self) -> Vec<String> {
         self.findings().errors().map(covenant::rules::finding::Finding::line).collect()
     }
 }
 
-/// All that are wrong, the contracts first.
+/// All invalid objects, contracts first.
 pub(crate) fn all() -> Vec<Faulty> {
     let contracts = Case::all(None).into_iter().filter(|case| case.old.is_none()).map(|case| {
         let mut object = case.object;
@@ -57,7 +57,7 @@ pub(crate) fn all() -> Vec<Faulty> {
             object: object(case.kind, "default", &case.object_name(place), &case.spec),
         },
     );
-    // The table has only what the CRDs refuse by themselves.
+    // Add a webhook-only case, because the table covers only what the CRDs refuse.
     let (kind, spec) = (
         Kind::PostgreSQLTenant,
         claims::tenant(json!({"delivery": {"keys": {"uri": "${pasword}"}}, "rotation": {"every": "30d"}})),
@@ -75,7 +75,7 @@ pub(crate) fn all() -> Vec<Faulty> {
     contracts.chain(claims).chain([delivery]).filter(is_shown).collect()
 }
 
-/// An object whose own name no API server takes is refused for that first.
+/// Whether the name is valid. An API server refuses an invalid name before anything else.
 fn is_named(object: &Value) -> bool {
     object["metadata"]["name"].as_str().is_some_and(|name| {
         !name.is_empty()
@@ -83,11 +83,11 @@ fn is_named(object: &Value) -> bool {
     })
 }
 
-/// The contract with every fault that only the webhook sees.
+/// The contract with every error that only the webhook detects.
 const EVERYTHING: &str = "everything-at-once";
 
-/// Enough of them to show every rule, every kind of fault and every layer once: what shows something new is taken, the
-/// objects with the fewest faults first. What only has fields too many is not among them: a program's request drops those.
+/// A subset that covers every rule, error type and layer, preferring objects with few errors. Objects that only have
+/// unknown fields are left out, because the API server drops those from a non-strict request.
 pub(crate) fn selection() -> Vec<Faulty> {
     let mut all = all();
     all.retain(|faulty| faulty.findings().errors().any(|finding| finding.rule != RuleId::FieldUnknown));

@@ -1,4 +1,4 @@
-//! Figures: percentiles, sizes, what the kernel says of a process.
+//! Measurements: percentiles, sizes, and process statistics from `/proc`.
 
 use std::time::Duration;
 
@@ -40,6 +40,6 @@ pub(crate) fn cpu(pid: u32) -> Duration {
     let fields: Vec<&str> = stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace().collect();
     let ticks =
         |index: usize| fields.get(index).and_then(|text| text.parse::<u64>().ok()).unwrap_or_default();
-    // Linux counts in hundredths of a second wherever this runs.
+    // Assumes 100 clock ticks per second, as Linux reports.
     Duration::from_millis((ticks(11) + ticks(12)) * 10)
 }

@@ -1,4 +1,4 @@
-//! Load: many reviews, at a rate or as fast as they are answered, and what became of each.
+//! Load generation: sends reviews at a fixed rate or at full speed, and records the results.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,12 +12,12 @@ use crate::caller::Endpoint;
 use crate::figures::{millis, percentile};
 use crate::reviews::Template;
 
-/// What a load came to.
+/// The result of a load run.
 #[derive(Default)]
 pub(crate) struct Report {
-    /// How long each good answer took, sorted; at a rate, from the moment the review was due.
+    /// Sorted latencies of the successful calls. At a fixed rate, they count from when the review was due.
     pub(crate) times: Vec<Duration>,
-    /// What went wrong, counted.
+    /// The number of failures, by message.
     pub(crate) failures: BTreeMap<String, usize>,
     pub(crate) length: Duration,
 }
@@ -89,7 +89,7 @@ pub(crate) async fn burst(endpoint: &Endpoint, template: &Template, count: usize
     report.done(begun.elapsed())
 }
 
-/// As many reviews as `connections` kept connections get answered in this time.
+/// Sends reviews at full speed over `connections` keep-alive connections for the given time.
 pub(crate) async fn peak(
     endpoint: &Endpoint,
     template: &Template,
@@ -118,8 +118,8 @@ pub(crate) async fn peak(
     report.done(begun.elapsed())
 }
 
-/// Reviews at a steady rate over at most `connections` kept connections. A review that is due while all are busy waits, and
-/// its wait counts.
+/// Sends reviews at a fixed rate over at most `connections` keep-alive connections. Waiting for a free connection counts as
+/// latency.
 pub(crate) async fn rate(
     endpoint: &Endpoint,
     template: &Template,
@@ -158,8 +158,8 @@ pub(crate) async fn rate(
     report.done(begun.elapsed())
 }
 
-/// One review on the kept connection; a connection that failed, or that was asked to close, is not used again. A caller that is
-/// turned away comes back when it is told to, as an API server does.
+/// Sends one review on the keep-alive connection, which is dropped after an error or `Connection: close`. Honours
+/// `Retry-After`, as an API server does.
 async fn ask(
     kept: &mut Option<crate::caller::Connection>,
     endpoint: &Endpoint,

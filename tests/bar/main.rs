@@ -1,11 +1,12 @@
-//! `cargo bar quick|medium|nightly [NAME…]`: the limits that Covenant is held to, row by row, against the real processes.
+//! `cargo bar quick|medium|nightly [NAME…]`: checks Covenant's performance and robustness limits against the real processes. Each check is
+//! called a row.
 //!
-//! One line a row: its name, `PASS`, `FAIL` or `SKIP`, the figure, the pass line, with tabs between them; at the end the counts. It ends with 1
-//! when a row falls short, with 2 when it was not understood. Quick rows belong to every commit, medium rows to a day, nightly
-//! rows to a night. A plain `cargo test` starts this program too and gives it no class: then it does nothing.
+//! Prints one tab-separated line per row (name, `PASS`, `FAIL` or `SKIP`, measurement, pass criterion), then the counts. Exits with 1 if a
+//! row fails and with 2 on bad arguments. Quick rows run per commit, medium rows daily, nightly rows on demand. A plain `cargo test` passes
+//! no class, so nothing runs.
 //!
-//! What stands here: the rows, a caller that behaves like an API server, what they need to start and watch a process, and one
-//! control plane with Covenant in it, started when the first row asks for it.
+//! Besides the rows, this crate has a client that behaves like an API server, helpers to start and observe processes, and a shared control
+//! plane.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a table for whoever runs it")]
@@ -37,7 +38,7 @@ use std::process::ExitCode;
 
 use row::{Class, Row, Verdict};
 
-/// The word with which the alias begins, so that other programs' filters are not taken for a class.
+/// The first argument of the `cargo bar` alias. It keeps an ordinary test filter from being read as a class.
 const MARK: &str = "bar";
 
 fn main() -> ExitCode {
@@ -76,7 +77,7 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
     let forms: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     for row in all {
-        // A row that is asked for by its name runs whatever its class, but one with several forms in that of the class.
+        // A row selected by name runs regardless of its class. If it has a variant per class, only the requested class's runs.
         let has_form = |row: &Row| forms.contains(&(row.id, class));
         let is_named =
             (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_form(&row));

@@ -1,4 +1,4 @@
-//! Reviews as an API server sends them: every one under a uid of its own.
+//! AdmissionReviews as an API server sends them, each with a unique uid.
 
 use std::fmt::Write as _;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -21,7 +21,7 @@ impl Template {
         Self { before: before.to_owned(), after: after.to_owned() }
     }
 
-    /// The review under a uid that no other has, and that uid.
+    /// Returns a fresh uid and the review that carries it.
     pub(crate) fn review(&self) -> (String, Bytes) {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -96,7 +96,7 @@ pub(crate) fn four_kib() -> Value {
     object
 }
 
-/// The same with faults that only the webhook sees.
+/// Like [`four_kib`], with errors that only the webhook detects.
 pub(crate) fn four_kib_faulty() -> Value {
     let mut object = four_kib();
     object["spec"]["requiredKeys"][0]["pattern"] = json!("(");
@@ -106,19 +106,20 @@ pub(crate) fn four_kib_faulty() -> Value {
     object
 }
 
-/// A contract near the largest that an API server stores: `bytes` of an annotation that the encoder writes sixfold.
+/// A contract near the largest size that an API server stores. Go's encoder expands its annotation of `bytes`
+/// sixfold.
 pub(crate) fn largest(bytes: usize) -> Value {
     let mut object = four_kib();
     object["metadata"]["annotations"] = json!({"payments.example/note": "<".repeat(bytes)});
     object
 }
 
-/// As Go's encoder writes a review: `<`, `>` and `&` as six bytes each.
+/// Escapes `<`, `>` and `&` as Go's JSON encoder does, to six bytes each.
 pub(crate) fn as_go(text: &str) -> String {
     text.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")
 }
 
-/// Texts behind each other.
+/// Concatenates `count` generated strings.
 pub(crate) fn many(count: usize, text: impl Fn(usize) -> String) -> String {
     (0..count).map(text).collect::<Vec<_>>().concat()
 }

@@ -1,7 +1,7 @@
-//! What a row stands on: a folder, certificates, a runtime, and the address of a cluster that is not there.
+//! A row's fixture: a folder, certificates, a runtime, and a kubeconfig for an unreachable cluster.
 //!
-//! The webhook judges from files and from its own memory, so these rows need no API server; that it serves while none can be
-//! reached is itself one of the points. Its readiness is then false, as it has to be.
+//! The webhook validates from memory, so these rows need no API server. They also show that it serves while none is
+//! reachable, although it correctly reports not ready.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use jiff::{SignedDuration, Timestamp};
 /// The name that API servers call the webhook by.
 pub(crate) const NAME: &str = "covenant-webhook.covenant-system.svc";
 
-/// The ground of one row; its folder goes with it.
+/// The fixture of one row. Its folder is removed on drop.
 pub(crate) struct Rig {
     folder: PathBuf,
     pub(crate) authority: Authority,
@@ -45,19 +45,19 @@ impl Rig {
         std::fs::write(self.path(name), content).unwrap();
     }
 
-    /// A certificate of the authority for a name.
+    /// Issues a serving certificate for `name`.
     pub(crate) fn leaf(&self, name: &str) -> Pair {
         let (from, until) = validity();
         self.authority.issue(LeafRequest::serving(name, from, until).dns_name(name)).unwrap()
     }
 
-    /// Puts a pair where the webhook reads it.
+    /// Writes a certificate and key to the files that the webhook reads.
     pub(crate) fn serve(&self, pair: &Pair) {
         self.write("tls.crt", &pair.cert_pem);
         self.write("tls.key", pair.key_pem.pem());
     }
 
-    /// What a caller trusts.
+    /// The trust store for clients.
     pub(crate) fn roots(&self) -> Arc<rustls::RootCertStore> {
         let mut roots = rustls::RootCertStore::empty();
         let pem = self.authority.cert_pem();
@@ -78,7 +78,7 @@ fn validity() -> (Timestamp, Timestamp) {
     (now - SignedDuration::from_hours(1), now + SignedDuration::from_hours(24))
 }
 
-/// Names a cluster at a port where nothing listens, with an authority as every Pod has one.
+/// A kubeconfig for a port where nothing listens. It includes a CA, as every Pod's does.
 fn kubeconfig(authority: &Authority) -> String {
     let authority = STANDARD.encode(authority.cert_pem());
     format!(

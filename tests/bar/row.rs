@@ -1,4 +1,4 @@
-//! A row of the bar and what comes of it.
+//! A row (one check) and its outcome.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -30,7 +30,7 @@ impl Class {
 pub(crate) enum Verdict {
     Pass,
     Fail,
-    /// This machine cannot run the row; the figure says why.
+    /// This machine cannot run the row; `figure` says why.
     Skip,
 }
 
@@ -44,7 +44,7 @@ impl Verdict {
     }
 }
 
-/// What came of a row.
+/// The result of a row.
 pub(crate) struct Outcome {
     pub(crate) verdict: Verdict,
     /// One line: what was measured.
@@ -52,7 +52,7 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
-    /// Passes where it holds.
+    /// Passes if `holds` is true.
     pub(crate) fn of(holds: bool, figure: impl Into<String>) -> Self {
         let verdict = if holds { Verdict::Pass } else { Verdict::Fail };
         Self { verdict, figure: figure.into() }
@@ -69,13 +69,13 @@ pub(crate) struct Row {
     /// A short alias of the name. Rows are sorted by it.
     pub(crate) id: &'static str,
     pub(crate) class: Class,
-    /// What it has to show.
+    /// The pass criterion.
     pub(crate) pass_line: &'static str,
     pub(crate) check: fn(&Rig) -> Outcome,
 }
 
 impl Row {
-    /// Runs it; a row that breaks down has fallen short.
+    /// Runs the row. A panic counts as a failure.
     pub(crate) fn run(&self) -> Outcome {
         let checked = catch_unwind(AssertUnwindSafe(|| (self.check)(&Rig::new(self.id))));
         checked.unwrap_or_else(|cause| {

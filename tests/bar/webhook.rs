@@ -1,4 +1,4 @@
-//! The webhook as a process of its own: started, watched, signalled, and gone with the row.
+//! Starts, observes and signals a webhook process, which ends with the row.
 
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
@@ -9,7 +9,7 @@ use crate::figures;
 use crate::reviews::Template;
 use crate::rig::Rig;
 
-/// How long anything may take before a row gives up. It is a guard, not a measure.
+/// A timeout against hangs, not a performance limit.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The variables that the image sets.
@@ -36,7 +36,7 @@ impl Webhook {
         Self::spawn_through(rig, &[], flags)
     }
 
-    /// Starts it through other programs (`sh -c …`), whose last one becomes the webhook.
+    /// Starts it through wrapper commands (`sh -c …`), the last of which execs the webhook.
     pub(crate) fn spawn_through(rig: &Rig, through: &[&str], flags: &[&str]) -> Self {
         let (admission, health) = (free_address(), free_address());
         let log = rig.path(&format!("{}.log", admission.port()));
@@ -57,7 +57,7 @@ impl Webhook {
         Self { child: command.spawn().unwrap(), admission, health, log }
     }
 
-    /// Starts it and waits for the first good answer; how long that took.
+    /// Starts it and waits for the first valid response. Also returns how long that took.
     pub(crate) fn start(rig: &Rig, flags: &[&str]) -> (Self, Duration) {
         let begun = Instant::now();
         let webhook = Self::spawn(rig, flags);
@@ -113,7 +113,7 @@ impl Webhook {
         assert!(status.unwrap().success());
     }
 
-    /// Waits for its end; the exit code, where it was not a signal.
+    /// Waits for it to exit. Returns the exit code, or `None` if a signal ended it.
     pub(crate) fn wait(&mut self, patience: Duration) -> Option<i32> {
         let begun = Instant::now();
         loop {

@@ -1,4 +1,4 @@
-//! The alert rules, in the fault of each, on a quiet day, and on the figures of both processes under steady requests.
+//! Tests the alert rules on each one's failure case, on a quiet day, and on real metrics under steady load.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::health::ask;
 
-/// For how long requests go on between the two looks at the figures.
+/// How long the load runs between the two scrapes.
 const LOAD: Duration = Duration::from_secs(8);
 
 pub(super) fn rows() -> Vec<Row> {
@@ -43,8 +43,8 @@ fn check(rig: &Rig) -> Outcome {
     })
 }
 
-/// The figures of both processes as promtool reads them, and how many requests there were: each counter goes on for hours as
-/// it did between two looks.
+/// Both processes' metrics as promtool series, and the number of requests. Each counter is extrapolated for hours from two
+/// scrapes.
 fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     let (found, _) = with_controller(cluster, |port| {
         until_leading(port);
@@ -69,7 +69,7 @@ fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     found
 }
 
-/// Rehearses the creation of good and faulty contracts, one after the other; how many.
+/// Dry-run creates valid and invalid contracts in turn. Returns the number of requests.
 fn requests(cluster: &Cluster) -> usize {
     let begun = Instant::now();
     let objects = [good_contract("steady"), good_contract("steady"), faulty_contract("steady")];
@@ -82,7 +82,7 @@ fn requests(cluster: &Cluster) -> usize {
     asked
 }
 
-/// The series of a process with their values, each with the name of its pod as a scrape adds it.
+/// Parses a process's metrics, adding the `pod` label as a scrape does.
 fn figures(pod: &str, text: &str) -> Vec<(String, f64)> {
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     let series = lines.filter_map(|line| {

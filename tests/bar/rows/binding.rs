@@ -1,5 +1,4 @@
-//! How long it takes to bind many Tenants that are made at once, and what each of them costs, with both processes as they are
-//! shipped.
+//! Measures the time and cost of binding many Tenants that are created at once, with both shipped processes.
 
 use std::time::{Duration, Instant};
 
@@ -28,14 +27,14 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 const TENANTS: usize = 1_000;
-/// How many make Tenants at the same time.
+/// How many clients create Tenants concurrently.
 const USERS: usize = 16;
 const IN_TIME: Duration = Duration::from_mins(1);
-/// How long a slow machine has to come to a figure, too.
+/// Long enough for a slow machine to still produce a measurement.
 const PATIENCE: Duration = Duration::from_mins(10);
 const NAMESPACE: &str = "many";
 
-/// What the controller counts.
+/// The controller's metrics, by port.
 struct Counts(u16);
 
 impl Counts {
@@ -67,7 +66,7 @@ impl Counts {
     }
 }
 
-/// Looks until something is so. Looking costs the API server nothing.
+/// Polls until `holds` is true, without loading the API server.
 fn within(patience: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
     let begun = Instant::now();
     while !holds() {
@@ -85,8 +84,8 @@ fn requests(cluster: &Cluster) -> usize {
     events.iter().filter(|event| event.user_agent.starts_with("covenant-controller")).count()
 }
 
-/// The processor time that the whole control plane with Covenant in it has taken so far, and the users with it. On a busy machine it
-/// says more than the clock: half of it is what two cores need at least.
+/// The CPU time so far of the control plane, Covenant and the clients. On a busy machine it is more reliable than wall time; two
+/// cores need at least half of it.
 fn processor_time(cluster: &Cluster) -> Duration {
     let folder = cluster.covenant.plane.folder().display().to_string();
     let is_part = |pid: &u32| {

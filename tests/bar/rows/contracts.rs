@@ -1,5 +1,5 @@
-//! What many contracts cost the controller beside many Secrets that none of them names, and what it adds to the delay after a
-//! Secret changes. The whole delay is only reported: most of it is the API server's, which shares the cores.
+//! Measures the controller's cost for many contracts among many unrelated Secrets, and the latency it adds after a Secret
+//! changes. Total latency is only reported, because most of it is the API server's, which shares the cores.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -38,7 +38,7 @@ const FOREIGN: usize = 5_000;
 const USERS: usize = 16;
 const CHANGES: usize = 3_000;
 const EVERY: Duration = Duration::from_millis(20);
-/// How long a slow machine has to come to a figure, too.
+/// Long enough for a slow machine to still produce a measurement.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
 fn namespace(number: usize) -> String {
@@ -66,7 +66,7 @@ fn secret(name: &str, user: &str) -> Value {
         "stringData": {"DATABASE_URL": "postgres://db.example.com/shop", "PASSWORD": "long-enough-at-last", "USER": user}})
 }
 
-/// What one of the users makes.
+/// Creates one client's share of the objects.
 async fn make(cluster: &Cluster, user: usize) {
     for number in (user..NAMESPACES * FOREIGN).step_by(USERS) {
         let (namespace, number) = (namespace(number / FOREIGN), number % FOREIGN);
@@ -81,7 +81,7 @@ async fn make(cluster: &Cluster, user: usize) {
     }
 }
 
-/// Changes one Secret; its new version, and the time from the request until that was stored.
+/// Changes one Secret. Returns its new resourceVersion and the time span of the request.
 async fn change(cluster: &Cluster, number: usize) -> (String, Range<Instant>) {
     let sent = Instant::now();
     let path = format!("{}/web-{}", secrets(&namespace(number % NAMESPACES)), number / NAMESPACES);
@@ -90,7 +90,7 @@ async fn change(cluster: &Cluster, number: usize) -> (String, Range<Instant>) {
     (changed["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned(), sent..Instant::now())
 }
 
-/// When each version of a Secret was validated, for as many as are changed.
+/// Records when each changed Secret version was validated.
 async fn verdicts(
     events: BoxStream<'_, kube::Result<WatchEvent<DynamicObject>>>,
 ) -> HashMap<String, Instant> {
@@ -106,7 +106,8 @@ async fn verdicts(
     validated
 }
 
-/// Changes Secrets at an even pace; how long each write took, which shows a slow API server, and the verdict after it.
+/// Changes Secrets at a steady rate. Returns the write latencies, which reveal a slow API server, and the delays until the
+/// status followed.
 async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     let kind = Kind::SecretContract;
     let client = client::connect(Some(cluster.covenant.plane.kubeconfig()), "bar").await.expect("a client");
@@ -129,7 +130,7 @@ async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     stored.into_iter().filter_map(latency).collect()
 }
 
-/// The process that was told to listen there.
+/// The PID of the process with this metrics port.
 fn listening(port: u16) -> u32 {
     let flag = format!("--metrics-listen=127.0.0.1:{port}");
     let processes = std::fs::read_dir("/proc").unwrap();
@@ -151,7 +152,7 @@ fn dequeued(port: u16, bound: &str) -> usize {
 }
 
 fn many(_: &Rig) -> Outcome {
-    // Without an audit log: to write every status into it takes the API server's time, which shares the machine.
+    // No audit log, because logging every status write would slow the API server on the same machine.
     on_own_cluster(&[], |cluster| {
         for number in 0..NAMESPACES {
             cluster.namespace(&namespace(number));

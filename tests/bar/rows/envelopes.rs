@@ -1,15 +1,16 @@
-//! The corpus of C1: reviews as no well-behaved API server sends them, each with the answer it has to get.
+//! The corpus of `malformed-reviews`: requests that no well-behaved API server sends, each with its expected
+//! response.
 
 use serde_json::{Value, json};
 
 use crate::reviews::{four_kib, four_kib_faulty, many, review};
 
-/// What has to come back.
+/// The expected response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Expected {
-    /// A review that lets the object pass.
+    /// The object is allowed.
     Allowed,
-    /// A review that refuses it, with this code.
+    /// The object is refused with this code.
     Refused(u64),
     /// No verdict but an HTTP error, so that `failurePolicy` decides.
     Http(u16),
@@ -42,7 +43,7 @@ fn create(object: &Value) -> String {
     review("CREATE", "SecretContract", object, &Value::Null)
 }
 
-/// Changes of the envelope that change nothing about the verdict.
+/// Changes to the envelope that must not affect the verdict.
 fn changes() -> Vec<(&'static str, String, String)> {
     let user = json!({"username": "dev", "groups": ["developers", "system:authenticated"]});
     let user = format!("\"userInfo\":{user},");
@@ -122,7 +123,7 @@ fn tolerated() -> Vec<Case> {
             Expected::Refused(422),
         ));
     }
-    // What is not for us to judge passes, whatever it holds.
+    // Requests that the webhook does not validate are allowed, whatever they contain.
     for (name, from, to) in [
         ("an operation that is not known", "\"operation\":\"CREATE\"", "\"operation\":\"TELEPORT\""),
         ("CONNECT", "\"operation\":\"CREATE\"", "\"operation\":\"CONNECT\""),
@@ -216,7 +217,7 @@ fn broken() -> Vec<Case> {
     cases
 }
 
-/// A review of this text as object.
+/// A review with this JSON text as its object.
 fn of(object: &str) -> String {
     create(&json!("OBJECT")).replacen("\"OBJECT\"", object, 1)
 }
@@ -227,12 +228,12 @@ fn with_spec(spec: &str) -> String {
     ))
 }
 
-/// With this field beside a good one.
+/// A review whose otherwise valid spec also has this field.
 fn with_field(field: &str) -> String {
     with_spec(&format!(r#"{{"secretRef":{{"name":"s"}},{field}}}"#))
 }
 
-/// With a key that has this field.
+/// A review with a required key that has this field.
 fn with_key(field: &str) -> String {
     with_field(&format!(r#""requiredKeys":[{{"name":"a",{field}}}]"#))
 }

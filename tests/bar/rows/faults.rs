@@ -1,4 +1,4 @@
-//! Certificates that go wrong, connections that idle, processes that die, machines that lack something.
+//! Broken certificates, idle connections, killed processes and minimal environments.
 
 use std::time::{Duration, Instant};
 
@@ -84,7 +84,7 @@ fn swaps(rig: &Rig) -> Outcome {
     }
     let (webhook, _) = Webhook::start(rig, &["--log-level=warn"]);
     let endpoint = Endpoint::new(rig, webhook.admission);
-    // It lasts as long as the swaps may.
+    // The load runs for the longest time that the swaps may take.
     let load = rig.runtime.spawn({
         let endpoint = endpoint.clone();
         async move { rate(&endpoint, &good(), 25, 500, LIMIT * SWAPS).await }
@@ -108,7 +108,7 @@ fn swaps(rig: &Rig) -> Outcome {
     Outcome::of(holds, format!("{}, slowest swap {:.1} s", report.figure(), slowest.as_secs_f64()))
 }
 
-/// What can stand in the two files, and what is wrong with it.
+/// Invalid certificate and key pairs, each with a description.
 fn materials(rig: &Rig) -> Vec<(&'static str, String, String)> {
     let (good, other) = (rig.leaf(NAME), rig.leaf(NAME));
     let now = covenant::process::clock::now();
@@ -129,7 +129,7 @@ fn materials(rig: &Rig) -> Vec<(&'static str, String, String)> {
         ("half a certificate", half(&cert), key.clone()),
         ("half a key", cert.clone(), half(&key)),
         ("no PEM", "certificate".to_owned(), key.clone()),
-        // A fault that is told in the same words as the one before it is told once.
+        // Consecutive identical errors are logged only once.
         ("a chain in the wrong order", format!("{chain}{cert}"), key.clone()),
         ("the files changed over", key, cert),
     ];
@@ -179,7 +179,7 @@ fn bad_material(rig: &Rig) -> Outcome {
         }
         std::thread::sleep(Duration::from_millis(100));
     }
-    // Writing two files takes two steps, and a look in between sees one more fault.
+    // The two files are not written atomically, so a reload in between can log one more error.
     let holds = count == 12 && (lines..=2 * lines).contains(&said) && !log.contains("PRIVATE KEY");
     let recovered = begun.elapsed().as_secs_f64();
     Outcome::of(
@@ -247,7 +247,7 @@ fn killed(rig: &Rig) -> Outcome {
 }
 
 fn scarcity(rig: &Rig) -> Outcome {
-    // The rig's cluster does not exist, so that part is shown by every row; here the rest is taken away too.
+    // Every row already runs without a cluster. This one removes the rest of the environment too.
     let through = [
         "env",
         "-i",

@@ -20,7 +20,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Sends one case; what was wrong with the answer.
+/// Sends one case. The error says what was wrong with the response.
 pub(super) async fn send(endpoint: &Endpoint, case: &Case) -> Result<(), String> {
     let mut connection = endpoint.connect().await?;
     let answer = connection.post(Bytes::from(case.body.clone())).await?;
@@ -28,7 +28,7 @@ pub(super) async fn send(endpoint: &Endpoint, case: &Case) -> Result<(), String>
     if got == case.expected { Ok(()) } else { Err(format!("{got:?} and not {:?}", case.expected)) }
 }
 
-/// What an answer says; an error where it is no complete review under this uid.
+/// The verdict in a response. Fails if a 200 response is not a complete review with this uid.
 pub(super) fn verdict(answer: &Answer, uid: &str) -> Result<Expected, String> {
     if answer.status != StatusCode::OK {
         return Ok(Expected::Http(answer.status.as_u16()));
@@ -47,7 +47,7 @@ pub(super) fn own_uid(body: &[u8]) -> String {
     review["response"]["uid"].as_str().unwrap_or_default().to_owned()
 }
 
-/// What every answer has to be, whatever it says.
+/// Checks the fields that every response needs, whatever its verdict.
 fn complete(response: &Value) -> Result<(), String> {
     let status = &response["status"];
     let is_whole = match response["allowed"].as_bool() {
@@ -66,7 +66,7 @@ fn complete(response: &Value) -> Result<(), String> {
     if is_whole && is_clean { Ok(()) } else { Err("an incomplete answer".to_owned()) }
 }
 
-/// Sends the whole corpus; how many cases that are.
+/// Sends the whole corpus and returns the number of cases.
 pub(super) fn send_all(rig: &Rig, webhook: &Webhook) -> usize {
     let endpoint = Endpoint::new(rig, webhook.admission);
     let cases = envelopes::all();

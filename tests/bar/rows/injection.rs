@@ -1,4 +1,5 @@
-//! What injection costs the webhook: CPU time beside a review of the same size, and memory for contracts that do not inject.
+//! Measures injection's cost in the webhook: CPU time compared with a review of the same size, and memory for contracts that
+//! do not inject.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Texts that are JSON and texts that only look so, inside an object.
+//! Valid and invalid JSON inside a review's object.
 
 use serde_json::Value;
 
@@ -19,7 +19,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Texts that are no JSON.
+/// Invalid JSON.
 const NO_JSON: &[&str] = &[
     "[1 true]",
     "[a]",
@@ -157,7 +157,7 @@ const NO_JSON: &[&str] = &[
     "[\u{c}]",
 ];
 
-/// Texts that are, all of them a fault of the contract but no fault of the parser.
+/// Valid JSON. Each makes the contract invalid, but must parse.
 const JSON: &[&str] = &[
     "[]",
     "[\"\"]",

@@ -1,4 +1,4 @@
-//! How it ends, what it speaks, what it says of itself, and what it refuses to start with.
+//! The webhook's shutdown, protocols, logs and startup errors.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -78,7 +78,7 @@ fn stop(rig: &Rig) -> Outcome {
         tokio::time::sleep(Duration::from_millis(200)).await;
         webhook.signal("TERM");
         tokio::time::sleep(Duration::from_millis(500)).await;
-        // It goes on answering, on kept and on new connections, and asks them to close.
+        // While draining, it still answers on old and new connections, and asks clients to close them.
         let (_, review) = good().review();
         let kept = idle.post(review).await;
         let told = kept
@@ -119,7 +119,7 @@ fn stop(rig: &Rig) -> Outcome {
     )
 }
 
-/// What `openssl s_client` makes of the endpoint with these options.
+/// Whether `openssl s_client` completes a handshake with these options.
 fn shakes(webhook: &Webhook, options: &[&str]) -> bool {
     let output = Command::new("openssl")
         .args(["s_client", "-connect", &webhook.admission.to_string(), "-servername", NAME])
@@ -199,7 +199,7 @@ fn logs(rig: &Rig) -> Outcome {
     let about_reviews =
         text.lines().filter(|line| line.contains("\"uid\":\"00000000-0000-4000-8000-")).count();
     let reviews = sent + report.times.len() + 1;
-    // A start that fails says one line for a person; nothing else may be on standard output.
+    // A failed start prints one line to standard error and nothing to standard output.
     let failed =
         Command::new(env!("CARGO_BIN_EXE_covenant-webhook")).arg("--listen=nowhere").output().unwrap();
     let stderr = String::from_utf8_lossy(&failed.stderr).lines().count();
@@ -253,7 +253,7 @@ fn flags(rig: &Rig) -> Outcome {
         }
         let output = command.arg(flag).env_remove("KUBECONFIG").env("HOME", "/nonexistent").output().unwrap();
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
-        // Files are named by their path, which says as much.
+        // The error may name the file's path instead of the flag.
         let path = flag.split_once('=').map_or("", |(_, path)| path);
         let is_named = text.contains(name) || (path.starts_with('/') && text.contains(path));
         if output.status.code() != Some(2) || text.trim_end().lines().count() != 1 || !is_named {

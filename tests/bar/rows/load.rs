@@ -1,4 +1,4 @@
-//! How much it takes, and what it does when that is too much.
+//! The webhook's throughput, and its behaviour under overload.
 
 use std::time::Duration;
 
@@ -60,7 +60,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// 4 KiB that is admitted.
+/// A valid review of about 4 KiB.
 pub(crate) fn good() -> Template {
     Template::of(&review("CREATE", "SecretContract", &four_kib(), &Value::Null))
 }
@@ -144,7 +144,7 @@ fn endless(rig: &Rig) -> Outcome {
     let run = |reviews: usize| {
         let mut left = reviews;
         while left > 0 {
-            // Each round speaks of another name.
+            // Each round uses a new name.
             let mut object = four_kib();
             object["metadata"]["name"] = Value::from(format!("payments-{left}"));
             let template = Template::of(&review("CREATE", "SecretContract", &object, &Value::Null));

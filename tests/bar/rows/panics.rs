@@ -1,5 +1,5 @@
-//! A rule that panics and one that hangs. No rule does, so the real server runs here inside this process with a judge
-//! that misbehaves on purpose; sockets, TLS and everything around the judge are those of the webhook.
+//! A rule that panics and one that hangs. No real rule does, so the webhook's server runs in this process with a
+//! misbehaving validation function. Sockets, TLS and the rest are real.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// Serves with a judge of its own until the token is cancelled.
+/// Serves with a custom validation function until the token is cancelled.
 pub(super) fn serve_with(
     rig: &Rig,
     judge: Judge,

@@ -1,4 +1,4 @@
-//! How long many Tenants wait for their databases, beside what `psql` needs for the same statements on the same server.
+//! Measures how long many Tenants wait for their databases, compared with `psql` running the same statements.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -33,13 +33,14 @@ const TENANTS: usize = 1_000;
 const FEW: usize = 100;
 const CPU_EACH: Duration = Duration::from_millis(25);
 const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
-/// How many make Tenants, and how many run `psql`, at the same time.
+/// How many clients create Tenants, or run `psql`, concurrently.
 const CONNECTIONS: usize = 2;
 /// Each scrape costs the controller CPU time that would count for the Tenants.
 const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_mins(10);
 
-/// What `psql` is told for one database. It connects again as the role, as an application would, and back.
+/// The `psql` script for one database. It reconnects as the new role, as an application would, and then as the
+/// administrator.
 fn script(server: &PostgreSql, name: &str) -> String {
     let (administrator, password) = (&server.administrator, &server.administrator_password);
     format!(
@@ -97,7 +98,7 @@ fn create(cluster: &Cluster, namespace: &str, count: usize) {
     cluster.wait(join_all((0..16).map(user)));
 }
 
-/// The highest number of connections of ours until `is_over`.
+/// The peak number of Covenant's connections until `is_over`.
 fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
     let most = AtomicUsize::new(0);
     while !is_over.load(Ordering::Relaxed) {

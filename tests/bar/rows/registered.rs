@@ -1,4 +1,4 @@
-//! The registered configuration, changed by somebody, and taken away in an emergency.
+//! Drift repair of the webhook configuration, and its emergency removal.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::certificates::{Lab, drift, emergency};
 
-/// How long nothing may be written when nobody changes anything.
+/// How long to watch for unwanted writes while nothing changes.
 const REST: Duration = Duration::from_secs(10);
 
 pub(super) fn rows() -> Vec<Row> {
@@ -28,7 +28,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// A world for the certificates of its own, or why there is none.
+/// Starts a certificate test environment, or skips the row.
 fn lab() -> Result<Lab, Outcome> {
     match crate::support::binaries() {
         Ok(_) => Ok(Lab::new()),
@@ -49,7 +49,7 @@ fn edits(_: &Rig) -> Outcome {
     let before = drift::writes(&lab);
     let mut repairs = drift::hundred(&lab);
     repairs.sort_unstable();
-    // What the last repair has brought about is over by then.
+    // Let the last repair's writes finish.
     std::thread::sleep(Duration::from_secs(2));
     let written = drift::writes(&lab) - before;
     std::thread::sleep(REST);

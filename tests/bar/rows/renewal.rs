@@ -1,5 +1,5 @@
-//! The webhook's certificate lives for a minute, and is renewed again and again while the API server asks all the time;
-//! across a renewal once the authority sleeps and once the webhook, as a machine does that was suspended.
+//! Renews a one-minute webhook certificate repeatedly under constant load. The CA process is suspended across one
+//! renewal, and the webhook across another.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -16,7 +16,7 @@ use crate::support::certificates::steady::Steady;
 use crate::support::certificates::{LEAF, Lab, SYSTEM, authority, tls};
 use crate::support::eventually;
 
-/// The word that starts this program as the authority alone: `authority KUBECONFIG`. It ends with its standard input.
+/// The argument that runs this program as the CA alone: `authority KUBECONFIG`. It exits when standard input closes.
 pub(crate) const MARK: &str = "authority";
 
 const RENEWALS: usize = 10;
@@ -24,11 +24,11 @@ const RENEWALS: usize = 10;
 /// How long a leaf lives. It is renewed when a third of this is left.
 const LIFE: Duration = Duration::from_mins(1);
 
-/// In which renewal the authority sleeps, and in which the webhook.
-const AUTHORITY_SLEEPS: usize = 4;
+/// The renewals during which the CA and the webhook are suspended.
+const CA_SLEEPS: usize = 4;
 const WEBHOOK_SLEEPS: usize = 8;
 
-/// How far the clock of the odd client is behind.
+/// The clock skew of the lagging client.
 const BEHIND: Duration = Duration::from_mins(10);
 
 const CALLERS: usize = 4;
@@ -44,7 +44,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// `authority KUBECONFIG`: makes leaves that live for a minute.
+/// `authority KUBECONFIG`: issues certificates that are valid for a minute.
 pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     let [kubeconfig] = arguments else { return ExitCode::from(2) };
     let lifetimes = Lifetimes {
@@ -57,7 +57,7 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// The authority as a process of its own, so that it can be put to sleep.
+/// The CA as a separate process, so that it can be suspended.
 struct Sleeper(Child);
 
 impl Sleeper {
@@ -81,7 +81,7 @@ impl Drop for Sleeper {
     }
 }
 
-/// What the callers have met so far.
+/// The callers' results so far.
 #[derive(Default)]
 struct Asked {
     count: usize,
@@ -118,7 +118,7 @@ fn check(_: &Rig) -> Outcome {
         let former = lab.value(LEAF, "tls.crt");
         let mut since = None;
         match number {
-            AUTHORITY_SLEEPS => since = Some(while_authority_sleeps(&sleeper)),
+            CA_SLEEPS => since = Some(while_ca_sleeps(&sleeper)),
             WEBHOOK_SLEEPS => {
                 asked.add(&lab, std::mem::take(&mut running));
                 since = Some(while_webhook_sleeps(&lab));
@@ -159,8 +159,8 @@ fn check(_: &Rig) -> Outcome {
     )
 }
 
-/// From some time before the renewal is due until a quarter of the leaf's last third is over; when it woke.
-fn while_authority_sleeps(sleeper: &Sleeper) -> Instant {
+/// Suspends the CA from before the renewal is due until a quarter into the renewal window. Returns when it resumed.
+fn while_ca_sleeps(sleeper: &Sleeper) -> Instant {
     std::thread::sleep(LIFE / 2);
     sleeper.signal("STOP");
     std::thread::sleep(LIFE / 4);
@@ -168,7 +168,8 @@ fn while_authority_sleeps(sleeper: &Sleeper) -> Instant {
     Instant::now()
 }
 
-/// From some time before the renewal is due until its own leaf has expired. Nobody asks meanwhile. When it woke.
+/// Suspends the webhook from before the renewal is due until its certificate has expired. No requests are sent
+/// meanwhile. Returns when it resumed.
 fn while_webhook_sleeps(lab: &Lab) -> Instant {
     std::thread::sleep(LIFE / 2);
     lab.plane.processes().signal("webhook", Signal::STOP);

@@ -1,4 +1,4 @@
-//! The webhook sheds, and the API server tries again by itself.
+//! The webhook sheds load with 429, and the API server retries by itself.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -25,12 +25,12 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// How often it was asked in earnest about the object that is tried again.
+/// How many times a retried object was actually validated.
 static JUDGED: AtomicUsize = AtomicUsize::new(0);
-/// Whether the slow review has taken the only place.
+/// Whether the slow review holds the only slot.
 static IS_FULL: AtomicBool = AtomicBool::new(false);
 
-/// Judges as the webhook does, but one object takes its time and keeps the only place.
+/// Validates as usual, but one object is slow and holds the only slot.
 fn slow(review: &Review, installation: &Installation, stores: &View) -> Decision {
     if review.name.starts_with("slow") {
         IS_FULL.store(true, Ordering::Relaxed);
@@ -62,7 +62,8 @@ fn retried(rig: &Rig) -> Outcome {
             let late = async {
                 let is_full = || async { IS_FULL.load(Ordering::Relaxed).then_some(()) };
                 within(PATIENCE, is_full).await.expect("the slow review arrives");
-                // Retries come after whole seconds: none is to come just when the place gets free.
+                // Retries come after whole seconds. Offset them, so that none arrives just as the slot is
+                // freed.
                 tokio::time::sleep(Duration::from_millis(400)).await;
                 tokio::join!(post("again-1"), post("again-2"), post("again-3"))
             };
@@ -75,7 +76,7 @@ fn retried(rig: &Rig) -> Outcome {
             (others.iter().map(|(_, took)| *took).min(), others.iter().map(|(_, took)| *took).max());
         let (least, most) = (least.unwrap_or_default(), most.unwrap_or_default());
         let judged = JUDGED.load(Ordering::Relaxed) - before;
-        // The place is taken for a second and a half more, so whoever got through sooner was not shed.
+        // The slot is held for another 1.5 seconds, so a request that succeeded sooner was not shed.
         let holds = slow.0.code == 201
             && passed == 3
             && judged == 3

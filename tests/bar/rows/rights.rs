@@ -1,4 +1,4 @@
-//! What each process may do: what is shipped, and nothing else.
+//! Each process has exactly the permissions of its shipped roles.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// A right as `group resource name verb`.
+/// Flattens rules into `group resource name verb` entries.
 fn flattened(rules: &Value, into: &mut BTreeSet<String>) {
     let words = |rule: &Value, field: &str| -> Vec<String> {
         let words: Vec<String> = rule[field]
@@ -47,8 +47,8 @@ fn flattened(rules: &Value, into: &mut BTreeSet<String>) {
     }
 }
 
-/// What an account may do in a namespace, as the API server tells the account itself.
-fn told_rights(cluster: &Cluster, account: &str, namespace: &str) -> BTreeSet<String> {
+/// An account's permissions in a namespace, from a SelfSubjectRulesReview.
+fn actual_permissions(cluster: &Cluster, account: &str, namespace: &str) -> BTreeSet<String> {
     let review = json!({"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview",
         "spec": {"namespace": namespace}});
     let plane = &cluster.covenant.plane;
@@ -68,7 +68,7 @@ fn told_rights(cluster: &Cluster, account: &str, namespace: &str) -> BTreeSet<St
 }
 
 /// What the shipped roles give an account in a namespace.
-fn shipped_rights(account: &str, namespace: &str) -> BTreeSet<String> {
+fn shipped_permissions(account: &str, namespace: &str) -> BTreeSet<String> {
     let mut documents = Vec::new();
     // The controller manages the certificates here.
     let folders = ["rbac", "rbac/certificates"].map(|folder| std::fs::read_dir(shipped(folder)).unwrap());
@@ -104,16 +104,16 @@ fn rights(_: &Rig) -> Outcome {
         let (mut wrong, mut counts) = (Vec::new(), Vec::new());
         for account in ["covenant-webhook", "covenant-controller"] {
             for namespace in [SYSTEM, "default"] {
-                // What the cluster gives to every account is not ours to grant.
-                let anybody = told_rights(cluster, "default", namespace);
-                let told = &told_rights(cluster, account, namespace) - &anybody;
-                let written = shipped_rights(account, namespace);
+                // Subtract the permissions that every service account has.
+                let anybody = actual_permissions(cluster, "default", namespace);
+                let told = &actual_permissions(cluster, account, namespace) - &anybody;
+                let written = shipped_permissions(account, namespace);
                 counts.push(told.len());
                 wrong.extend(told.difference(&written).map(|right| format!("{account} may too: {right}")));
                 wrong.extend(written.difference(&told).map(|right| format!("{account} may not: {right}")));
             }
         }
-        // Both processes at work under their own accounts, and what the API server refused them.
+        // Run both processes under their own accounts, and look for denied requests.
         let namespace = cluster.namespace("rights");
         let (contract, _) = broken_contract(&namespace);
         let all = crate::cluster::collection(Kind::SecretContract, &namespace);

@@ -1,4 +1,4 @@
-//! The authority of the webhook's certificate is replaced, ten times, while the API server asks all the time.
+//! Rotates the webhook's CA ten times under constant load.
 
 use std::time::Instant;
 
@@ -12,10 +12,10 @@ use crate::support::certificates::steady::Steady;
 use crate::support::certificates::{AUTHORITY, LEAF, Lab};
 use crate::support::eventually;
 
-/// How many ask at once, each some 30 times a second where the machine is free; where it is not, as often as it can.
+/// The number of concurrent callers. Each sends up to about 30 requests a second.
 const CALLERS: usize = 8;
 
-/// How many requests there have to be for each replacement, from before it until after it: a slow machine takes longer.
+/// The minimum number of requests per rotation. A slow machine takes longer instead of sending fewer.
 const AT_LEAST: usize = 500;
 
 const ROTATIONS: usize = 10;
@@ -46,7 +46,7 @@ fn rotations(_: &Rig) -> Outcome {
         let former = lab.value(AUTHORITY, "tls.crt");
         let asked = |callers: &[Steady]| callers.iter().map(Steady::asked).sum::<usize>();
         let before = asked(&callers);
-        // Its key is lost, and so another authority has to take over while the former one's leaf is still in use.
+        // Deleting the key forces a new CA while the old CA's certificate is still being served.
         lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
         let next = eventually(&format!("authority {number} signs the leaf"), || {
             let signing = lab.value(AUTHORITY, "tls.crt");

@@ -1,4 +1,4 @@
-//! What is never told, what is never touched, and where the processes may run.
+//! Secret values never leak, reviews touch no files or network, and the Pods pass Pod Security admission.
 
 use std::process::Command;
 use std::time::Duration;
@@ -61,13 +61,13 @@ pub(super) fn rows() -> Vec<Row> {
 /// Something that must never turn up, as itself or encoded.
 const CANARY: &str = "kanarienvogel/+7f3Q==~";
 
-/// The canary as it might turn up.
+/// The canary in each encoding that a leak could have.
 fn traces() -> Vec<String> {
     let hex: String = CANARY.bytes().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
     vec![CANARY.to_owned(), STANDARD.encode(CANARY), hex.to_uppercase(), hex, "kanarien".to_owned()]
 }
 
-/// Puts the canary everywhere in a review but in the object's spec and its name: what they hold may be told.
+/// Puts the canary everywhere in a review except the object's spec and name, which may be quoted.
 fn with_canaries(kind: Kind, object: &Value) -> String {
     let mut object = object.clone();
     object["metadata"]["annotations"] = json!({
@@ -84,8 +84,8 @@ fn with_canaries(kind: Kind, object: &Value) -> String {
     review.to_string()
 }
 
-/// What the webhook tells of reviews that hold the canary: answers, log and metrics.
-fn told_by_webhook(rig: &Rig) -> Vec<(&'static str, String)> {
+/// The webhook's responses, log and metrics for reviews that contain the canary.
+fn webhook_output(rig: &Rig) -> Vec<(&'static str, String)> {
     let (webhook, _) = Webhook::start(rig, &["--log-level=trace"]);
     let endpoint = Endpoint::new(rig, webhook.admission);
     let mut answers = String::new();
@@ -107,12 +107,12 @@ fn told_by_webhook(rig: &Rig) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Runs the controller as it runs in production, at level trace, for as long as something is done. Gives its log, too.
+/// Runs the controller at log level trace while `act` runs. Also returns its log.
 pub(super) fn with_controller<T>(cluster: &Cluster, act: impl FnOnce(u16) -> T) -> (T, String) {
     with_controller_at(cluster, "trace", act)
 }
 
-/// The same at another level.
+/// Like [`with_controller`], at another log level.
 pub(super) fn with_controller_at<T>(
     cluster: &Cluster,
     level: &str,
@@ -135,7 +135,7 @@ pub(super) fn with_controller_at<T>(
     (done, std::fs::read_to_string(plane.processes().log_file("controller")).unwrap())
 }
 
-/// Waits until the controller with this health port leads.
+/// Waits until the controller with this health port is the leader.
 pub(super) fn until_leading(port: u16) {
     eventually("the controller leads", || {
         let (_, text) = crate::support::health::ask(port, "/metrics")?;
@@ -156,8 +156,8 @@ pub(super) fn broken_contract(namespace: &str) -> (Value, Vec<String>) {
     (object(Kind::SecretContract, namespace, "web", &spec), names)
 }
 
-/// What the controller tells of a Secret whose every value is the canary.
-fn told_by_controller(cluster: &Cluster) -> Vec<(&'static str, String)> {
+/// The controller's output for a Secret whose values are all the canary.
+fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let namespace = cluster.namespace("canaries");
     let (contract, names) = broken_contract(&namespace);
     let values: serde_json::Map<String, Value> =
@@ -173,7 +173,7 @@ fn told_by_controller(cluster: &Cluster) -> Vec<(&'static str, String)> {
             let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
             found.to_string().contains("KeysInvalid").then_some(found)
         });
-        // It is told once more, by an Event.
+        // Deleting the Secret produces one more Event.
         cluster.wait(cluster.rest.delete(&format!("{secrets}/web"))).success("the Secret goes");
         eventually("its loss is told", || {
             let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
@@ -193,8 +193,8 @@ fn told_by_controller(cluster: &Cluster) -> Vec<(&'static str, String)> {
 
 fn canaries(rig: &Rig) -> Outcome {
     on_cluster(|cluster| {
-        let mut told = told_by_webhook(rig);
-        told.extend(told_by_controller(cluster));
+        let mut told = webhook_output(rig);
+        told.extend(controller_output(cluster));
         let mut hits = Vec::new();
         for (place, text) in &told {
             hits.extend(
@@ -242,14 +242,14 @@ fn purity(rig: &Rig) -> Outcome {
         }
         (rate(&endpoint, &good(), 10, 200, Duration::from_secs(20)).await, judged)
     });
-    // strace ends at its own signal, and lets go of the process.
+    // On SIGINT, strace detaches from the process and exits.
     let _ = Command::new("kill").args(["-INT", &strace.id().to_string()]).status();
     let _ = strace.wait();
     let text = std::fs::read_to_string(&report).unwrap_or_default();
     let lines: Vec<&str> =
         text.lines().filter(|line| !line.contains("resumed>") && line.contains('(')).collect();
-    // Its certificate, which it looks at every few seconds, and the cluster, which is not there and is tried again. The C
-    // library counts the processors when a thread allocates for the first time.
+    // Expected system calls: polling the certificate, and retrying the unreachable cluster. libc also reads the CPU count
+    // at a thread's first allocation.
     let processors = "\"/sys/devices/system/cpu/online\"";
     let own = [rig.path("tls.crt"), rig.path("tls.key")].map(|path| path.display().to_string());
     let reloads = lines.iter().filter(|line| own.iter().any(|path| line.contains(path))).count();
@@ -272,7 +272,7 @@ fn restricted(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let mut wrong = Vec::new();
         for part in ["webhook", "controller"] {
-            // As kubectl reads it: an octal mode is a number to it.
+            // Let kubectl parse the file, because it reads an octal mode as a number.
             let file = shipped(&format!("{part}/deployment.yaml"));
             let read = cluster.covenant.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
             let deployment: Value = serde_json::from_str(&read.stdout).expect("a Deployment");
@@ -290,7 +290,7 @@ fn restricted(_: &Rig) -> Outcome {
                     answer.code, answer.body["message"], answer.warnings
                 ));
             }
-            // The level is in force: a Pod that asks for more is refused.
+            // Confirm that the level is enforced: a more privileged Pod is refused.
             let wider = pod(&|spec| spec["securityContext"]["runAsNonRoot"] = json!(false));
             if wider.code != 403 {
                 wrong.push(format!("{part} as root: {}", wider.code));

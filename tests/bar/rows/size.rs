@@ -45,7 +45,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// An UPDATE of about 6.5 MiB: two objects of one and a half MiB that the encoder's escapes blow up.
+/// An UPDATE of about 6.5 MiB, after the encoder has escaped both objects.
 fn update() -> Template {
     let object = largest(540_000);
     let mut old = object.clone();
@@ -78,7 +78,7 @@ fn one_large(rig: &Rig) -> Outcome {
     Outcome::of(holds, figure)
 }
 
-/// An UPDATE of two objects that hold next to nothing but the names of their fields, in so many bytes each.
+/// An UPDATE of two objects of `bytes` each, which consist almost entirely of field names.
 fn short_values(bytes: usize) -> Template {
     let fields = (0..bytes / 10).map(|number| (format!("{number:05x}"), json!(1))).collect();
     let object = contract(json!({"secretRef": {"name": "s"}, "more": Value::Object(fields)}));

@@ -1,4 +1,4 @@
-//! What we ship beside our own code, as far as it can be seen without the network and without another build.
+//! Supply chain checks that need neither the network nor another build.
 
 use std::path::Path;
 use std::process::Command;
@@ -24,7 +24,7 @@ const LICENCES: &[&str] = &[
     "Zlib",
 ];
 
-/// The image's last stage, instruction by instruction, but for its labels and what follows the first word.
+/// The instructions of the image's last stage, without its labels.
 const STAGE: &[&str] = &[
     "FROM scratch",
     "COPY --from=builder /binaries/covenant-webhook /covenant-webhook",
@@ -50,7 +50,7 @@ pub(super) fn rows() -> Vec<Row> {
 fn check(_: &Rig) -> Outcome {
     let mut wrong = Vec::new();
     let manifest = read("Cargo.toml");
-    // Nothing below can allow again what is forbidden here.
+    // Unlike `deny`, `forbid` cannot be overridden in the code.
     if !manifest.contains("[lints.rust]\nunsafe_code = \"forbid\"") {
         wrong.push("unsafe code is not forbidden".to_owned());
     }
@@ -95,7 +95,7 @@ fn read(name: &str) -> String {
     std::fs::read_to_string(path).unwrap()
 }
 
-/// How many dependencies are locked by a checksum; any other is noted.
+/// Counts the dependencies that are locked by checksum, and reports the others in `wrong`.
 fn locked(wrong: &mut Vec<String>) -> usize {
     let lock = read("Cargo.lock");
     let packages: Vec<&str> = lock.split("[[package]]\n").skip(1).collect();
@@ -109,7 +109,7 @@ fn locked(wrong: &mut Vec<String>) -> usize {
     others.len()
 }
 
-/// How many packages go into the three binaries, and those whose licence is not of the list.
+/// The number of packages in the three binaries, and those whose licence is not allowed.
 fn licences() -> Result<(usize, Vec<String>), String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--offline", "--locked", "--edges=normal", "--no-default-features"])
@@ -127,8 +127,7 @@ fn licences() -> Result<(usize, Vec<String>), String> {
     Ok((packages.len(), bad.map(|line| format!("licence: {}", line.replace('\t', " "))).collect()))
 }
 
-/// Whether a licence expression can be met by the list: one side of an OR, all sides of an AND, what stands in brackets first.
-/// `A/B` is an old way to write an OR.
+/// Whether the allowed licences satisfy an SPDX expression. `A/B` is an old spelling of `A OR B`.
 fn is_free(expression: &str) -> bool {
     let mut text = expression.replace('/', " OR ");
     while let Some(end) = text.find(')') {
@@ -140,7 +139,7 @@ fn is_free(expression: &str) -> bool {
     text.split(" OR ").any(|side| side.split(" AND ").all(|licence| LICENCES.contains(&licence.trim())))
 }
 
-/// What the image holds in bytes, if the release has been built as it is shipped.
+/// The size of the image's contents in bytes, if a `dist` build exists.
 fn released() -> Option<u64> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let mut builds = std::fs::read_dir(target).ok()?.flatten().map(|entry| entry.path().join("dist"));

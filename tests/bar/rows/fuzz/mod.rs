@@ -1,8 +1,7 @@
-//! Reviews that were changed at random, judged by the webhook's application.
+//! Fuzzes the webhook's router with randomly mutated reviews.
 //!
-//! The application runs in a process of its own, which is this program again: a stack that overflows cannot be caught. Every
-//! review comes from a number; the numbers of those that were not answered as they must be are told, and
-//! `cargo test --test bar -- fuzz NUMBER 1` shows what became of one.
+//! The router runs in a child copy of this program, because a stack overflow cannot be caught. Each review is generated from
+//! a number. Failing numbers are reported, and `cargo test --test bar -- fuzz NUMBER 1` replays one.
 
 mod mutate;
 mod tree;
@@ -38,27 +37,27 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use mutate::{Mutant, Seed, mutant};
 
-/// The word that starts this program as the one that judges: `fuzz FIRST COUNT [FILE]`.
+/// The argument that starts this program as the fuzz worker: `fuzz FIRST COUNT [FILE]`.
 pub(crate) const MARK: &str = "fuzz";
 
-/// The number of the first review. Always the same, so that a fault that was seen is seen again.
+/// The number of the first review. It is fixed, so that failures are reproducible.
 const FIRST: u64 = 1;
 
 const NIGHTLY: u64 = 10_000_000;
 
-/// For how long the short form goes on; where nothing is optimised it is there for every change, and half of it is enough.
+/// The duration of the short run. Debug builds run it on every change, so half is enough there.
 const SHORT: Duration = Duration::from_secs(if cfg!(debug_assertions) { 30 } else { 60 });
 
-/// How many reviews are judged at the same time, each with its number in a place of the file of those under way.
+/// How many reviews run concurrently. Each lane records its current number in the progress file.
 const LANES: usize = 8;
 
 /// How long a review may take in an optimised program.
 const SLOW: Duration = Duration::from_millis(100);
 
-/// How many faults are told; they are alike mostly.
-const TOLD: usize = 5;
+/// How many failures are reported. The rest are usually similar.
+const REPORTED: usize = 5;
 
-/// A body of this size, in bytes, is judged at once: the webhook never makes it wait for what its stores do not show yet.
+/// The webhook answers a body of this size, in bytes, without waiting for its caches to catch up.
 const AT_ONCE: usize = 17 * 1024;
 
 pub(super) fn rows() -> Vec<Row> {
@@ -102,8 +101,8 @@ fn check(rig: &Rig, length: &str) -> Outcome {
     Outcome::of(output.status.success(), figure)
 }
 
-/// `fuzz FIRST COUNT|SECONDSs [FILE]`: judges the reviews from a number on, so many or for so long, and says last what came
-/// of them; of a single one also what it is. Ends with 1 where one was not answered as it must be.
+/// `fuzz FIRST COUNT|SECONDSs [FILE]`: runs reviews from number FIRST, for a count or a duration, and prints a summary. A
+/// single review is printed too. Exits with 1 if a response was wrong.
 pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     let (first, length, file) = match arguments {
         [first, length] => (first, length, "/dev/null"),
@@ -150,12 +149,12 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
         millis(slowest.0),
         slowest.1,
         faults.len(),
-        faults.iter().take(TOLD).collect::<Vec<_>>()
+        faults.iter().take(REPORTED).collect::<Vec<_>>()
     );
     ExitCode::from(u8::from(!faults.is_empty() || panics > 0))
 }
 
-/// The reviews to judge, and by what.
+/// The reviews to run, and the router under test.
 struct Work {
     app: Router,
     seeds: Vec<Seed>,
@@ -166,7 +165,7 @@ struct Work {
 }
 
 impl Work {
-    /// Judges one review after the other.
+    /// Runs reviews one after the other.
     async fn lane(&self, lane: usize) -> Found {
         let mut found = Found::default();
         while self.until.is_none_or(|until| Instant::now() < until) {
@@ -187,11 +186,11 @@ impl Work {
         found
     }
 
-    /// What kind of answer it was and how long it took, or what is wrong with it.
+    /// Returns the kind of response and its latency, or what is wrong with it.
     async fn judge(&self, mutant: &Mutant) -> Result<(&'static str, Duration), String> {
         let (answer, mut took) = ask(&self.app, mutant.path, &mutant.body).await;
         let kind = right(&answer, mutant.uid.as_deref())?;
-        // A machine that does something else meanwhile makes one slow now and then, never the same one three times.
+        // Retry slow reviews: a busy machine delays one now and then, but not the same one three times.
         let mut body = mutant.body.clone();
         body.resize(body.len().max(AT_ONCE), b' ');
         for _ in 0..3 {
@@ -215,7 +214,7 @@ async fn ask(app: &Router, path: &str, body: &[u8]) -> (Answer, Duration) {
     (Answer { status: parts.status, headers: parts.headers, body }, took)
 }
 
-/// What has come of the reviews.
+/// The results of a run.
 #[derive(Default)]
 struct Found {
     faults: Vec<String>,
@@ -236,8 +235,8 @@ impl Found {
     }
 }
 
-/// Every answer is a complete review under the right uid, or the HTTP error for one that cannot be read.
-/// What kind of answer it is.
+/// Checks that the response is a complete review with the right uid, or an HTTP error for unreadable input. Returns its
+/// kind.
 fn right(answer: &Answer, uid: Option<&str>) -> Result<&'static str, String> {
     match (answer.status.as_u16(), uid) {
         (200, _) => {
@@ -253,20 +252,20 @@ fn right(answer: &Answer, uid: Option<&str>) -> Result<&'static str, String> {
     }
 }
 
-/// The application as it serves, beside some objects.
+/// The webhook's router, with some objects in its caches.
 fn app(metrics: Metrics) -> Router {
     let mut objects = Objects::new();
     for faulty in faulty::all() {
         objects.insert(faulty.kind, faulty.object);
     }
     objects.set_complete(true);
-    // What is judged here is not who comes first on a busy machine.
+    // A long timeout, so that a busy machine does not fail the test.
     let timeouts = Timeouts { review: Duration::from_secs(20), ..Timeouts::default() };
     Handler::new(Installation::default(), View::holding(objects), Limits::default(), timeouts, metrics)
         .router()
 }
 
-/// Reviews of every operation, of objects with and without faults.
+/// Reviews of every operation, with valid and invalid objects.
 fn seeds() -> Vec<Seed> {
     let (good, bad) = (four_kib(), four_kib_faulty());
     let mut texts = vec![

@@ -1,19 +1,19 @@
-//! Reviews that were changed at random: values, fields and lists of the tree first, then bytes of the text. The same number
-//! always gives the same review.
+//! Mutates reviews at random: first the JSON tree, then the bytes of the text. The same number always gives the same
+//! review.
 
 use super::tree::{Node, quoted};
 
-/// How far into a body the uid counts, in bytes.
+/// The uid must be found if it is within this many bytes of the body's start.
 const UID_WINDOW: usize = 4096;
 
-/// Copies of a part fill at most this much, in bytes.
+/// The size limit for repeated copies of a part, in bytes.
 const MOST: usize = 48 * 1024;
 
 /// A review to send.
 pub(super) struct Mutant {
     pub(super) path: &'static str,
     pub(super) body: Vec<u8>,
-    /// The uid that the answer must carry. None where the review has none, or none that has to be found.
+    /// The uid that the response must carry. `None` if the review has none that the webhook must find.
     pub(super) uid: Option<String>,
 }
 
@@ -23,7 +23,7 @@ pub(super) struct Seed {
     pub(super) review: Node,
 }
 
-/// The review of a number.
+/// Generates the review with this number.
 pub(super) fn mutant(seeds: &[Seed], number: u64) -> Mutant {
     let mut dice = Dice::new(number);
     let seed = dice.one_of(seeds);
@@ -104,7 +104,7 @@ fn part(donor: &Node, dice: &mut Dice) -> Node {
     donor.at(&mut place).unwrap_or(donor).clone()
 }
 
-/// Another name for a field: one that means something, or the same one written with an escape.
+/// Mutates a field name: to another meaningful name, or to the same one with an escape.
 fn named(name: &str, dice: &mut Dice) -> String {
     const NAMES: &[&str] = &[
         "uid",
@@ -136,12 +136,12 @@ fn named(name: &str, dice: &mut Dice) -> String {
     }
 }
 
-/// A scalar that was changed: an odd text in the middle of a text, or another number near this one.
+/// Mutates a scalar: inserts odd characters into a string, or picks a nearby number.
 fn altered(scalar: &str, dice: &mut Dice) -> String {
     if let Some(text) = scalar.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
         let mut characters: Vec<char> = text.chars().collect();
         let place = dice.below(characters.len() + 1);
-        // Between a backslash and its quote the text would end elsewhere, and nobody could say where the uid is.
+        // Do not split an escape: that would move the end of the string, and the uid's position would be unknown.
         let slashes = characters[..place].iter().rev().take_while(|character| **character == '\\').count();
         let place = place - slashes % 2;
         let odd = dice.one_of(ODD).repeat(*dice.one_of(&[1, 1, 1, 2, 64, 300]));
@@ -157,7 +157,7 @@ fn altered(scalar: &str, dice: &mut Dice) -> String {
     }
 }
 
-/// What has meaning or trouble inside a text, as JSON writes it.
+/// Special or troublesome string contents, JSON-escaped.
 const ODD: &[&str] = &[
     "a",
     "0",
@@ -213,7 +213,7 @@ const ODD: &[&str] = &[
     "system:",
 ];
 
-/// A scalar out of nothing: what is at the edge of a number, no JSON, or a word of ours.
+/// A random scalar: a boundary number, invalid JSON, or one of Covenant's keywords.
 fn token(dice: &mut Dice) -> String {
     const SCALARS: &[&str] = &[
         "null",
@@ -281,7 +281,7 @@ fn token(dice: &mut Dice) -> String {
     }
 }
 
-/// Changes bytes of the text; from which byte on it is another.
+/// Mutates bytes of the text. Returns the offset of the first change.
 fn edit(body: &mut Vec<u8>, dice: &mut Dice, other: &[u8]) -> usize {
     let at = dice.below(body.len() + 1);
     let most = *dice.one_of(&[2, 8, 64, 4_096]);
@@ -305,7 +305,7 @@ fn edit(body: &mut Vec<u8>, dice: &mut Dice, other: &[u8]) -> usize {
     at
 }
 
-/// Numbers that look like chance, the same for the same beginning (SplitMix64).
+/// A seeded pseudo-random generator (SplitMix64).
 pub(super) struct Dice(u64);
 
 impl Dice {
@@ -320,7 +320,7 @@ impl Dice {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `end`; 0 where there is none.
+    /// A number below `end`, or 0 if `end` is 0.
     fn below(&mut self, end: usize) -> usize {
         let end = u64::try_from(end).unwrap_or(u64::MAX).max(1);
         usize::try_from(self.next() % end).unwrap_or_default()

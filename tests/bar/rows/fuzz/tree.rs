@@ -1,5 +1,5 @@
-//! A JSON text as a tree that keeps its order and may hold what no JSON text does: scalars and names are the text as it is
-//! written, so that a name may stand twice and a number may be none.
+//! An ordered JSON tree that can hold invalid JSON. Scalars and names are raw text, so a name can be repeated and a number
+//! can be malformed.
 
 use std::fmt;
 
@@ -16,7 +16,7 @@ pub(super) enum Node {
 }
 
 impl Node {
-    /// How many values stand in it, itself included.
+    /// The number of values in the tree, including its root.
     pub(super) fn count(&self) -> usize {
         1 + match self {
             Self::Scalar(_) => 0,
@@ -25,7 +25,7 @@ impl Node {
         }
     }
 
-    /// The value at a place, counted as [`Node::count`] does, parents first.
+    /// The value at a pre-order index, counted as in [`Node::count`].
     pub(super) fn at(&self, place: &mut usize) -> Option<&Self> {
         if *place == 0 {
             return Some(self);
@@ -38,7 +38,7 @@ impl Node {
         }
     }
 
-    /// The same, to be changed.
+    /// The mutable version of [`Node::at`].
     pub(super) fn at_mut(&mut self, place: &mut usize) -> Option<&mut Self> {
         if *place == 0 {
             return Some(self);
@@ -51,7 +51,7 @@ impl Node {
         }
     }
 
-    /// The text, and where `request.uid` ends in it if it stands there once, as a text that needs no escape.
+    /// Serializes the tree. Also returns `request.uid` if it occurs once and needs no escape.
     pub(super) fn write(&self) -> (String, Option<Uid>) {
         let (mut text, mut uid) = (String::new(), None);
         self.append(&mut text, &[], &mut uid);
@@ -105,7 +105,7 @@ pub(super) struct Uid {
 }
 
 impl Uid {
-    /// Of a scalar as it is written: a text as API servers make it, printable ASCII without an escape.
+    /// Accepts a raw scalar that looks like a real uid: a printable ASCII string without escapes.
     fn of(scalar: &str, end: usize) -> Option<Self> {
         let value = scalar.strip_prefix('"')?.strip_suffix('"')?;
         let is_plain = (1..=253).contains(&value.len())
@@ -170,7 +170,7 @@ impl<'de> Visitor<'de> for Reader {
     }
 }
 
-/// A text as JSON writes it.
+/// Encodes a JSON string.
 pub(super) fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }

@@ -1,4 +1,4 @@
-//! A rehearsal leaves nothing behind: no object of any kind is another one, no Event, and no review counts as a real one.
+//! A dry run has no side effects: no object changes, no Event is created, and no review is counted as real.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::row::Outcome;
 use crate::support::rest::{APPLY, JSON, MERGE, Rest};
 use crate::support::{claims, eventually};
 
-/// What every moment changes by itself: who leads, and which API servers there are.
+/// Leases change all the time, for leader election and API server identity.
 const RESTLESS: &str = "leases";
 
 /// Every object in the store, through the API: its path and its resourceVersion, which is the revision of its key in etcd.
@@ -49,12 +49,12 @@ async fn everything(rest: &Rest) -> BTreeMap<String, String> {
     found
 }
 
-/// Right objects, one of each kind.
+/// One valid object of each kind.
 fn right(name: &str) -> Vec<(Kind, Value)> {
     Kind::ALL
         .into_iter()
         .map(|kind| {
-            // No two of them may take one name on a server.
+            // Database names must be unique on a server.
             let own = format!("{}_{}", name.replace('-', "_"), kind.as_str().to_lowercase());
             let spec = match kind {
                 Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -69,7 +69,7 @@ fn right(name: &str) -> Vec<(Kind, Value)> {
         .collect()
 }
 
-/// Everything that can be asked of an object, as a rehearsal; how many answers of each code.
+/// Runs every operation on an object as a dry run, and counts the status codes.
 async fn rehearse(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &mut BTreeMap<u16, usize>) {
     let all = collection(kind, "default");
     let name = stored["metadata"]["name"].as_str().unwrap();
@@ -94,7 +94,7 @@ async fn rehearse(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &
     }
 }
 
-/// The reviews that the webhook has counted as real, and all of them.
+/// The webhook's count of real (not dry-run) reviews, and of all reviews.
 fn counted(cluster: &Cluster) -> (u64, u64) {
     let (_, text) = cluster.covenant.webhook_health("/metrics").expect("the webhook runs");
     let series: Vec<&str> =
@@ -113,7 +113,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
             let answer = cluster.wait(cluster.rest.post(&collection(kind, "default"), &object));
             stored.push((kind, answer.success("a right object")));
         }
-        // What a new object sets going comes to rest first.
+        // Wait until the changes caused by the new objects have settled.
         let before = eventually("the store is at rest", || {
             let look = cluster.wait(everything(&cluster.rest));
             std::thread::sleep(std::time::Duration::from_secs(2));

@@ -1,5 +1,5 @@
-//! Everything in one apply, twenty times from nothing, objects of ours in the same file; and taken away again in every order
-//! of its three parts, while an object with a finalizer is in the way.
+//! Installs from scratch twenty times, in one apply that includes Covenant objects. Uninstalls in every order of the three
+//! parts, while an object has a finalizer.
 
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,20 +20,20 @@ use crate::support::{Finished as _, eventually_within, start_control_plane};
 
 const ROUNDS: usize = 20;
 
-/// How long anything may take before the row gives up: a guard, not a measure.
+/// A timeout against hangs, not a performance limit.
 const PATIENCE: Duration = Duration::from_mins(5);
 
-/// How long what is deleted may stay.
+/// How long a deletion may take.
 const GONE: Duration = Duration::from_mins(1);
 
-/// How a person reads that the webhook has judged the faulty contract of the file.
+/// What kubectl prints when the webhook refuses the file's invalid contract.
 const REFUSED: &str =
     "The SecretContract \"faulty\" is invalid: spec.requiredKeys[0].envName: Invalid value: \"9BAD\"";
 
-/// A namespace of people who use Covenant.
+/// An application team's namespace.
 const TEAM: &str = "team";
 
-/// What an uninstallation takes away, each at one blow.
+/// The parts that an uninstall deletes, each in one step.
 #[derive(Clone, Copy, Debug)]
 enum Part {
     /// Our namespace, and the processes with it.
@@ -53,8 +53,8 @@ const ORDERS: [[Part; 3]; 6] = [
     [Definitions, Configuration, Namespace],
 ];
 
-/// A control plane in which nothing of ours is.
-struct Ground {
+/// A control plane without Covenant.
+struct Fixture {
     plane: ControlPlane,
     rest: Rest,
     runtime: tokio::runtime::Runtime,
@@ -63,12 +63,12 @@ struct Ground {
     port: u16,
 }
 
-/// What a round has shown.
+/// The results of one round.
 #[derive(Default)]
 struct Round {
-    /// How many creations were rehearsed while Covenant came up.
+    /// How many dry-run creates were sent while Covenant started.
     asked: usize,
-    /// Whether the faulty contract of the file came in before anybody judged it.
+    /// Whether the file's invalid contract was stored before the webhook was active.
     slipped_in: bool,
     strict_after: Duration,
     gone_after: Duration,
@@ -77,7 +77,7 @@ struct Round {
 
 pub(super) fn check(_: &Rig) -> Outcome {
     let ground = match start_control_plane() {
-        Ok(plane) => Ground::new(plane),
+        Ok(plane) => Fixture::new(plane),
         Err(why) => return Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " "))),
     };
     let rounds: Vec<Round> = (0..ROUNDS).map(|number| ground.round(number)).collect();
@@ -100,7 +100,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
     )
 }
 
-impl Ground {
+impl Fixture {
     fn new(plane: ControlPlane) -> Self {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
@@ -133,7 +133,7 @@ impl Ground {
         self.plane.kubectl(arguments, Some(&list)).unwrap()
     }
 
-    /// Waits until something is so.
+    /// Polls until `look` returns `Some`.
     #[track_caller]
     fn until<T>(&self, what: &str, look: impl FnMut() -> Option<T>) -> T {
         eventually_within(PATIENCE, what, look, || {
@@ -152,7 +152,7 @@ impl Ground {
         std::thread::scope(|scope| {
             let asking = scope.spawn(|| self.ask(&stop));
             let stopping = StopAtEnd(&stop);
-            // Every other time the Pods are slower than the person.
+            // In every other round, the processes start late.
             self.install(number.is_multiple_of(2), &mut round);
             drop(stopping);
             let (asked, wrong) = asking.join().unwrap();
@@ -168,8 +168,8 @@ impl Ground {
         round
     }
 
-    /// Applies everything, objects of ours beside it, as a person does: again until all of it is taken, for a program of the
-    /// command line knows no kind that it has just defined. Meanwhile the Pods would come up.
+    /// Applies the manifests together with Covenant objects, and starts the processes. It retries as a user would, because
+    /// kubectl does not know kinds that it has just defined.
     fn install(&self, is_slow: bool, round: &mut Round) {
         let mut file = self.objects.clone();
         file.push(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": TEAM}}));
@@ -188,7 +188,7 @@ impl Ground {
             for line in applied.stderr.lines().filter(|line| !is_expected(line)) {
                 round.wrong.push(format!("apply: {line}"));
             }
-            // The last one may be refused by then, as it has to be.
+            // By then the webhook may correctly refuse the invalid contract.
             let rest = applied.stderr.lines().filter(|line| line.contains("no matches for kind")).count();
             (rest == 0 && (applied.is_success() || applied.stderr.contains(REFUSED))).then_some(())
         });
@@ -213,7 +213,7 @@ impl Ground {
         }
     }
 
-    /// Rehearses the creation of a contract all the time; how often, and what was said that nobody should read.
+    /// Dry-run creates a contract in a loop. Returns the number of requests and the unexpected errors.
     fn ask(&self, stop: &AtomicBool) -> (usize, Vec<String>) {
         let path = format!("{}?dryRun=All", collection(Kind::SecretContract, "default"));
         let contract = object(Kind::SecretContract, "default", "asked", &json!({"secretRef": {"name": "s"}}));
@@ -221,7 +221,7 @@ impl Ground {
         while !stop.load(Ordering::Relaxed) {
             let answer = self.wait(self.rest.post(&path, &contract));
             asked += usize::from(answer.code == 201);
-            // Not known yet, or known and not served yet.
+            // 404 is expected until the CRD is served.
             if ![201, 404].contains(&answer.code) {
                 wrong.push(format!("create: {} {}", answer.code, answer.body["message"]));
             }
@@ -274,7 +274,7 @@ impl Ground {
         }
     }
 
-    /// Takes the parts away in this order; the team's namespace goes when the first part is gone.
+    /// Deletes the parts in this order, and the team's namespace after the first part.
     fn uninstall(&self, order: [Part; 3], round: &mut Round) {
         let begun = Instant::now();
         for (number, part) in order.into_iter().enumerate() {
@@ -301,7 +301,7 @@ impl Ground {
         if !left.trim().is_empty() {
             round.wrong.push(format!("{order:?}: left behind: {left}"));
         }
-        // Roles and policies stand in nobody's way.
+        // Roles and policies block nothing, so their order does not matter.
         self.stop_processes();
         self.with_input(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], &self.objects);
     }
@@ -329,7 +329,7 @@ impl Ground {
     }
 }
 
-/// Ends a thread also where its row breaks down.
+/// Stops a thread on drop, even if the row panics.
 struct StopAtEnd<'a>(&'a AtomicBool);
 
 impl Drop for StopAtEnd<'_> {
@@ -338,8 +338,7 @@ impl Drop for StopAtEnd<'_> {
     }
 }
 
-/// What `kubectl apply` may say while the definitions are new: that it does not know our kinds yet, and that the faulty
-/// contract is refused.
+/// Whether `kubectl apply` may print this while the CRDs are new: an unknown kind, or the invalid contract's refusal.
 fn is_expected(line: &str) -> bool {
     ["no matches for kind", "ensure CRDs are installed first", REFUSED]
         .iter()

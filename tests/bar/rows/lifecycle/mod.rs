@@ -1,4 +1,4 @@
-//! What becomes of objects over time, on a real API server with its garbage collector and namespace controller.
+//! Object lifecycles on a real API server, with its garbage collector and namespace controller.
 
 mod dry_run;
 mod installing;

@@ -1,4 +1,4 @@
-//! What admission must never stand in the way of, whatever is stored and whatever the webhook does.
+//! Operations that admission must never block, whatever is stored and whatever state the webhook is in.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
@@ -15,13 +15,13 @@ use crate::support::installation::SERVICE_NAME;
 use crate::support::probe::{Probe, Reply};
 use crate::support::rest::{APPLY, Answer, Rest};
 
-/// Set to anything, it has the table printed on standard error.
+/// If this variable is set, the result table is printed to standard error.
 const TABLE: &str = "COVENANT_BAR_TABLE";
 
 /// How long the garbage collector and the namespace controller may take.
 const PATIENCE: Duration = Duration::from_mins(2);
 
-/// What the webhook does meanwhile.
+/// The webhook's state during an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Up,
@@ -40,12 +40,12 @@ enum Operation {
     Status,
     /// Server-side apply of what is stored, by a second manager.
     ApplyTheSame,
-    /// The same object written again, as a migration of the stored version does.
+    /// An unchanged update, as a storage version migration makes.
     PutTheSame,
-    /// The owner goes, and the object with it.
+    /// The owner is deleted, and the object with it.
     Background,
     Foreground,
-    /// The owner goes, and the object stays.
+    /// The owner is deleted, and the object stays.
     Orphan,
     Namespace,
     Delete,
@@ -75,7 +75,7 @@ struct Cell {
     number: usize,
 }
 
-/// Every cell that there is: objects without a namespace do not go with one. None of our kinds has a scale.
+/// All combinations, except namespace deletion for cluster-scoped kinds. No Covenant kind has a scale subresource.
 fn cells() -> Vec<Cell> {
     let mut cells = Vec::new();
     for state in STATES {
@@ -92,7 +92,7 @@ fn cells() -> Vec<Cell> {
     cells
 }
 
-/// One object of each kind that goes with its owner, for the garbage collector to get to know the kinds.
+/// One owned object of each kind, to wait until the garbage collector has discovered the kinds.
 fn first_ones() -> impl Iterator<Item = Cell> {
     let cell = |(place, kind)| {
         let (state, operation) = (State::Up, Operation::Background);
@@ -133,7 +133,7 @@ impl Cell {
         })
     }
 
-    /// No two objects take one name on a server, so the valid ones are valid beside each other too.
+    /// Each spec has a unique name, so that valid objects do not conflict.
     fn spec(&self) -> Value {
         let own = format!("cell_{}", self.number);
         match (self.kind, self.is_valid) {
@@ -174,7 +174,7 @@ impl Cell {
         rest.post(&collection(self.kind, &self.namespace()), &object).await.success("an object");
     }
 
-    /// Does it; what stood in the way.
+    /// Runs the operation. The error says what blocked it.
     async fn run(&self, rest: &Rest) -> Result<(), String> {
         let path = self.path();
         match self.operation {
@@ -226,7 +226,7 @@ impl Cell {
         }
     }
 
-    /// Deletes the owner and waits for what has to become of the object.
+    /// Deletes the owner and waits until the object is deleted or orphaned.
     async fn without_owner(&self, rest: &Rest, propagation: &str) -> Result<(), String> {
         let (owners, _) = self.owner().expect("an owner");
         let owner = format!("{owners}/{}", self.name());
@@ -257,7 +257,7 @@ async fn gone(rest: &Rest, path: &str) -> Result<(), String> {
     within(PATIENCE, look).await.ok_or_else(|| format!("{path} is still there"))
 }
 
-/// What came of a cell, and how long it took.
+/// A cell's result and duration.
 type Result_ = (Cell, Result<(), String>, Duration);
 
 pub(super) fn check(_: &Rig) -> Outcome {
@@ -265,7 +265,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
         let cells = cells();
         let first: Vec<Cell> = first_ones().collect();
         store(cluster, &[&cells[..], &first[..]].concat());
-        // The garbage collector looks for new kinds every half minute, and orphans what it knows alone.
+        // The garbage collector discovers new kinds every 30 seconds, and only orphans objects of known kinds.
         let known = run(cluster, first.iter());
         assert!(
             known.iter().all(|(_, result, _)| result.is_ok()),
@@ -279,7 +279,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
         });
         let mut results = Vec::new();
         for state in STATES {
-            bring_about(cluster, state, &refusing);
+            enter_state(cluster, state, &refusing);
             results.extend(run(cluster, cells.iter().filter(|cell| cell.state == state)));
         }
         if std::env::var_os(TABLE).is_some() {
@@ -289,7 +289,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
     })
 }
 
-/// Stores every object, the invalid ones too, and lets the definitions be in force again.
+/// Stores every object, including the invalid ones, then restores the CRDs' validation.
 fn store(cluster: &Cluster, cells: &[Cell]) {
     cluster.loosen();
     for state in STATES {
@@ -304,9 +304,9 @@ fn store(cluster: &Cluster, cells: &[Cell]) {
     cluster.covenant.configure_own("Fail");
 }
 
-/// Lets the webhook be so, and waits until the API server sees it so. That it would block is seen on the way: what has to
-/// be asked about does not pass.
-fn bring_about(cluster: &Cluster, state: State, refusing: &Probe) {
+/// Puts the webhook into `state` and waits until the API server is affected. This also confirms that requests which need the
+/// webhook are blocked.
+fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
     let covenant = &cluster.covenant;
     match state {
         State::Up => {
@@ -345,7 +345,7 @@ fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<Resu
     })
 }
 
-/// How often the slow endpoint was asked about an update of one of the cells' objects: never, if unchanged specs are skipped.
+/// How many updates reached the slow endpoint. It is zero if unchanged specs skip the webhook.
 fn asked_of_updates(probe: &Probe) -> usize {
     let calls = probe.calls();
     calls.iter().filter(|call| call.review["request"]["operation"] == "UPDATE").count()

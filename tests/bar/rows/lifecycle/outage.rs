@@ -1,5 +1,5 @@
-//! The webhook is dead, and the API server and its store restart: everything that is not ours can be written, and
-//! everything of ours can be deleted.
+//! With the webhook down and the API server and etcd restarted, other kinds can still be written and Covenant
+//! objects can still be deleted.
 
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ fn foreign() -> Vec<(&'static str, Value)> {
     ]
 }
 
-/// Ours, each with a finalizer, so that its removal too is an update.
+/// Covenant objects with a finalizer, so that deleting one also needs an update.
 fn ours(name: &str) -> Vec<(Kind, Value)> {
     let spec = |kind| match kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -95,7 +95,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
         }
         let plane = &cluster.covenant.plane;
         cluster.covenant.kill_webhook();
-        // An API server that ends in an orderly way waits a minute for its watches; an outage does not.
+        // A graceful shutdown would wait a minute for watches, unlike a real outage.
         for part in [KUBE_APISERVER, ETCD] {
             plane.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
         }
@@ -103,7 +103,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
             plane.processes().start_again(part).unwrap();
         }
         plane.wait_until_ready().unwrap();
-        // With failurePolicy Fail, so that what passes is not asked about, and not merely let through.
+        // With failurePolicy Fail, a successful write proves that the webhook was not called.
         cluster.until("our kinds are not written", &good_contract("outage-new"), |answer| {
             answer.code == 500 && answer.body.to_string().contains("failed calling webhook")
         });

@@ -1,6 +1,6 @@
-//! An old fault never stands in the way of an edit, a new one always does. For every rule that the webhook holds about an
-//! object alone, what it answers to five kinds of edits; the table is on file in `ratchet.tsv`, and regenerated with
-//! `COVENANT_REMAKE_TEXTS=1`. What must be so whatever the table says is checked too.
+//! Validation ratcheting: an existing error never blocks an edit, and a new one always does. Each single-object rule is
+//! tested with five kinds of edit. The results are compared with `ratchet.tsv` (`COVENANT_REMAKE_TEXTS=1` regenerates
+//! it), and checked against invariants.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -19,7 +19,7 @@ use crate::row::Outcome;
 use crate::support::claims;
 use crate::webhook::Webhook;
 
-/// Rules that need more than one object and its old form, each with where it is shown.
+/// Rules that this table does not cover, each with where it is tested.
 const ELSEWHERE: [(RuleId, &str); 20] = [
     (RuleId::ContractNonPortableKey, ADVICE),
     (RuleId::InstanceInsecureTransport, ADVICE),
@@ -50,21 +50,21 @@ const DELETION: &str = "it is about deletions: D1, tests/apiserver/claim_admissi
 /// The edits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Edit {
-    /// The object was right before.
+    /// The object was valid before.
     Introduced,
-    /// The fault stays as it is.
+    /// The error is unchanged.
     Same,
-    /// It stays, at another place of its list.
+    /// The error moves to another list index.
     Moved,
-    /// One more comes with it.
+    /// Another error is added.
     Worse,
-    /// It goes.
+    /// The error is fixed.
     Mended,
 }
 
 const EDITS: [Edit; 5] = [Edit::Introduced, Edit::Same, Edit::Moved, Edit::Worse, Edit::Mended];
 
-/// What was answered.
+/// The webhook's response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Verdict {
     causes: Vec<String>,
@@ -95,7 +95,7 @@ impl Verdict {
     }
 }
 
-/// A right object of the kind.
+/// A valid object of the kind.
 fn right(kind: Kind) -> Value {
     let spec = match kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -108,7 +108,7 @@ fn right(kind: Kind) -> Value {
     object(kind, "default", "right", &spec)
 }
 
-/// The list in which the first fault lies, and its place there: `spec.requiredKeys[3].envName`.
+/// The list and index of the first error, from a path such as `spec.requiredKeys[3].envName`.
 fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
     let field = faulty.findings().errors().next()?.field.to_string();
     let (list, rest) = field.strip_prefix("spec.")?.split_once('[')?;
@@ -116,7 +116,7 @@ fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
     (!list.contains('.') && faulty.object["spec"][list].is_array()).then(|| (list.to_owned(), place))
 }
 
-/// An item that is right, for the beginning of a list.
+/// A valid item to insert at the start of a list.
 fn right_item(list: &str) -> Option<Value> {
     match list {
         "requiredKeys" => Some(json!({"name": "first-of-all", "envName": "FIRST_OF_ALL"})),
@@ -127,7 +127,7 @@ fn right_item(list: &str) -> Option<Value> {
     }
 }
 
-/// The object before and after an edit; none where the edit makes no sense for this fault.
+/// The object before and after an edit, or `None` if the edit does not apply to this error.
 fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
     let (bad, good) = (faulty.object.clone(), right(faulty.kind));
     match edit {
@@ -140,7 +140,7 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
         }
         Edit::Moved => {
             let (list, place) = list_of(faulty)?;
-            // An item without a name is known by its place alone.
+            // An unnamed item is identified only by its index, so it cannot move.
             bad["spec"][&list][place]["name"].as_str().filter(|name| !name.is_empty())?;
             let mut moved = bad.clone();
             moved["spec"][&list].as_array_mut()?.insert(0, right_item(&list)?);
@@ -173,7 +173,7 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
     }
 }
 
-/// What is wrong with a verdict, whatever the table says.
+/// Checks a verdict against the invariants that hold regardless of the table.
 fn wrong(faulty: &Faulty, edit: Edit, verdict: &Verdict, worse: &Value) -> Option<String> {
     let lines = faulty.lines();
     match edit {
@@ -241,7 +241,7 @@ async fn ask(connection: &mut Connection, kind: Kind, old: &Value, new: &Value) 
     Verdict::of(&connection.ask(&template).await.unwrap())
 }
 
-/// Rules of the webhook that neither the table shows nor another place.
+/// Webhook rules that are covered neither by the table nor elsewhere.
 fn not_shown(shown: &BTreeSet<String>) -> Vec<String> {
     let mut missing = Vec::new();
     for rule in RuleId::ALL.iter().filter(|rule| rule.layers().contains(&Layer::Webhook)) {

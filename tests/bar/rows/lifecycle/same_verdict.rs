@@ -1,4 +1,4 @@
-//! An object is judged alike however it comes: created, replaced, patched in each of the three ways, rehearsed or not.
+//! An object gets the same verdict on create, replace and all three kinds of patch, with and without dry run.
 
 use std::collections::BTreeSet;
 
@@ -26,15 +26,15 @@ fn said(answer: &Answer) -> Said {
     }
 }
 
-/// What only an edit can be refused for.
+/// A field whose error can only occur on update.
 const IMMUTABLE: &str = "spec.instanceRef";
 
-/// Fields that a server-side apply of a list cannot even read are told in a form of its own, of built-in kinds too.
+/// Server-side apply reports fields that it cannot parse in its own format, as it does for built-in kinds.
 fn is_unreadable(answer: &Answer) -> bool {
     answer.body["message"].as_str().is_some_and(|text| text.contains("failed to create typed patch object"))
 }
 
-/// A right object that the faulty one can replace: what never changes is the same.
+/// A valid object with the same immutable fields, which the invalid one can replace.
 fn before(faulty: &Faulty) -> Value {
     let spec = match faulty.kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -47,7 +47,7 @@ fn before(faulty: &Faulty) -> Value {
     object(faulty.kind, "default", faulty.object["metadata"]["name"].as_str().unwrap(), &spec)
 }
 
-/// A merge patch that makes `new` of `old`.
+/// A merge patch that turns `old` into `new`.
 fn merge_patch(old: &Value, new: &Value) -> Value {
     match (old, new) {
         (Value::Object(before), Value::Object(after)) => {
@@ -68,7 +68,7 @@ fn merge_patch(old: &Value, new: &Value) -> Value {
     }
 }
 
-/// Every way in which the object can come, and what is said each time.
+/// Submits the object in every way, and returns each response.
 async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Said>)> {
     let rest = &cluster.rest;
     let all = collection(faulty.kind, "default");
@@ -98,7 +98,7 @@ async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Said>)>
         note(format!("PUT{word}"), &rest.put(&format!("{path}?{dry}"), &put).await);
         note(format!("merge patch{word}"), &rest.patch_as(MERGE, &format!("{path}?{dry}"), &merge).await);
         note(format!("JSON patch{word}"), &rest.patch_as(JSON, &format!("{path}?{dry}"), &json_patch).await);
-        // Applying makes null of an object that loses its last field, before anybody judges it.
+        // Apply turns an object that loses its last field into null, before validation.
         if faulty.object["spec"].as_object().is_some_and(|spec| !spec.is_empty()) {
             let answer = rest.patch_as(APPLY, &format!("{path}?{dry}{apply}"), &faulty.object).await;
             note(format!("apply{word}"), &answer);

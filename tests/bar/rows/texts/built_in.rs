@@ -1,4 +1,4 @@
-//! How kubectl prints the faults of Kubernetes' own kinds, looked at on the spot: the forms that ours are held to.
+//! Captures how kubectl prints errors for built-in kinds. Covenant's errors must have the same format.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub(super) struct Printed<'a> {
 }
 
 impl Printed<'_> {
-    /// The same without what differs from object to object: what is left is the form.
+    /// The output with object-specific parts replaced by placeholders.
     pub(super) fn form(&self) -> String {
         let mut text = self.text.to_owned();
         let full = if self.group.is_empty() {
@@ -37,7 +37,7 @@ impl Printed<'_> {
         for cause in causes {
             text = text.replace(&cause, "CAUSE");
         }
-        // How many there are is no matter.
+        // The number of causes does not matter.
         while text.contains("* CAUSE\n* CAUSE\n") || text.contains("CAUSE, CAUSE") {
             text = text.replace("* CAUSE\n* CAUSE\n", "* CAUSE\n").replace("CAUSE, CAUSE", "CAUSE");
         }
@@ -45,7 +45,7 @@ impl Printed<'_> {
     }
 }
 
-/// A built-in object with one fault, and one with several.
+/// A built-in object with one error, and one with several.
 fn objects() -> [(&'static str, &'static str, &'static str, Value); 2] {
     let deployment = |name: &str, spec: &Value| {
         let mut object = json!({
@@ -68,7 +68,7 @@ fn objects() -> [(&'static str, &'static str, &'static str, Value); 2] {
     ]
 }
 
-/// The forms in which a built-in object with one fault, and with several, is printed.
+/// The output formats for a built-in object with one error and with several.
 pub(super) struct Forms(BTreeMap<(&'static str, bool), String>);
 
 impl Forms {
@@ -94,7 +94,7 @@ impl Forms {
     }
 }
 
-/// For each kind of cause, the words with which a built-in object's message begins.
+/// The message prefix that built-in kinds use for each type of cause.
 pub(super) fn heads(cluster: &Cluster) -> BTreeMap<String, String> {
     let config_map = |metadata: Value, data: Value| {
         let mut object =

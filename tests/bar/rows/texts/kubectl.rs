@@ -1,5 +1,4 @@
-//! What the real `kubectl` prints of objects that are refused, compared with what is on file, with the rules, and with
-//! what it prints of built-in objects.
+//! Compares kubectl's output for refused objects with the snapshot, the rules' findings, and its output for built-in kinds.
 //!
 //! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` rewrites the files: `tests/kubectl/texts.txt` with the newest Kubernetes,
 //! `texts-<minor>.txt` beside it for a version that prints something else. A change of them shows in the diff.
@@ -45,7 +44,7 @@ impl Form {
         }
     }
 
-    /// Rehearses it.
+    /// Runs kubectl as a dry run.
     pub(super) fn run(self, cluster: &Cluster, object: &Value, second: &str) -> Output {
         let (mut arguments, mut input) = (vec!["apply"], object.to_string());
         match self {
@@ -68,9 +67,9 @@ struct Texts {
     faulty: Faulty,
     second: String,
     printed: Vec<(Form, Output)>,
-    /// What the API server said, to a program.
+    /// The causes in the API server's response.
     causes: Vec<(String, Cause)>,
-    /// The same of the object under its second name, which may be at fault itself.
+    /// The causes under the object's second name, which can itself be invalid.
     of_second: Vec<Cause>,
     by_webhook: bool,
 }
@@ -97,17 +96,17 @@ impl Texts {
     fn on_file(&self) -> String {
         let mut text = String::new();
         for (form, output) in &self.printed {
-            // The webhook's order is its own; the schema's is another one each time.
+            // The webhook's errors have a stable order. Schema errors do not, so sort them.
             let printed = if self.by_webhook { output.stderr.clone() } else { self.ordered(&output.stderr) };
             let _ = write!(text, "=== {} | {}\n{}{printed}", self.faulty.what, form.word(), output.stdout);
         }
         text
     }
 
-    /// The same with the faults of each object in order.
+    /// Sorts the errors of each object in `text`.
     fn ordered(&self, text: &str) -> String {
         let mut lines: Vec<String> = text.lines().map(|line| self.list_in_order(line)).collect();
-        // Validation lists its faults as bullets, server-side apply as indented paths.
+        // Validation lists its errors as bullets, server-side apply as indented paths.
         let is_fault = |line: &String| line.starts_with("* ") || line.starts_with("  .");
         for faults in lines.chunk_by_mut(|one, two| is_fault(one) && is_fault(two)) {
             faults.sort();
@@ -115,7 +114,7 @@ impl Texts {
         lines.into_iter().fold(String::new(), |all, line| all + &line + "\n")
     }
 
-    /// A line whose end is a list of all faults, with these in order.
+    /// Sorts the list of errors at the end of a line.
     fn list_in_order(&self, line: &str) -> String {
         let Some((start, list)) = line.split_once(" is invalid: [") else { return line.to_owned() };
         for causes in [&self.pairs(), &self.of_second] {
@@ -134,7 +133,7 @@ impl Texts {
         self.causes.iter().map(|(_, cause)| cause.clone()).collect()
     }
 
-    /// What is not as it has to be.
+    /// The differences from the expected output.
     fn wrong(&self, forms: &Forms, heads: &Heads) -> Vec<String> {
         let mut wrong = Vec::new();
         let pairs = self.pairs();
@@ -143,14 +142,14 @@ impl Texts {
             if output.is_success() {
                 wrong.push(format!("{}: it passes", form.word()));
             }
-            // What cannot be read, or has unknown fields, fails before any admission, for built-in kinds too.
+            // Parse errors and unknown fields fail before admission, as for built-in kinds.
             if ["failed to create typed patch object", "strict decoding error"]
                 .iter()
                 .any(|text| output.stderr.contains(text))
             {
                 continue;
             }
-            // A fault of the first name alone leaves one object to tell of, as in the other forms.
+            // If only the first name is invalid, one object is refused, so the output has the single-object format.
             let form = if *form == Form::Two && self.of_second.is_empty() { Form::Apply } else { *form };
             let text = without_prefix(&output.stderr);
             let printed = Printed {
@@ -165,12 +164,12 @@ impl Texts {
             }
         }
         wrong.extend(self.causes.iter().filter_map(|(reason, (_, message))| heads.differs(reason, message)));
-        wrong.extend(self.not_told());
+        wrong.extend(self.missing_violations());
         wrong
     }
 
-    /// Violations that the answer keeps back. Where the schema stops before the rules, its own have to be there.
-    fn not_told(&self) -> Vec<String> {
+    /// The violations missing from the response. Empty if a schema error stopped validation early.
+    fn missing_violations(&self) -> Vec<String> {
         let told: BTreeSet<String> =
             self.causes.iter().map(|(_, (field, message))| format!("{field}: {message}")).collect();
         let is_whole = self.by_webhook || self.faulty.kind != Kind::SecretContract;
@@ -178,7 +177,7 @@ impl Texts {
             return Vec::new();
         }
         if !self.by_webhook {
-            // The definitions say it in words of their own, but of as many fields.
+            // The CRDs word their messages differently, so compare only the fields.
             let fields: BTreeSet<&str> = self.causes.iter().map(|(_, (field, _))| field.as_str()).collect();
             let findings = self.faulty.findings();
             let missing = findings.errors().map(|finding| finding.field.to_string());
@@ -188,7 +187,7 @@ impl Texts {
     }
 }
 
-/// The beginnings of messages, as built-in kinds have them.
+/// The message prefixes of built-in kinds.
 struct Heads(std::collections::BTreeMap<String, String>);
 
 impl Heads {
@@ -199,13 +198,13 @@ impl Heads {
     }
 }
 
-/// Names the webhook that refused, which the API server puts before the message where several objects fail.
+/// Removes the "admission webhook … denied the request" prefix, which appears when several objects fail.
 fn without_prefix(text: &str) -> String {
     let mut text = text.to_owned();
     for name in ["contract.secrets.codepop.tech", "claim.database.ayatori.ddupan.top"] {
         text = text.replace(&format!("admission webhook \"{name}\" denied the request: "), "");
     }
-    // What is beside the object, and no fault of it.
+    // Warnings are not errors of the object.
     text.lines()
         .filter(|line| !line.starts_with("Warning: "))
         .fold(String::new(), |all, line| all + line + "\n")
@@ -247,7 +246,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
     })
 }
 
-/// Two at a time, as the machine has them.
+/// Runs kubectl for every selected object, two at a time.
 fn print_all(cluster: &'static Cluster) -> Vec<Texts> {
     let waiting = Mutex::new(faulty::selection().into_iter().enumerate());
     let printed = Mutex::new(Vec::new());

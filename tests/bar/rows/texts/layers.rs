@@ -1,4 +1,4 @@
-//! The words of findings, warnings, audit annotations, and who tells of which fault.
+//! The wording of findings, warnings and audit annotations, and which layer reports each error.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::support::rest::Answer;
 /// A number that no int64 holds: the schema itself says that it has the wrong type, and that it is out of bounds.
 const TWICE_BY_SCHEMA: &str = "type-number-too-large";
 
-/// What an API server says where a fault of the schema keeps it from looking further.
+/// The API server's message when a schema error prevents further validation.
 const NOT_CHECKED: &str = "some validation rules were not checked";
 
 pub(super) fn wording(_: &Rig) -> Outcome {
@@ -25,7 +25,7 @@ pub(super) fn wording(_: &Rig) -> Outcome {
     Outcome::of(wrong.is_empty() && rows >= 200, format!("{rows} rows; wrong: {wrong:?}"))
 }
 
-/// Contracts that only the webhook refuses, stored while it was not asked.
+/// Stores contracts that only the webhook refuses, while the webhook is disabled.
 fn stored_with_old_faults(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Value)> {
     let mut stored = Vec::new();
     cluster.namespace(namespace);
@@ -44,7 +44,7 @@ fn stored_with_old_faults(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Va
     stored
 }
 
-/// An edit of the spec that leaves every fault as it is.
+/// Edits the spec without changing its errors.
 fn edited(cluster: &Cluster, stored: &Value) -> Answer {
     let mut object = stored.clone();
     let keys = object["spec"]["requiredKeys"].take();
@@ -128,7 +128,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         };
         let rule = Some("contract/env-name-grammar".to_owned());
         let version = Some(env!("CARGO_PKG_VERSION").to_owned());
-        // The last creation that passed is the good one; the one before it was not asked about.
+        // The last successful create is the valid contract. The one before it bypassed the webhook.
         let found = [
             ("allowed, version", note("create", 201, "version"), version.clone()),
             ("allowed, rule-ids", note("create", 201, "rule-ids"), None),
@@ -152,7 +152,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
     })
 }
 
-/// Rules that nobody answers for before an object is stored.
+/// The rules that no layer enforces at admission.
 fn without_answer() -> Vec<&'static str> {
     let answers = |layer: &Layer| *layer != Layer::Controller;
     let silent = RuleId::ALL.iter().filter(|rule| !rule.layers().iter().any(answers));
@@ -188,7 +188,7 @@ pub(super) fn each_fault_once(_: &Rig) -> Outcome {
     })
 }
 
-/// What an API server said of an object.
+/// The API server's response for an object.
 struct Said {
     code: u16,
     message: String,
@@ -222,7 +222,7 @@ impl Said {
             }
         }
         if self.code == 400 && self.message.contains("strict decoding error") {
-            // Unknown fields, all of them, and nothing else is looked at.
+            // With unknown fields, all of them are reported and nothing else is validated.
             let unknown = findings.errors().filter(|finding| finding.rule == RuleId::FieldUnknown);
             let missing = unknown.filter(|finding| !self.message.contains(&format!("\"{}\"", finding.field)));
             wrong.extend(missing.map(|finding| format!("nobody tells of the unknown {}", finding.field)));
