@@ -9,7 +9,7 @@ use serde::Deserialize;
 pub const FLAGS: [&str; 4] = [
     concat!("--audit-policy-file=", env!("CARGO_MANIFEST_DIR"), "/tests/support/audit-policy.yaml"),
     "--audit-log-path=audit.log",
-    // An answer that a client has seen is in the log. Rotation would hide the beginning.
+    // Log each event before the client gets its response. Log rotation would hide the earliest events.
     "--audit-log-mode=blocking",
     "--audit-log-maxsize=1000",
 ];
@@ -32,7 +32,7 @@ pub struct AuditEvent {
     /// The client's name for itself.
     #[serde(default)]
     pub user_agent: String,
-    /// What it was about; none for paths that are no resources.
+    /// The target object; `None` for non-resource paths.
     pub object_ref: Option<AuditObject>,
     /// How it was answered.
     pub response_status: Option<AuditStatus>,
@@ -47,7 +47,7 @@ pub struct AuditEvent {
     pub response_object: Option<serde_json::Value>,
 }
 
-/// Who asked; empty where the API server did not believe the request's credentials.
+/// The requesting user; empty if authentication failed.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct AuditUser {

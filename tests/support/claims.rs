@@ -1,4 +1,4 @@
-//! Objects and edits that the rules in the definitions accept or refuse.
+//! Objects and edits that the CRDs' validation accepts or refuses.
 
 mod databases;
 mod instances;
@@ -13,14 +13,14 @@ pub struct Case {
     /// What is tried, for the message of a failure.
     pub what: &'static str,
     pub kind: Kind,
-    /// Name of the object; without one it is made from the place in the table.
+    /// The object's name. By default it is derived from the case's index.
     pub name: Option<String>,
     pub spec: Value,
     /// Written to the status before the edit.
     pub status: Value,
-    /// Merge patch of the stored object; without one the creation itself is judged.
+    /// A merge patch for the stored object. Without one, the create itself is tested.
     pub edit: Option<Value>,
-    /// The faults that must be reported, no more and no less: field, and a part of the text. Empty = accepted.
+    /// Exactly the expected errors, as field and message substring. Empty if the object is accepted.
     pub faults: Vec<(&'static str, &'static str)>,
 }
 
@@ -91,7 +91,7 @@ impl Case {
         Self { status, ..self }
     }
 
-    /// The object's name, unlike that of any other line.
+    /// The object's name, unique among the cases.
     pub fn object_name(&self, place: usize) -> String {
         self.name.clone().unwrap_or_else(|| format!("case{place}"))
     }

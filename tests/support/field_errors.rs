@@ -1,4 +1,4 @@
-//! What a finding says, beside what Kubernetes' own field errors say of the same fault and value.
+//! Compares our findings' wording with Kubernetes' own field errors for the same error and value.
 //!
 //! `tests/field_errors.jsonl` was written by the Kubernetes library itself, with the program in `tests/go-oracle/field`.
 
@@ -38,7 +38,7 @@ fn finding(row: &Value) -> Finding {
     }
 }
 
-/// Compares every row: how many there are, and what differs.
+/// Compares every row. Returns the number of rows and the differences.
 pub fn compare() -> (usize, Vec<String>) {
     let (mut rows, mut wrong) = (0, Vec::new());
     for line in ROWS.lines() {

@@ -9,7 +9,7 @@ pub fn free_port() -> u16 {
     covenant::controlplane::free_port().expect("a port")
 }
 
-/// What the listener answers: status and body; None while nobody listens.
+/// Sends a GET to the listener. Returns the status and body, or `None` if nothing listens.
 pub fn ask(port: u16, path: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(10))).ok()?;

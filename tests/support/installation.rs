@@ -1,5 +1,5 @@
-//! Covenant installed in a control plane of its own: what is shipped, and the webhook as a process with its own service
-//! account. Other tests share a control plane without it, so that no webhook stands in their way.
+//! A separate control plane with the shipped manifests and a webhook process under its service account. Other tests share a
+//! control plane without the webhook, so that it cannot block them.
 
 use std::path::Path;
 use std::process::Command;
@@ -23,7 +23,7 @@ pub struct Installation {
     /// Where the webhook listens.
     pub port: u16,
     health_port: u16,
-    /// The authority of the webhook's certificate, PEM.
+    /// The CA of the webhook's certificate, PEM.
     pub bundle: String,
 }
 
@@ -38,7 +38,7 @@ pub fn shipped(path: &str) -> String {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests").join(path).display().to_string()
 }
 
-/// Writes the webhook's pair into `folder` and returns the authority, PEM.
+/// Writes the webhook's certificate and key into `folder` and returns the CA, PEM.
 fn make_certificate(folder: &Path) -> String {
     let now = covenant::process::clock::now();
     let hour = jiff::SignedDuration::from_hours(1);
@@ -51,12 +51,12 @@ fn make_certificate(folder: &Path) -> String {
 }
 
 impl Installation {
-    /// One that the caller has for itself.
+    /// Starts an installation for the caller alone.
     pub fn new() -> Self {
         Self::on(start_control_plane().expect("a control plane"))
     }
 
-    /// The same on a control plane that the caller has started.
+    /// Installs into a control plane that the caller has started.
     pub fn on(plane: ControlPlane) -> Self {
         let (port, health_port) = (free_port(), free_port());
         let bundle = make_certificate(plane.folder());
@@ -69,8 +69,8 @@ impl Installation {
         installation
     }
 
-    /// Applies the shipped configuration, with this failurePolicy for CREATE and UPDATE, and with an endpoint on this port
-    /// under this authority (PEM). DELETE stays at Ignore, as it does in production. The API server learns of it a moment later.
+    /// Applies the shipped configuration with this failurePolicy for CREATE and UPDATE, this port and this CA (PEM). DELETE
+    /// stays at Ignore, as in production. The API server picks it up a moment later.
     pub fn configure(&self, policy: &str, port: u16, authority: &str) {
         let text = std::fs::read_to_string(shipped("webhook/validating-webhook-configuration.yaml")).unwrap();
         let mut configuration: Value = serde_saphyr::from_str(&text).unwrap();
@@ -113,7 +113,7 @@ impl Installation {
             format!("--tls-cert-file={}", folder.join("webhook.crt").display()),
             format!("--tls-key-file={}", folder.join("webhook.key").display()),
             "--drain-delay=0s".to_owned(),
-            // Tests ask what became of each review.
+            // Tests read each review's outcome from the log.
             "--log-level=debug".to_owned(),
         ]);
         webhook.args(flags);
@@ -126,12 +126,12 @@ impl Installation {
         self.plane.processes().wait("webhook", Duration::from_secs(10)).unwrap();
     }
 
-    /// Waits until a faulty object is refused: the configuration lets pass what nobody answers.
+    /// Waits until an invalid object is refused. Until the webhook answers, failurePolicy Ignore lets it pass.
     pub fn wait_until_asked(&self) {
         let faulty = shipped("samples/refused/contract-five-faults.yaml");
         eventually("the webhook is asked", || {
             let output = self.kubectl(&["create", "--dry-run=server", "-f", &faulty]);
-            // Not any failure: the call itself may have failed.
+            // Check the message, because the webhook call itself may have failed.
             output.stderr.contains("spec.requiredKeys[0].envName").then_some(())
         });
     }

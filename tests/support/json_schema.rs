@@ -1,9 +1,9 @@
-//! Judges a value by a JSON Schema, for the keywords that our schemas use. One that it does not know is a failure: what is
-//! not judged must not look valid.
+//! Validates a value against a JSON Schema, for the keywords that our schemas use. An unknown keyword fails, so that
+//! nothing passes unchecked.
 
 use serde_json::Value;
 
-/// What is wrong with `value`, each with its place; nothing if it is valid.
+/// The errors in `value`, each with its path. Empty if it is valid.
 pub fn faults(schema: &Value, value: &Value) -> Vec<String> {
     let mut found = Vec::new();
     Judge { root: schema, found: &mut found }.judge(schema, value, "");
@@ -23,7 +23,7 @@ impl Judge<'_> {
         };
         for (keyword, wanted) in keywords {
             match keyword.as_str() {
-                // Either without effect on what is valid, or judged together below.
+                // These do not affect validity, or are checked together below.
                 "$schema"
                 | "$defs"
                 | "title"

@@ -4,11 +4,10 @@
 //! `COVENANT_TEST_KUBERNETES` chooses the version (`1.34`); without it the one in `KUBEBUILDER_ASSETS` runs, else 1.34. At the
 //! end of the process everything ends by itself.
 //!
-//! The modules are what more than one such program uses: Covenant installed ([`installation`]), the certificates' world
-//! ([`certificates`]), endpoints and proxies that misbehave ([`probe`], [`fault`]), requests with all that comes back
-//! ([`rest`]), claims that are right or wrong ([`claims`]), health listeners ([`health`]), the program as a person runs it
-//! ([`program`]), the versions of PostgreSQL ([`postgresql`]), and parts of the controller inside the test ([`running`]). No
-//! test stands here.
+//! The modules are helpers for several test crates: an installed Covenant ([`installation`]), certificate tests
+//! ([`certificates`]), misbehaving endpoints and proxies ([`probe`], [`fault`]), raw API requests ([`rest`]), valid and
+//! invalid claims ([`claims`]), health listeners ([`health`]), running the CLI ([`program`]), PostgreSQL versions
+//! ([`postgresql`]), and in-process controllers ([`running`]). They contain no tests.
 
 pub mod audit;
 pub mod certificates;
@@ -38,10 +37,10 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 /// The `covenant` binary that Cargo built for this test.
 pub const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
-/// How long a condition may take to come true before a test fails. It is a guard, not a measure.
+/// How long a test waits for a condition. It guards against hangs and is not a performance limit.
 pub const PATIENCE: Duration = Duration::from_mins(2);
 
-/// Kubernetes' programs of the version that this test run is about, fetched or built if need be.
+/// The Kubernetes binaries of the version under test, fetched or built if needed.
 pub fn binaries() -> Result<Binaries, String> {
     let asked = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
     let asked = if asked.is_empty() { None } else { Some(Version::parse(&asked)?) };
@@ -53,8 +52,8 @@ pub fn start_control_plane() -> Result<ControlPlane, String> {
     ControlPlane::start(&binaries()?, &audit::FLAGS).map_err(|error| error.to_string())
 }
 
-/// A control plane of one test's own. What the test starts may keep the reference; the processes end with this value, so that
-/// they do not idle beside the tests that follow.
+/// A control plane for one test. The `'static` reference stays valid, but the processes stop on drop, so that they do not slow
+/// later tests.
 pub struct OwnControlPlane(&'static ControlPlane);
 
 impl OwnControlPlane {
@@ -112,8 +111,8 @@ pub fn namespace(prefix: &str) -> String {
     name
 }
 
-/// Writes a shell script that can be run at once. A process of its own writes it: a file that this process has open for
-/// writing may be inherited by a child that another thread starts meanwhile, and then the system refuses to run it.
+/// Writes an executable shell script. A child process writes it: otherwise a concurrent fork could inherit the open file, and
+/// running it would fail with ETXTBSY.
 pub fn script(path: &Path, text: &str) -> PathBuf {
     let mut command = Command::new("/bin/sh");
     command.args([
@@ -140,7 +139,7 @@ pub fn kubectl_on(plane: &ControlPlane, arguments: &[&str], input: Option<&str>)
     plane.kubectl(arguments, input).expect("kubectl runs").success()
 }
 
-/// What tests ask of a finished `kubectl`.
+/// Assertions on a finished `kubectl`.
 pub trait Finished {
     /// Its standard output; fails the test if it did not succeed.
     fn success(self) -> String;
@@ -168,13 +167,13 @@ pub fn eventually<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     eventually_or(what, look, String::new)
 }
 
-/// The same; `instead` says what there is in place of what was waited for.
+/// Like [`eventually`]. On a timeout, `instead` describes the actual state.
 #[track_caller]
 pub fn eventually_or<T>(what: &str, look: impl FnMut() -> Option<T>, instead: impl FnOnce() -> String) -> T {
     eventually_within(PATIENCE, what, look, instead)
 }
 
-/// The same with another time limit.
+/// Like [`eventually_or`], with another time limit.
 #[track_caller]
 pub fn eventually_within<T>(
     limit: Duration,
@@ -189,7 +188,7 @@ pub fn eventually_within<T>(
             return found;
         }
         assert!(Instant::now() < end, "{what}: not within {} s{}", limit.as_secs(), instead());
-        // A look may run a program: at least half of the time is left to what is waited for.
+        // Polling may run a program, so sleep at least as long as the poll took.
         std::thread::sleep(begun.elapsed().max(Duration::from_millis(50)));
     }
 }

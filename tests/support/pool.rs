@@ -1,10 +1,10 @@
-//! What tests of one process use in turn, each for itself alone: control planes above all. As many are made as are asked for
-//! at once, up to a limit; whoever comes later waits for one that is given back.
+//! A pool of resources, mainly control planes, that tests borrow exclusively. They are created on demand up to a limit;
+//! after that, tests wait for a free one.
 
 use std::ops::Deref;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
-/// The things that are shared. They live as long as the process.
+/// The pooled resources, which live as long as the process.
 pub struct Pool<T: 'static> {
     state: Mutex<State<T>>,
     changed: Condvar,
@@ -16,13 +16,13 @@ struct State<T: 'static> {
     left: usize,
 }
 
-/// One of them, for whoever holds this.
+/// A borrowed resource, returned to the pool on drop.
 pub struct Taken<T: Sync + 'static> {
     thing: &'static T,
     pool: &'static Pool<T>,
 }
 
-/// The right to make one; given back where making fails, so that others do not wait for it.
+/// A permit to create a resource. It is returned if creation fails, so that others do not wait forever.
 struct Place<T: 'static>(Option<&'static Pool<T>>);
 
 impl<T: Sync + 'static> Pool<T> {
@@ -35,7 +35,7 @@ impl<T: Sync + 'static> Pool<T> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// One that nobody uses, made if there is none and the limit allows it.
+    /// Borrows a free resource, creating one if the limit allows it.
     pub fn take(&'static self, make: impl FnOnce() -> T) -> Taken<T> {
         let mut state = self.state();
         loop {
@@ -65,7 +65,7 @@ impl<T> Drop for Place<T> {
 }
 
 impl<T: Sync> Taken<T> {
-    /// The thing itself, which lives on: for what the same test has to do with it when it ends.
+    /// A `'static` reference to the resource, for the test's cleanup.
     pub fn as_static(&self) -> &'static T {
         self.thing
     }

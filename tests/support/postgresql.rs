@@ -1,4 +1,4 @@
-//! Which PostgreSQL versions a run is about, and a server that does not answer.
+//! The PostgreSQL versions under test, and a way to freeze a server.
 
 use covenant::controlplane::postgresql::{MAJORS, PostgreSql, is_in_reach, newest};
 use rustix::process::{Pid, Signal, kill_process};
@@ -34,7 +34,7 @@ impl<'a> Frozen<'a> {
         Pid::from_raw(lock.lines().next()?.parse().ok()?)
     }
 
-    /// A stopped server reaps nobody, so no number in the list can have become a stranger's.
+    /// A stopped server reaps no children, so none of these PIDs can have been reused.
     fn signal_sessions(&self, signal: Signal) {
         let Some(server) = self.pid().map(Pid::as_raw_pid) else { return };
         let sessions =

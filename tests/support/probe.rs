@@ -1,5 +1,5 @@
-//! A scripted admission endpoint over real TLS. It answers what a test tells it to and records how it was asked, so that
-//! tests see how a real API server calls webhooks. It judges nothing.
+//! A scripted admission endpoint over real TLS. It returns the responses that a test gives it and records the requests,
+//! to show how a real API server calls webhooks.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -17,7 +17,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
 use tokio_rustls::TlsAcceptor;
 
-/// How the endpoint was asked once.
+/// One recorded request.
 #[derive(Clone, Debug)]
 pub struct Call {
     /// HTTP version of the request.
@@ -60,7 +60,7 @@ impl Reply {
         Self { status, headers: headers.to_vec(), body: Some(body.to_owned()), ..Self::review(Value::Null) }
     }
 
-    /// Passes.
+    /// Allows the request.
     pub fn allow() -> Self {
         Self::review(serde_json::json!({"allowed": true}))
     }
@@ -72,7 +72,7 @@ type Script = Arc<dyn Fn(&Value, usize) -> Reply + Send + Sync>;
 pub struct Probe {
     /// Where it listens.
     pub address: SocketAddr,
-    /// The authority that signed its certificate, PEM.
+    /// The CA that signed its certificate, PEM.
     pub ca_pem: String,
     calls: Arc<Mutex<Vec<Call>>>,
     _runtime: tokio::runtime::Runtime,

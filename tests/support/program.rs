@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-/// What a run gave.
+/// A run's exit code and output.
 pub struct Run {
     pub code: i32,
     pub out: String,
@@ -22,7 +22,7 @@ impl Run {
 pub fn run(command: &mut Command, input: &str) -> Run {
     let mut child =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    // A run that refuses its flags does not read.
+    // The program does not read its input if the flags are invalid.
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
     let output = child.wait_with_output().unwrap();
     Run {

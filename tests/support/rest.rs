@@ -33,7 +33,7 @@ impl Answer {
         self.body
     }
 
-    /// The causes of a refusal for its content; fails the test for anything else.
+    /// The causes of a 422 Invalid response; fails the test for anything else.
     #[track_caller]
     pub fn causes(&self, what: &str) -> Vec<Cause> {
         assert!(self.code == 422 && self.body["reason"] == "Invalid", "{what}: {self:#?}");
@@ -43,19 +43,19 @@ impl Answer {
     }
 }
 
-/// Speaks to a control plane as its administrator.
+/// An administrator's client for a control plane.
 #[derive(Clone)]
 pub struct Rest {
     client: Client,
 }
 
 impl Rest {
-    /// To the shared control plane.
+    /// Connects to the shared control plane.
     pub async fn new() -> Self {
         Self::to(tokio::task::spawn_blocking(control_plane).await.unwrap()).await
     }
 
-    /// To another one.
+    /// Connects to `plane`.
     pub async fn to(plane: &ControlPlane) -> Self {
         Self { client: admin_client(plane).await }
     }
@@ -87,7 +87,7 @@ impl Rest {
         self.patch_as(MERGE, path, merge).await
     }
 
-    /// A patch of another kind.
+    /// Sends a patch with this content type.
     pub async fn patch_as(&self, content_type: &str, path: &str, change: &Value) -> Answer {
         self.send(Method::PATCH, path, "application/json", Some((content_type, change))).await
     }
@@ -118,7 +118,7 @@ impl Rest {
         Answer { code, body, warnings }
     }
 
-    /// Asks until `look` is content with the answer; fails the test when that takes longer than [`PATIENCE`].
+    /// Polls until `look` accepts the response; fails the test after [`PATIENCE`].
     pub async fn eventually<T>(
         &self,
         what: &str,

@@ -9,7 +9,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::support::PATIENCE;
 
-/// What is running. Dropped, it ends in the middle of whatever it does.
+/// The running tasks. Dropping this aborts them.
 pub struct Running {
     runtime: Option<Runtime>,
     stop: CancellationToken,
@@ -17,7 +17,7 @@ pub struct Running {
 }
 
 impl Running {
-    /// Starts what `begin` begins, which may wait until it is ready.
+    /// Runs `begin`, which spawns the tasks and may wait until they are ready.
     pub fn start(
         kubeconfig: &Path,
         begin: impl AsyncFnOnce(Client, &TaskTracker, &CancellationToken),
@@ -34,12 +34,12 @@ impl Running {
         Self { runtime: Some(runtime), stop, tasks }
     }
 
-    /// Ends in the middle of whatever it does.
+    /// Aborts the tasks, like a crash.
     pub fn kill(self) {
         drop(self);
     }
 
-    /// Ends as a process does that is asked to.
+    /// Shuts down gracefully.
     pub fn stop(self) {
         self.stop.cancel();
         if let Some(runtime) = &self.runtime {

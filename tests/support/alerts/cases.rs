@@ -1,7 +1,6 @@
-//! The fault in which each alert fires, as figures over time in promtool's notation (one value a minute), and a day on which
-//! nothing is wrong.
+//! Each alert's failure scenario, and a healthy day, as promtool series with one value per minute.
 
-/// A fault.
+/// A scenario in which an alert fires.
 pub struct Case {
     pub alert: &'static str,
     /// Series with their values.
@@ -14,7 +13,7 @@ pub struct Case {
     pub labels: &'static [(&'static str, &'static str)],
 }
 
-/// In promtool time begins at 0, so that an instant of the clock is a count of seconds: 90 days.
+/// A healthy day. Time starts at 0 in promtool, so an expiry in 90 days is that many seconds.
 pub const QUIET: &[(&str, &str)] = &[
     ("covenant_webhook_connections{pod='w'}", "3x200"),
     ("covenant_certificate_trust{pod='w',state='trusted'}", "1x200"),
@@ -22,7 +21,7 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_certificate_trust{pod='w',state='unregistered'}", "0x200"),
     ("covenant_certificate_trust{pod='w',state='unknown'}", "0x200"),
     ("covenant_certificate_expiry_timestamp_seconds{pod='w'}", "7776000x200"),
-    // One that has no certificate yet.
+    // A webhook that has no certificate yet.
     ("covenant_certificate_expiry_timestamp_seconds{pod='new'}", "0x200"),
     ("covenant_certificate_reloads_total{pod='w',result='ok'}", "0+1x200"),
     ("covenant_certificate_reloads_total{pod='w',result='failed'}", "2x200"),

@@ -1,4 +1,4 @@
-//! The alert rules as they are shipped, and what Prometheus itself says of them (`promtool test rules`).
+//! Tests the shipped alert rules with `promtool test rules`.
 
 pub mod cases;
 mod promtool;
@@ -33,7 +33,7 @@ pub fn text<'a>(alert: &'a Value, field: &str) -> &'a str {
     alert[field].as_str().unwrap_or_else(|| panic!("{field} of {alert}"))
 }
 
-/// What promtool is to see: these series, and at `at` this of the alert.
+/// One promtool test: the input series, and the alert's expected state at `at`.
 fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) -> Value {
     let series: Vec<Value> =
         series.iter().map(|(series, values)| json!({"series": series, "values": values})).collect();
@@ -55,8 +55,8 @@ fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) 
     })
 }
 
-/// Has promtool judge the rules: every alert fires in its fault and not before, and is silent on a quiet day and where there
-/// are only these series. How many alerts there are, or what promtool says.
+/// Checks with promtool that every alert fires in its scenario and not before, and is silent on a quiet day and on
+/// `at_rest`. Returns the number of alerts, or promtool's output.
 pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, String> {
     let (alerts, mut tests) = (alerts(), Vec::new());
     let at_rest: Vec<(&str, &str)> =
@@ -69,7 +69,7 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
         }
         for case in cases {
             tests.push(test(case.series, alert, case.at, Some(case)));
-            // It must not fire for anything that has not lasted, and not before anything has happened.
+            // It must not fire before the condition has lasted long enough.
             tests.push(test(case.series, alert, case.not_yet, None));
         }
         let quiet = [QUIET, &at_rest].into_iter().filter(|series| !series.is_empty());

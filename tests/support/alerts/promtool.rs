@@ -1,5 +1,5 @@
-//! Finds promtool, or builds it once from the Go module that pins it (`tests/prometheus`) into the user's cache folder, where
-//! the Kubernetes binaries are too. It says how far it is on standard error itself: the test runner captures print macros.
+//! Finds promtool, or builds it once from the pinned Go module (`tests/prometheus`) into the user's cache folder. Progress is
+//! written directly to standard error, because the test runner captures print macros.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 const VERSION: &str = "v0.316.0";
 const PACKAGE: &str = "github.com/prometheus/prometheus/cmd/promtool";
 
-/// The program.
+/// Returns the path of promtool, building it if needed.
 pub fn ensure() -> PathBuf {
     let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/prometheus");
     let pinned = std::fs::read_to_string(module.join("go.mod")).unwrap();
@@ -22,7 +22,7 @@ pub fn ensure() -> PathBuf {
     let folder = cache().join("covenant/prometheus").join(VERSION);
     std::fs::create_dir_all(&folder).unwrap();
     let target = folder.join("promtool");
-    // Two processes never build it at once; the kernel takes the lock back from one that dies.
+    // The lock prevents concurrent builds. The kernel releases it if a process dies.
     let lock = File::options().create(true).truncate(false).write(true).open(folder.join(".lock")).unwrap();
     lock.lock().unwrap();
     if !target.is_file() {
@@ -40,7 +40,7 @@ fn cache() -> PathBuf {
         .expect("HOME or XDG_CACHE_HOME is set")
 }
 
-/// Without service discovery, which the tests of rules do not use, it is a third of the work.
+/// Builds without service discovery, which rule tests do not use. That takes a third of the time.
 fn build(module: &Path, file: &Path) {
     let say = |words: &str| {
         let _ = writeln!(std::io::stderr(), "building promtool {VERSION}: {words}");

@@ -1,4 +1,4 @@
-//! `--client-ca-file`: who may connect.
+//! Client authentication with `--client-ca-file`.
 
 use covenant::pki::{Authority, LeafRequest, Pair};
 use jiff::SignedDuration;
@@ -15,8 +15,8 @@ fn client(authority: &Authority, minutes: i64) -> Pair {
         .unwrap()
 }
 
-/// Only clients of the authority get in, the others are counted, and the health port asks nobody. A new authority counts
-/// without a restart. Panics where it is not so.
+/// Asserts that only clients of the CA can connect, rejections are counted, the health port needs no certificate, and a
+/// new CA takes effect without a restart.
 #[track_caller]
 pub fn only_those_of_the_authority_get_in() {
     let lab = Lab::new();
@@ -39,7 +39,7 @@ pub fn only_those_of_the_authority_get_in() {
     }
     assert_eq!(lab.health("/readyz").unwrap().0, 200);
 
-    // What cannot be used is not taken up; the next authority is, without a restart.
+    // An invalid CA file is ignored. The next valid one is loaded without a restart.
     std::fs::write(&file, "no certificate").unwrap();
     eventually("the fault is told", || {
         lab.log("webhook").contains("keeping the client CAs in use").then_some(())

@@ -1,4 +1,4 @@
-//! What somebody changes in the configuration, and how long it takes until it is as before.
+//! Edits the webhook configuration and measures how long the controller takes to revert it.
 
 use std::time::{Duration, Instant};
 
@@ -10,11 +10,10 @@ use super::{CONFIGURATION, Lab};
 /// How many edits are made.
 pub const EDITS: usize = 100;
 
-/// How long a repair may take before it counts as none. Within five seconds is what is promised; a machine that is busy gets
-/// more.
+/// The timeout for a repair. The promise is five seconds, but a busy machine gets more.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Edits, each with what the Event must name of it.
+/// Patches, each with the text that its Event must contain.
 pub fn edits() -> Vec<(Value, &'static str)> {
     let stranger = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, authority().cert_pem());
     let set = |field: &str, value: Value| json!([{"op": "add", "path": format!("/webhooks/{field}"), "value": value}]);
@@ -60,8 +59,8 @@ pub fn entries(lab: &Lab) -> Vec<Value> {
     entries
 }
 
-/// Changes the entries as a person does. A patch names its entries by their place, so they are put into the order of shipping
-/// first where one came back at the end.
+/// Patches the entries. A JSON patch addresses them by index, so first restore the shipped order, in case an entry was
+/// re-added at the end.
 pub fn edit(lab: &Lab, patch: &Value) {
     let shipped = lab.shipped_configuration();
     let found = lab.configuration();
@@ -90,8 +89,7 @@ pub fn writes(lab: &Lab) -> usize {
     lab.writes().get("validatingwebhookconfigurations/covenant").copied().unwrap_or_default()
 }
 
-/// Makes a hundred edits, one after the other, and waits each time until the entries are as they were; how long each repair
-/// took. Panics where one is not made.
+/// Makes a hundred edits in turn and returns each repair's duration. Panics if an edit is not reverted.
 pub fn hundred(lab: &Lab) -> Vec<Duration> {
     let (right, edits) = (entries(lab), edits());
     let rounds = edits.iter().cycle().take(EDITS).enumerate();
@@ -103,7 +101,7 @@ pub fn hundred(lab: &Lab) -> Vec<Duration> {
         .collect()
 }
 
-/// Waits until the entries are right; how long that took.
+/// Waits until the entries equal `right`, and returns how long that took.
 #[track_caller]
 pub fn put_right(lab: &Lab, right: &[Value], what: &str) -> Duration {
     let begun = Instant::now();

@@ -18,14 +18,14 @@ fn commands() -> Vec<String> {
     block.split("```").next().unwrap().lines().map(str::to_owned).collect()
 }
 
-/// Runs a command as it stands in the documentation.
+/// Runs a command exactly as documented.
 fn run(lab: &Lab, command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().collect();
     let ["kubectl", arguments @ ..] = words.as_slice() else { panic!("no command of kubectl: {command}") };
     lab.kubectl(arguments).success()
 }
 
-/// What the overlay brings of the configuration, for a webhook that listens where that of the test does.
+/// The overlay's webhook configuration, pointed at the test's webhook.
 fn of_the_overlay(lab: &Lab) -> String {
     let built = lab.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
     let objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
@@ -43,8 +43,8 @@ fn contract(name: &str) -> String {
     .to_string()
 }
 
-/// The webhook dies, nothing new passes, and a person follows the recipe: writes pass, and the controller leaves it so.
-/// Then the overlay brings the configuration back. Panics where it is not so.
+/// Asserts that the recipe works: a dead webhook blocks writes, the recipe unblocks them, the controller does not undo
+/// it, and the overlay restores the configuration.
 #[track_caller]
 pub fn works(lab: &Lab) {
     lab.apply_configuration();
@@ -70,7 +70,7 @@ pub fn works(lab: &Lab) {
     ])
     .success();
     lab.kubectl(&["delete", "sctr", "emergency"]).success();
-    // The controller runs, and does not undo what the person has done.
+    // The running controller must not undo the deletion.
     std::thread::sleep(Duration::from_secs(6));
     lab.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
     eventually("the controller says so", || {
@@ -78,7 +78,7 @@ pub fn works(lab: &Lab) {
         log.contains("ValidatingWebhookConfiguration \\\"covenant\\\" does not exist").then_some(())
     });
 
-    // Back again while the webhook is still dead, nothing is in the way.
+    // Re-applying the configuration must not block writes while the webhook is still down.
     lab.kubectl_with_input(&["apply", "-f", "-"], &of_the_overlay(lab)).success();
     eventually("the bundle is back", || {
         lab.entries().iter().all(|(bundle, _)| !bundle.is_empty()).then_some(())

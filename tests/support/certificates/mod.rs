@@ -57,7 +57,7 @@ impl Shared {
     }
 }
 
-/// One test's world: both Secrets empty, no configuration, nothing running.
+/// One test's environment: both Secrets empty, no configuration, nothing running.
 pub struct Lab {
     pub plane: &'static ControlPlane,
     /// Where the webhook listens.
@@ -112,7 +112,7 @@ impl Lab {
         self.kubectl(&["-n", SYSTEM, "patch", "secret", name, "--type=merge", "-p", &patch]).success();
     }
 
-    /// Puts these values into the webhook's Secret; none takes a key out.
+    /// Sets these values in the webhook's Secret. `None` removes a key.
     pub fn put(&self, certificate: Option<&str>, key: Option<&str>) {
         let value = |text: Option<&str>| text.map(|text| STANDARD.encode(text));
         let data = json!({"tls.crt": value(certificate), "tls.key": value(key)});
@@ -154,12 +154,12 @@ impl Lab {
         self.wait(self.admin.request::<Value>(request)).expect("the configuration")
     }
 
-    /// Bundle, decoded, and failurePolicy of each entry.
+    /// The decoded caBundle and the failurePolicy of each entry.
     pub fn entries(&self) -> Vec<(String, String)> {
         entries(&self.configuration())
     }
 
-    /// Whether both judging entries refuse what nobody answers, and the third does not.
+    /// Whether both validating entries have failurePolicy Fail, and the deletion entry has Ignore.
     pub fn is_strict(&self) -> bool {
         let policies: Vec<String> = self.entries().into_iter().map(|(_, policy)| policy).collect();
         policies == ["Fail", "Fail", "Ignore"]
@@ -172,7 +172,8 @@ impl Lab {
 
     // The processes.
 
-    /// Starts a process until it answers on its health port: another program may have the port for a moment.
+    /// Retries starting a process until its health port answers, because another program may briefly hold the
+    /// port.
     fn start(&self, name: &'static str, program: &str, health_port: u16, args: &[String]) {
         for _ in 0..20 {
             let _ = std::fs::remove_file(self.plane.processes().log_file(name));
@@ -253,12 +254,12 @@ impl Lab {
         metric(self.health_port, line)
     }
 
-    /// The leaf that the webhook shows to a client with these authorities, or what goes wrong.
+    /// The certificate that the webhook presents to a client that trusts `bundle`, or the connection error.
     pub fn shown(&self, bundle: &str) -> Result<CertificateDer<'static>, String> {
         self.wait(tls::connect(self.port, bundle, None))
     }
 
-    /// Starts the authority alone, in this process, with lifetimes of its own and the controller's account.
+    /// Runs only the CA, in this process, with custom lifetimes and the controller's account.
     pub fn start_authority(&self, lifetimes: Lifetimes) -> Running {
         let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
         authority(&kubeconfig, lifetimes)
@@ -280,7 +281,7 @@ impl Lab {
         writes
     }
 
-    /// Creates a faulty contract as a dry run; what is said.
+    /// Dry-run creates an invalid contract and returns kubectl's output.
     pub fn create_faulty(&self) -> Output {
         let file = shipped("samples/refused/contract-five-faults.yaml");
         self.kubectl(&["create", "--dry-run=server", "-f", &file])
@@ -297,7 +298,7 @@ impl Drop for Lab {
     }
 }
 
-/// Bundle, decoded, and failurePolicy of each entry of a configuration.
+/// The decoded caBundle and the failurePolicy of each entry of a configuration.
 pub fn entries(configuration: &Value) -> Vec<(String, String)> {
     let entries = configuration["webhooks"].as_array().unwrap();
     let of = |entry: &Value| {
@@ -308,12 +309,12 @@ pub fn entries(configuration: &Value) -> Vec<(String, String)> {
     entries.iter().map(of).collect()
 }
 
-/// The authority, running in this process.
+/// Runs the CA in this process.
 pub fn authority(kubeconfig: &Path, lifetimes: Lifetimes) -> Running {
     Running::start(kubeconfig, async |client, tasks, stop| {
         CertificatesProcess::new(client, SYSTEM, Certificates::SelfManaged, lifetimes).start(tasks, stop);
     })
 }
 
-/// A place for the one that is running, from where a fault can end it.
+/// Holds the running CA, so that an injected fault can kill it.
 pub type Place = Arc<Mutex<Option<Running>>>;

@@ -1,4 +1,4 @@
-//! Somebody who asks all the time, and keeps what was not answered as it should be.
+//! A background client that sends requests continuously and records unexpected responses.
 
 use std::sync::Arc;
 use std::sync::Mutex;
@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::Lab;
 
-/// Dry-run creates of a faulty contract, one after the other. The webhook must refuse each; while it cannot be reached,
-/// failurePolicy Fail turns each into another error.
+/// Dry-run creates an invalid contract in a loop. The webhook must refuse each; if it is unreachable, failurePolicy
+/// Fail gives a different error.
 pub struct Steady {
     stop: Arc<AtomicBool>,
     asked: Arc<AtomicUsize>,
@@ -19,7 +19,7 @@ pub struct Steady {
 }
 
 impl Steady {
-    /// Begins; the configuration must be strict.
+    /// Starts sending. The configuration must have failurePolicy Fail.
     pub fn start(lab: &Lab) -> Self {
         let (stop, asked) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let wrong = Arc::new(Mutex::new(Vec::new()));
@@ -45,7 +45,7 @@ impl Steady {
         self.asked.load(Ordering::Relaxed)
     }
 
-    /// Ends; how often it asked, and what was said instead of the webhook's refusal.
+    /// Stops, and returns the number of requests and the unexpected responses.
     pub fn stop(self, lab: &Lab) -> (usize, Vec<String>) {
         self.stop.store(true, Ordering::Relaxed);
         lab.wait(self.task).unwrap();
@@ -53,7 +53,7 @@ impl Steady {
         (self.asked.load(Ordering::Relaxed), wrong)
     }
 
-    /// Ends; fails the test if one was not refused by the webhook.
+    /// Stops, and fails the test unless the webhook refused every request.
     #[track_caller]
     pub fn check(self, lab: &Lab) {
         let (asked, wrong) = self.stop(lab);

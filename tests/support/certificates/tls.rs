@@ -1,4 +1,4 @@
-//! A TLS client that tells what a server shows, and whether it is let in.
+//! A TLS client that reports the server's certificate and whether the connection was accepted.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use tokio_rustls::TlsConnector;
 /// The name that API servers ask for.
 pub const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
-/// An authority that was made an hour ago, for two hours.
+/// A CA that is valid from an hour ago for two hours.
 pub fn authority() -> Authority {
     let now = covenant::process::clock::now();
     let hour = SignedDuration::from_hours(1);
@@ -31,7 +31,7 @@ pub fn leaf(from: i64, to: i64) -> LeafRequest {
     LeafRequest::serving("webhook", now + minutes(from), now + minutes(to))
 }
 
-/// A leaf for the webhook's Service, as it should be.
+/// A valid certificate for the webhook's Service.
 pub fn good(authority: &Authority) -> Pair {
     authority.issue(leaf(-30, 30).dns_name(SERVICE_NAME)).unwrap()
 }
@@ -40,8 +40,7 @@ pub fn der(pem: &str) -> CertificateDer<'static> {
     CertificateDer::from_pem_slice(pem.as_bytes()).unwrap()
 }
 
-/// Connects as a client that trusts the authorities in `bundle` and shows `client`; asks something, and gives the leaf that
-/// was shown, or what went wrong.
+/// Sends a request as a client that trusts `bundle` and presents `client`. Returns the server's certificate, or the error.
 pub async fn connect(
     port: u16,
     bundle: &str,
@@ -51,7 +50,7 @@ pub async fn connect(
     exchange_within(port, config).await
 }
 
-/// The same as a client whose clock is behind by this much.
+/// Like [`connect`], with the client's clock set back by `behind`.
 pub async fn connect_behind(
     port: u16,
     bundle: &str,
@@ -101,7 +100,7 @@ async fn exchange(port: u16, config: ClientConfig) -> std::io::Result<Certificat
     let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
     let name = ServerName::try_from(SERVICE_NAME).unwrap();
     let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
-    // A refusal of the client comes only after its own side of the handshake is through.
+    // A client sees that it was rejected only after finishing its side of the handshake, so send a request.
     stream.write_all(b"GET / HTTP/1.1\r\nHost: webhook\r\nConnection: close\r\n\r\n").await?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).await?;

@@ -1,8 +1,7 @@
-//! The fault rig: a proxy between the controller and the API server that fails where a test wants it to.
+//! Fault injection: a proxy between the controller and the API server that fails requests on demand.
 //!
-//! It terminates TLS with an authority of its own and hands every request on with the caller's own token, so the API
-//! server sees the controller's rights and the audit log its name. `points` names the writes of the binding protocol. Reads
-//! can fail too, watches apart.
+//! It terminates TLS with its own CA and forwards each request with the caller's token, so RBAC and the audit log still see
+//! the controller. `points` names the writes of the binding protocol. Reads other than watches can fail too.
 
 mod points;
 mod proxy;
@@ -24,39 +23,37 @@ use proxy::Proxy;
 pub enum Fault {
     /// The connection breaks, and the API server has seen nothing.
     FailBefore,
-    /// The API server does it, and the answer is lost.
+    /// The API server handles the request, but the response is lost.
     LoseReply,
     /// The callback runs (it kills the process), and the API server has seen nothing.
     KillBefore(Arc<dyn Fn() + Send + Sync>),
-    /// The API server does it, the callback runs (it kills the process), and nobody hears the answer.
+    /// The API server handles the request, then the callback kills the process before the response arrives.
     KillAfter(Arc<dyn Fn() + Send + Sync>),
-    /// It is handed on after this time.
+    /// The request is forwarded after this delay.
     Delay(Duration),
     /// The proxy answers by itself, with this HTTP status, as the API server would.
     Answer(u16),
-    /// As `Answer`, with these words.
+    /// Like `Answer`, with this message.
     Say(u16, String),
-    /// The callback runs first, then it is handed on: something happens between judgement and write.
+    /// The callback runs before the request is forwarded, to simulate a race between a decision and its write.
     First(Arc<dyn Fn() + Send + Sync>),
-    /// It is changed on its way, as somebody's mutating admission would change it, and the caller gets the API server's
-    /// answer to that.
+    /// The request is modified in transit, as by a mutating webhook. The caller gets the API server's response to that.
     Change(Arc<dyn Fn(&mut Value) + Send + Sync>),
 }
 
-/// What is cut of the way between the process and the API server, until it is [healed](Rig::heal).
+/// A network partition between the process and the API server, which lasts until it is [healed](Rig::heal).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Cut {
     /// Nothing.
     #[default]
     Nothing,
-    /// Everything: a connection is taken and nothing comes of it, one that stands is silent, and what was sent is lost.
+    /// All traffic is dropped: new connections hang, open ones go silent, and requests are lost.
     Everything,
-    /// As `Everything`, but the network keeps the requests, and they arrive once the way is healed, though their sender has
-    /// long given them up.
+    /// Like `Everything`, but the requests arrive after healing, even if their sender has given up.
     Kept,
-    /// What is asked about the election's Lease, and nothing else.
+    /// Only requests for the leader election Lease are dropped.
     Election,
-    /// The answers: the API server does what it is asked, and nobody hears of it.
+    /// Only responses are dropped. The API server still handles the requests.
     Answers,
 }
 
@@ -79,26 +76,26 @@ fn is_election(target: &str) -> bool {
 }
 
 struct Rule {
-    /// Whether it is about reads; else about writes.
+    /// Whether the rule applies to reads instead of writes.
     is_read: bool,
     matches: Box<dyn Fn(&Write) -> bool + Send>,
     fault: Fault,
-    /// How many requests it still meets.
+    /// How many more requests it applies to.
     left: usize,
     hits: usize,
 }
 
-/// What is to fail, and what came by.
+/// The fault rules, and the requests seen so far.
 #[derive(Default)]
 struct Plan {
     rules: Vec<Rule>,
-    /// Each with when it came.
+    /// Each write with its arrival time.
     writes: Vec<(Timestamp, String)>,
-    /// Reads that are no watches.
+    /// The number of reads, excluding watches.
     reads: usize,
     /// Writes that came late, because of [`Cut::Kept`].
     kept: Vec<String>,
-    /// Requests that are kept and have not arrived yet.
+    /// The number of delayed requests that have not arrived yet.
     on_their_way: usize,
     /// Held by each request that the API server has and has not answered.
     unanswered: Arc<()>,
@@ -107,14 +104,14 @@ struct Plan {
 }
 
 impl Plan {
-    /// Notes a write and finds out what becomes of it.
+    /// Records a write and returns its fault, if any.
     fn meet(&mut self, write: &Write) -> Option<Fault> {
         self.writes.push((covenant::process::clock::now(), write.to_string()));
         self.requests.push(write.clone());
         self.decide(write, false)
     }
 
-    /// Finds out what becomes of a read.
+    /// Returns the fault for a read, if any.
     fn meet_read(&mut self, target: &str) -> Option<Fault> {
         let read = Write { method: "GET".to_owned(), target: target.to_owned(), body: Value::Null };
         if read.is_watch() {
@@ -138,7 +135,7 @@ pub struct Rig {
     plan: Arc<Mutex<Plan>>,
     held: watch::Sender<Vec<String>>,
     cut: watch::Sender<Cut>,
-    /// For the process under test: the proxy's address and authority, the process's own token.
+    /// A kubeconfig for the process under test, with the proxy's address and CA and the process's own token.
     pub kubeconfig: PathBuf,
     _proxy: Proxy,
 }
@@ -157,13 +154,13 @@ impl Rig {
         Self { plan, held, cut, kubeconfig, _proxy: proxy }
     }
 
-    /// The next `count` writes that `matches` picks meet `fault`. Of several rules the first that still counts decides.
+    /// Applies `fault` to the next `count` writes that `matches` accepts. The first matching rule that is not used up wins.
     /// Returns the rule's number for [`hits`](Self::hits).
     pub fn on(&self, count: usize, fault: Fault, matches: impl Fn(&Write) -> bool + Send + 'static) -> usize {
         self.rule(false, count, fault, Box::new(matches))
     }
 
-    /// As [`on`](Self::on), for reads of one object or of a list. They are not among the writes.
+    /// Like [`on`](Self::on), for gets and lists. They are not recorded as writes.
     pub fn on_reads(
         &self,
         count: usize,
@@ -190,12 +187,12 @@ impl Rig {
         self.plan.lock().expect("the plan").requests.clone()
     }
 
-    /// Nothing fails any more.
+    /// Disables all fault rules.
     pub fn clear(&self) {
         self.plan.lock().expect("the plan").rules.iter_mut().for_each(|rule| rule.left = 0);
     }
 
-    /// How many requests a rule has met.
+    /// How many requests a rule has matched.
     pub fn hits(&self, rule: usize) -> usize {
         self.plan.lock().expect("the plan").rules[rule].hits
     }
@@ -211,7 +208,7 @@ impl Rig {
         plan.writes.iter().filter(|(at, _)| *at > time).map(|(at, write)| format!("{at} {write}")).collect()
     }
 
-    /// How many reads there were so far, watches apart.
+    /// The number of reads so far, excluding watches.
     pub fn reads(&self) -> usize {
         self.plan.lock().expect("the plan").reads
     }
@@ -222,27 +219,27 @@ impl Rig {
         (plan.on_their_way == 0).then(|| plan.kept.clone())
     }
 
-    /// Whether the API server has answered all that was let through to it.
+    /// Whether the API server has answered every forwarded request.
     pub fn is_answered(&self) -> bool {
         Arc::strong_count(&self.plan.lock().expect("the plan").unanswered) == 1
     }
 
-    /// Cuts the way to the API server.
+    /// Starts a partition.
     pub fn cut(&self, cut: Cut) {
         self.cut.send_replace(cut);
     }
 
-    /// Whether anything is cut.
+    /// Whether a partition is active.
     pub fn is_cut(&self) -> bool {
         *self.cut.borrow() != Cut::Nothing
     }
 
-    /// Nothing is cut any more. What was waiting meanwhile breaks.
+    /// Ends the partition. Connections that were hanging are broken.
     pub fn heal(&self) {
         self.cut.send_replace(Cut::Nothing);
     }
 
-    /// A fault that cuts the way with the very write that meets it.
+    /// A fault that starts the partition at the write that it matches.
     pub fn cut_at(&self, cut: Cut) -> Fault {
         let sender = self.cut.clone();
         Fault::First(Arc::new(move || {
@@ -255,7 +252,7 @@ impl Rig {
         self.held.send_modify(|held| held.push(resource.to_owned()));
     }
 
-    /// Lets them come again.
+    /// Resumes the watch events of a resource.
     pub fn release(&self, resource: &str) {
         self.held.send_modify(|held| held.retain(|known| known != resource));
     }

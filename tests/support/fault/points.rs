@@ -1,10 +1,10 @@
-//! The names of the writes: which step of the binding protocol a request is, by its method, path and body.
+//! Identifies a request's step in the binding protocol by its method, path and body.
 
 use std::fmt;
 
 use serde_json::Value;
 
-/// One request: one that changes something, but for the faults of reads.
+/// One request. It is a write, except in the rules for reads.
 #[derive(Clone, Debug)]
 pub struct Write {
     /// `POST`, `PUT`, `PATCH` or `DELETE`.
@@ -49,8 +49,8 @@ impl fmt::Display for Write {
     }
 }
 
-/// The step's name, as the metrics have it, but `BindDatabase` also where a Database is made; `claim-database` and `claim-role` for
-/// the Leases; `other` for what is no step of the protocol.
+/// The step's name as in the metrics, except that creating a Database is also `BindDatabase`. Leases give `claim-database` and
+/// `claim-role`, and requests outside the protocol give `other`.
 pub fn point(write: &Write) -> &'static str {
     let phase = write.body.pointer("/status/phase").and_then(Value::as_str);
     let bound = write.body.pointer("/spec/tenantRef").is_some_and(|reference| !reference.is_null());

@@ -1,4 +1,4 @@
-//! The proxy itself: TLS in, TLS out, and between them what the plan says.
+//! The proxy: terminates TLS, applies the planned faults, and forwards over TLS.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
@@ -29,7 +29,7 @@ type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 /// What every request needs.
 #[derive(Clone)]
 struct Shared {
-    /// To the API server, without an identity of its own.
+    /// A client for the API server, without credentials of its own.
     upstream: kube::Client,
     plan: Arc<Mutex<Plan>>,
     held: watch::Receiver<Vec<String>>,
@@ -89,7 +89,7 @@ impl Proxy {
         }
     }
 
-    /// A kubeconfig for the API server as one for this proxy.
+    /// Rewrites a kubeconfig to point at this proxy.
     pub fn rewritten(&self, kubeconfig: &str) -> String {
         kubeconfig
             .replace(&self.server, &self.address)
@@ -99,7 +99,7 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        // A test may end inside a runtime of its own, where nothing may wait for this one.
+        // This may be dropped inside another runtime, where blocking is not allowed.
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
         }
@@ -117,13 +117,13 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
             let Ok(stream) = acceptor.accept(stream).await else { return };
             let service = service_fn(move |request| answer(request, shared.clone()));
             let mut server = hyper::server::conn::http1::Builder::new();
-            // An error of the service ends the connection without an answer: that is what a broken one looks like.
+            // A service error closes the connection without a response, which simulates a broken connection.
             let _ = server.timer(TokioTimer::new()).serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
-/// The connection is to break.
+/// The error that breaks the connection.
 #[derive(Debug, thiserror::Error)]
 #[error("the test breaks this connection")]
 struct Broken;
@@ -183,7 +183,7 @@ async fn answer(request: Request<Incoming>, mut shared: Shared) -> Result<Answer
 }
 
 impl Shared {
-    /// Notes a request, and finds out what becomes of it.
+    /// Records a request and returns its fault, if any.
     fn meet(&self, method: &Method, target: &str, body: &[u8]) -> Option<Fault> {
         let mut plan = self.plan.lock().unwrap();
         if *method == Method::GET {
@@ -194,7 +194,7 @@ impl Shared {
     }
 }
 
-/// Hands a request on once the way is healed, whether or not its sender still waits.
+/// Forwards a request after healing, whether or not its sender still waits.
 async fn late(onward: Request<Body>, target: String, mut shared: Shared) {
     let _ = shared.cut.wait_for(|cut| !cut.takes_request(&target)).await;
     let method = onward.method().clone();
@@ -212,14 +212,14 @@ fn is_watch(target: &str) -> bool {
     target.contains("watch=true") || target.contains("watch=1")
 }
 
-/// Callbacks wait for processes, so they run where they hold up nobody.
+/// Callbacks block on processes, so run them on a blocking thread.
 async fn run(callback: &Arc<dyn Fn() + Send + Sync>) {
     let callback = callback.clone();
     let _ = tokio::task::spawn_blocking(move || callback()).await;
 }
 
-/// The API server's answer, piece by piece. Of a watch that is held back nothing comes until it is released; one that was cut
-/// while something came is broken.
+/// Streams the API server's response. A held watch is paused until released, and a stream that gets data during a partition
+/// is broken.
 fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
     let (parts, body) = response.into_parts();
     let path = target.split('?').next().unwrap_or_default().to_owned();
@@ -240,7 +240,7 @@ fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
     Response::from_parts(parts, StreamBody::new(pieces).boxed_unsync())
 }
 
-/// A refusal as the API server words it, as far as clients read it.
+/// An error response with the fields of an API server's that clients read.
 fn refusal(code: u16, message: &str) -> Answer {
     let reason = match code {
         403 => "Forbidden",
