@@ -38,7 +38,7 @@ impl Answer {
     }
 }
 
-/// What is judged here is not how fast a busy machine is.
+/// A long timeout, so that a busy machine does not fail the tests.
 fn patient() -> Timeouts {
     Timeouts { review: Duration::from_mins(2), ..Timeouts::default() }
 }
@@ -127,7 +127,7 @@ async fn a_good_object_and_everything_that_is_not_ours_pass() {
 }
 
 #[tokio::test]
-async fn an_old_fault_passes_with_a_warning() {
+async fn existing_error_passes_with_a_warning() {
     let app = app(Limits::default());
     let update = review("UPDATE", contract(faulty()), contract(faulty()));
     let response = post(&app, "/validate", update.to_string()).await.response();
@@ -140,7 +140,7 @@ async fn an_old_fault_passes_with_a_warning() {
 }
 
 #[tokio::test]
-async fn many_faults_are_cut_and_counted() {
+async fn many_errors_are_truncated_and_counted() {
     let keys: Vec<Value> =
         (0..10_000).map(|number| json!({"name": format!("k{number}"), "envName": "9"})).collect();
     let spec = json!({"secretRef": {"name": "s"}, "requiredKeys": keys});
@@ -171,7 +171,7 @@ async fn a_name_that_is_yet_to_be_generated_is_named_by_its_prefix() {
 
 /// Without a verdict `failurePolicy` decides, so that nothing becomes undeletable.
 #[tokio::test]
-async fn what_cannot_be_judged_is_an_http_error_and_no_refusal() {
+async fn unprocessable_review_is_an_http_error_not_a_refusal() {
     let limits = Limits { body_bytes: 64 * 1024, ..Limits::default() };
     let app = app(limits);
     let good = review("CREATE", contract(good()), Value::Null).to_string();
@@ -190,7 +190,7 @@ async fn what_cannot_be_judged_is_an_http_error_and_no_refusal() {
 }
 
 #[tokio::test]
-async fn too_much_at_once_is_turned_away_for_a_second() {
+async fn overload_is_shed_with_retry_after() {
     let limits = Limits { queued_bytes: 100, ..Limits::default() };
     let answer =
         post(&app(limits), "/validate", review("CREATE", contract(good()), Value::Null).to_string()).await;
@@ -199,7 +199,7 @@ async fn too_much_at_once_is_turned_away_for_a_second() {
 }
 
 #[tokio::test]
-async fn a_judge_that_panics_or_takes_too_long_gives_no_verdict() {
+async fn validation_panic_or_timeout_gives_no_verdict() {
     let panics: Judge = |_, _, _| panic!("on purpose");
     let hangs: Judge = |review, installation, stores| {
         std::thread::sleep(Duration::from_secs(1));
@@ -208,7 +208,7 @@ async fn a_judge_that_panics_or_takes_too_long_gives_no_verdict() {
     let short = Timeouts { review: Duration::from_millis(50), ..Timeouts::default() };
     for (judge, timeouts, status) in [(panics, patient(), 500), (hangs, short, 504)] {
         let app = handler(Limits::default(), timeouts).with_judge(judge).router();
-        // So large a body has a thread of its own, and this test has but one.
+        // A body this large is validated on its own thread. The test's runtime has only one.
         let body = format!("{}{}", review("CREATE", contract(good()), Value::Null), " ".repeat(64 * 1024));
         let answer = post(&app, "/validate", body).await;
         assert_eq!(answer.status.as_u16(), status, "{}", answer.text);
@@ -216,7 +216,7 @@ async fn a_judge_that_panics_or_takes_too_long_gives_no_verdict() {
 }
 
 #[tokio::test]
-async fn keys_beyond_the_limit_are_one_fault_and_cost_nothing() {
+async fn keys_beyond_the_limit_are_one_error_and_cost_nothing() {
     let keys: Vec<Value> =
         (0..300).map(|number| json!({"name": format!("k{number}"), "pattern": "("})).collect();
     let spec = json!({"secretRef": {"name": "s"}, "requiredKeys": keys});
@@ -243,7 +243,7 @@ fn of_kind(kind: &str, operation: &str, object: Value, old: Value) -> String {
 }
 
 #[tokio::test]
-async fn a_review_looks_at_the_stores() {
+async fn review_uses_the_caches() {
     let instance = json!({"kind": "PostgreSQLInstance", "metadata": {"name": "main"}, "spec": {}});
     let mut objects = Objects::new();
     objects.set_complete(true);

@@ -1,5 +1,5 @@
-//! `covenant check` over claims beside each other, the real binary: what two of the input may not have at once, and what a
-//! former version with its status forbids.
+//! `covenant check` on the PostgreSQL kinds: conflicts between input objects, and changes that the old version's status
+//! forbids.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -65,7 +65,7 @@ fn with(object: &Value, pointer: &str, value: Value) -> Value {
 }
 
 #[test]
-fn what_two_objects_of_the_input_both_take_makes_both_invalid() {
+fn conflicting_input_objects_are_both_invalid() {
     let (code, results) = check(
         &[tenant("shop", "orders"), database("legacy", "orders", "owner"), tenant("shop", "billing")],
         None,
@@ -85,7 +85,7 @@ fn what_two_objects_of_the_input_both_take_makes_both_invalid() {
 }
 
 #[test]
-fn an_instance_and_its_claims_are_judged_together_and_what_is_not_given_is_not_missed() {
+fn instance_and_claims_are_validated_together_and_absent_objects_are_ignored() {
     let spec = json!({"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.1", "database": "legacy"},
         "adminCredentialRef": {"name": "admin"}});
     let instance = object("PostgreSQLInstance", &json!({"name": "main"}), &spec);
@@ -102,7 +102,7 @@ fn an_instance_and_its_claims_are_judged_together_and_what_is_not_given_is_not_m
 }
 
 #[test]
-fn a_holder_that_is_leaving_and_an_old_fault_are_only_warnings() {
+fn terminating_holder_and_existing_error_are_only_warnings() {
     let released = with(&database("legacy", "orders", "owner"), "/status", json!({"phase": "Released"}));
     let (code, results) = check(&[tenant("shop", "orders"), released.clone()], None);
     assert_eq!(results[0].1, "Valid");

@@ -1,4 +1,4 @@
-//! The programs as people start them: what they say, in which form, and with which exit code.
+//! The binaries' output and exit codes, as a user runs them.
 #![cfg(feature = "cli")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

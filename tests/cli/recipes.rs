@@ -109,7 +109,7 @@ fn the_commands_for_gitlab_report_and_fail() {
 fn the_command_for_pre_commit_checks_the_whole_folder() {
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][1];
     assert_eq!(hook["language"], "system");
-    // With the names of the files, pre-commit would deal them out to several processes.
+    // If given file names, pre-commit would split them across several processes.
     assert_eq!(hook["pass_filenames"], false);
     let line = hook["entry"].as_str().unwrap();
     assert_eq!(Repository::new("hook-bad", SHORT).shell(line, &[]).status.code(), Some(1));
@@ -136,7 +136,7 @@ fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
     assert_eq!(report["results"][0]["conditions"][3]["reason"], "WorkloadsReferenceSecret");
 }
 
-/// What the file of names lists is what the schemas have; kustomize passes over a path that does not exist.
+/// Every path in names.yaml must be in the schemas, because kustomize silently ignores unknown paths.
 #[test]
 fn every_name_that_kustomize_follows_is_a_field() {
     let names = recipe("kustomize/names.yaml");
@@ -155,7 +155,7 @@ fn every_name_that_kustomize_follows_is_a_field() {
 }
 
 #[test]
-fn every_recipe_for_ci_fails_on_a_commit_that_only_deletes_a_maker() {
+fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     let steps = &recipe("github-actions.yaml")["jobs"]["check"]["steps"];
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
     assert_eq!(hook["always_run"], true, "pre-commit passes no deleted file to a filter");

@@ -231,7 +231,7 @@ fn names_stay_text_in_every_format() {
 }
 
 #[test]
-fn what_cannot_be_read_is_named_with_its_line() {
+fn unreadable_input_is_reported_with_its_line() {
     let broken = run(&["scan", "-"], Path::new("."), "kind: Pod\n\tspec: 1\n");
     assert!(broken.code == 2 && broken.out.contains("-:2: error: "), "{}", broken.out);
     assert_eq!(scan(&[], &[]).code, 2);

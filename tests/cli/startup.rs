@@ -28,7 +28,7 @@ impl Folder {
         path
     }
 
-    /// A pair that belongs together, and a key that does not.
+    /// A matching certificate and key, and an unrelated key.
     fn certificates(&self) -> (PathBuf, PathBuf, PathBuf) {
         let now = covenant::process::clock::now();
         let hour = jiff::SignedDuration::from_hours(1);
@@ -124,7 +124,7 @@ fn a_certificate_has_exactly_one_source() {
 }
 
 #[test]
-fn an_authority_of_clients_that_cannot_be_used_is_named() {
+fn unusable_client_ca_is_named() {
     let folder = Folder::new("clients");
     let (certificate, key, _) = folder.certificates();
     let (certificate, key) = (flag("--tls-cert-file", &certificate), flag("--tls-key-file", &key));
@@ -211,7 +211,7 @@ fn a_flag_out_of_range_is_named() {
 }
 
 #[test]
-fn no_kubernetes_and_no_way_to_get_it_is_said_in_one_line() {
+fn unobtainable_kubernetes_is_a_one_line_error() {
     let cache = Folder::new("cache");
     let output = Command::new(COVENANT)
         .args(["demo", "--once"])

@@ -26,7 +26,7 @@ fn folder(name: &str) -> PathBuf {
 }
 
 #[test]
-fn whatever_an_answer_says_can_be_explained() {
+fn terms_in_the_output_can_be_explained() {
     let input = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: web}\nspec: {secretRef: {name: web}, requiredKeys: [{name: a}, {name: b, minLength: 9}, {name: c, envName: 9}]}\n---\n\
                  apiVersion: v1\nkind: Secret\nmetadata: {name: web}\nstringData: {b: short}\n";
     let folder = folder("explain");
@@ -138,7 +138,7 @@ fn there_is_a_page_for_every_command() {
 
 #[cfg(unix)]
 #[test]
-fn a_link_named_after_a_plugin_of_kubectl_is_one() {
+fn symlink_works_as_a_kubectl_plugin() {
     let folder = folder("plugin");
     let plugin = folder.join("kubectl-covenant");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_covenant"), &plugin).unwrap();
@@ -148,7 +148,7 @@ fn a_link_named_after_a_plugin_of_kubectl_is_one() {
 }
 
 #[test]
-fn the_version_names_what_it_is_made_for() {
+fn version_lists_the_supported_releases() {
     let version = text(&["--version"]);
     let lines: Vec<_> = version.lines().collect();
     assert_eq!(lines[0], format!("covenant {}", env!("CARGO_PKG_VERSION")));

@@ -1,4 +1,4 @@
-//! That no key is in the tree, and that every certificate variant is about the Service's own name.
+//! The tree holds no private key, and every certificate variant uses the Service's name.
 
 use std::fs;
 
@@ -11,7 +11,7 @@ const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
 #[test]
 fn no_private_key_is_kept_in_the_tree() {
-    // In two pieces, so that this file is no find of its own.
+    // Split in two, so that this file does not match itself.
     let mark = ["PRIVATE", "KEY-----"].join(" ");
     for folder in ["manifests", "webhook-certs", ".ci"] {
         for path in files_below(&repository().join(folder)) {
@@ -86,10 +86,10 @@ fn the_self_managed_overlay_starts_both_processes_for_the_secrets_of_its_roles()
     assert_eq!(secrets, [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET], "both are there from the start");
 }
 
-/// Runs the script in an empty folder, checks the pair with openssl, and once more for the renewal. Without openssl there
-/// is nothing to run: the script says so itself.
+/// Runs the script in an empty folder and checks the pair with openssl, then again for a renewal. The script reports a
+/// missing openssl itself.
 #[test]
-fn the_script_makes_a_pair_for_the_service_and_renews_it_under_the_same_authority() {
+fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
     use std::process::Command;
     let script = repository().join("webhook-certs/make-certificate.sh");
     let folder = std::env::temp_dir().join(format!("covenant-certificates-{}", std::process::id()));

@@ -1,4 +1,4 @@
-//! That the image, the Deployments and the crate agree. `.ci/image` builds the image and runs what is in it.
+//! The image, the Deployments and the crate agree. `.ci/image` builds the image and runs its binaries.
 
 use std::fs;
 
@@ -26,7 +26,7 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
     assert!(last.contains(&version), "the label says another version than Cargo.toml");
 }
 
-/// What is made for one cluster, private keys among it, does not travel with the source into a builder.
+/// Generated certificates and private keys must stay out of the build context.
 #[test]
 fn certificates_stay_out_of_the_build() {
     let ignored = fs::read_to_string(repository().join(".dockerignore")).unwrap();

@@ -1,4 +1,4 @@
-//! That `kubectl apply -k` takes every file along.
+//! `kubectl apply -k` includes every file.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -66,7 +66,7 @@ fn every_folder_lists_every_file_it_holds() {
 }
 
 #[test]
-fn every_folder_is_part_of_the_installation_or_stands_apart_on_purpose() {
+fn every_folder_is_installed_or_listed_as_separate() {
     let installed: BTreeSet<String> =
         strings(&kustomization(&manifests()), "/resources").into_iter().collect();
     for folder in folders().into_iter().filter(|folder| !folder.is_empty()) {

@@ -1,8 +1,8 @@
-//! What a cluster installs, read from the files alone, without a cluster: that the names are the fixed ones, that nothing
-//! asks for more than it needs, that no file is forgotten. `tests/apiserver` applies the same files to a real API server.
+//! Static checks of the manifests: names are stable, permissions are minimal, and no file is left out. `tests/apiserver`
+//! applies the same files to a real API server.
 //!
-//! Each check is a function from documents to faults. The shipped files must have none, and copies made worse on purpose
-//! must have one, so that a check that looks at nothing is found out.
+//! Each check maps documents to errors. The shipped files must have none, and deliberately broken copies must have one,
+//! which proves that the check can fail.
 #![cfg(feature = "cli")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

@@ -1,4 +1,4 @@
-//! That the installation holds exactly the objects it should, under the names that other tools and people rely on.
+//! The installation has exactly the expected objects, under the names that tools and people rely on.
 
 use std::collections::BTreeSet;
 

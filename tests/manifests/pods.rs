@@ -1,4 +1,4 @@
-//! That both Deployments keep to Pod Security's level "restricted", and to the hardening beyond it.
+//! Both Deployments meet Pod Security level "restricted", plus further hardening.
 
 use serde_json::{Value, json};
 
@@ -93,7 +93,7 @@ fn the_shipped_pods_are_restricted() {
 }
 
 #[test]
-fn a_looser_pod_is_found_out() {
+fn less_restricted_pod_is_detected() {
     for deployment in deployments() {
         let template = &deployment.value["spec"]["template"];
         let container = "/spec/containers/0";

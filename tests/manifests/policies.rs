@@ -1,4 +1,4 @@
-//! That the admission policies have the form that was measured to work on a real API server, and are in force.
+//! The admission policies are enforced, and have the form that was tested on a real API server.
 
 use serde_json::{Value, json};
 
@@ -16,7 +16,7 @@ const NAMES: [&str; 6] = [
 fn policies(kind: &str) -> Vec<Document> {
     let mut found: Vec<_> =
         documents("policies").into_iter().filter(|document| document.kind() == kind).collect();
-    // It only warns; tests/node shows it.
+    // This policy only warns. tests/node covers it.
     found.retain(|document| document.name() != "covenant-uninstall");
     found.sort_by(|one, other| one.name().cmp(other.name()));
     found
@@ -92,7 +92,7 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
 }
 
 #[test]
-fn an_author_is_asked_about_every_object_that_a_contract_can_name() {
+fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
     let policy = policy("covenant-contract-author");
     let validations = list(&policy, "/spec/validations");
     assert_eq!(validations.len(), 18, "Secret, ExternalSecret, and sixteen workloads");

@@ -1,4 +1,4 @@
-//! That every role grants the least, and that nobody but the two processes is bound to anything.
+//! Every role has least privilege, and only the two processes have bindings.
 
 use std::collections::BTreeSet;
 
@@ -60,7 +60,7 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
             faults.push(format!("grants {verb}"));
         }
     }
-    // Our own virtual verbs, on our own kind alone, each in the hands named for it.
+    // The virtual verbs may only be granted on our own kind, and only by the listed roles.
     for (verb, holders) in [
         ("bind", ["covenant-controller", "covenant-database-repair"].as_slice()),
         ("reopen", &["covenant-controller", "covenant-resource-admin"]),
@@ -78,7 +78,7 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
         faults.push("a name cannot limit create or deletecollection".to_owned());
     }
     let reads_only = verbs.iter().all(|verb| READ.contains(&verb.as_str()));
-    // What was delivered to a Tenant goes with it, wherever this role is bound and nowhere else.
+    // The controller deletes a Tenant's ExternalSecret with the Tenant, but only where this role is bound.
     let removes_deliveries = holder == "covenant-controller-secrets"
         && resources == ["externalsecrets"]
         && verbs == ["get", "list", "watch", "delete"];
@@ -123,7 +123,7 @@ fn faults_of_binding(binding: &Document, roles: &[&Document]) -> Vec<String> {
     if binding.name() != role {
         faults.push(format!("{} is not named after {role}", binding.name()));
     }
-    // A role of a process goes to that process, any other to nobody.
+    // A process's role is bound only to that process. Other roles are not bound.
     let process =
         if role.starts_with("covenant-webhook") { "covenant-webhook" } else { "covenant-controller" };
     let expected = json!([{"kind": "ServiceAccount", "name": process, "namespace": "covenant-system"}]);
@@ -138,21 +138,21 @@ fn shipped() -> Vec<Document> {
 }
 
 #[test]
-fn the_shipped_roles_grant_the_least() {
+fn shipped_roles_have_least_privilege() {
     assert_eq!(faults(&shipped()), Vec::<String>::new());
 }
 
 #[test]
-fn rights_stand_nowhere_else() {
+fn rbac_is_defined_nowhere_else() {
     for document in installed("") {
         let grants = document.kind().contains("Role") || document.kind() == "ServiceAccount";
         assert!(!grants || document.file.starts_with("rbac/"), "{}", document.file);
     }
 }
 
-/// Every right of both processes in one list. A change here is a change of what an installation trusts us with.
+/// Every permission of both processes. A change here changes what users must trust Covenant with.
 #[test]
-fn the_processes_hold_these_rights_and_no_others() {
+fn processes_have_exactly_these_permissions() {
     let mut rights = BTreeSet::new();
     for role in shipped().iter().filter(|each| each.kind().ends_with("Role")) {
         let processes = [
@@ -217,7 +217,7 @@ fn the_processes_hold_these_rights_and_no_others() {
 }
 
 #[test]
-fn a_wider_role_is_found_out() {
+fn wider_role_is_detected() {
     let shipped = shipped();
     let place = |kind: &str, name: &str| {
         shipped.iter().position(|each| each.kind() == kind && each.name() == name).unwrap()

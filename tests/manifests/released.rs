@@ -1,4 +1,4 @@
-//! Whatever a release has offered to people and programs is offered still: `released.txt` lists it.
+//! Every interface of an earlier release still exists. `released.txt` lists them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command, Output};
@@ -11,7 +11,7 @@ use crate::support::{files_below, manifests, repository, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
-/// The sections of one sort: what stands after it in their headings, and their words.
+/// The sections of one type, as a map from the rest of the heading to the entries.
 fn released(sort: &str) -> BTreeMap<&'static str, BTreeSet<&'static str>> {
     let mut sections = BTreeMap::new();
     let mut here = None;
@@ -30,7 +30,7 @@ fn released(sort: &str) -> BTreeMap<&'static str, BTreeSet<&'static str>> {
     sections
 }
 
-/// Fails where a released word is not among those of today.
+/// Fails if a released name is missing from `today`.
 fn keeps(what: &str, released: &BTreeSet<&str>, today: &BTreeSet<String>) {
     let gone: Vec<_> = released.iter().filter(|word| !today.contains(**word)).collect();
     assert!(gone.is_empty(), "{what} has no {gone:?} any more");
@@ -49,11 +49,11 @@ fn run(program: &str, arguments: &[&str]) -> Output {
 }
 
 #[test]
-fn every_flag_and_variable_is_taken() {
+fn every_flag_and_variable_is_accepted() {
     for (program, flags) in released("flags") {
         let help = String::from_utf8(run(program, &["--help"]).stdout).unwrap();
         for flag in flags {
-            // A flag that is not known, or whose value is not taken, is told before there is help.
+            // An unknown flag or invalid value fails before `--help` is handled.
             let output = run(program, &[flag, "--help"]);
             assert!(output.status.success(), "{program} {flag}: {}", String::from_utf8_lossy(&output.stderr));
             let name = flag.trim_start_matches('-').split('=').next().unwrap();
@@ -75,7 +75,7 @@ fn the_report_of_check_has_every_field() {
     }
 }
 
-/// The paths of all fields below a schema that have none below them.
+/// The paths of all leaf fields of a schema.
 fn paths(schema: &Value, path: &str, found: &mut BTreeSet<String>) {
     let (schema, path) = match &schema["items"] {
         Value::Null => (schema, path.to_owned()),

@@ -1,7 +1,7 @@
-//! That every sample says what must happen, in a form that other tests read.
+//! Every sample states its expected result, in a form that other tests read.
 //!
-//! The first line says who answers: `# Accepted…`, `# Refused by the webhook…` or `# Refused by the schema…`. In a refused
-//! one the lines `#   <field path>` that follow name every field of the answer.
+//! The first line is `# Accepted…`, `# Refused by the webhook…` or `# Refused by the schema…`. In a refused sample, the
+//! following `#   <field path>` lines list every field in the error.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -73,7 +73,7 @@ fn samples_can_be_applied_side_by_side() {
     }
 }
 
-/// The field and text of every fault that SHAPE finds in an object of ours.
+/// The field and message of each validation error in a Covenant object.
 fn faults(document: &Document) -> Vec<(String, String)> {
     let kind = Kind::of(text(&document.value, "/apiVersion"), document.kind()).expect("a kind of ours");
     shape(kind, &document.value, &Installation::default())
@@ -85,8 +85,7 @@ fn faults(document: &Document) -> Vec<(String, String)> {
         .collect()
 }
 
-/// The rules see what the API server sees: nothing in an accepted sample; in a refused one what its comment lists, and
-/// nothing else where the webhook is the one that answers.
+/// An accepted sample has no findings. A refused one has those in its comment, and no others if the webhook refuses it.
 #[test]
 fn the_rules_find_in_every_sample_what_its_comment_says() {
     for (path, _) in samples("accepted") {
@@ -110,7 +109,7 @@ fn the_rules_find_in_every_sample_what_its_comment_says() {
     assert_eq!(faults(&seven[0]).len(), 7, "two of the schema and five beyond it: {:#?}", faults(&seven[0]));
 }
 
-/// What a comment says of Ready is what `covenant check` says, where the Secret stands beside the contract.
+/// If a sample includes its Secret, `covenant check` agrees with its comment about Ready.
 #[test]
 fn accepted_contracts_are_as_ready_as_their_comment_says() {
     let mut judged = 0;

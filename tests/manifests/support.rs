@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-/// One YAML document and the file it stands in, relative to `manifests/`.
+/// One YAML document and its file, relative to `manifests/`.
 #[derive(Clone, Debug)]
 pub(crate) struct Document {
     pub file: String,
@@ -108,7 +108,7 @@ pub(crate) fn strings(value: &Value, pointer: &str) -> Vec<String> {
     list(value, pointer).iter().filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
-/// A copy with one value set; the place is made where it is missing.
+/// A copy with one value set. The parent must exist.
 pub(crate) fn with(value: &Value, pointer: &str, new: Value) -> Value {
     let mut copy = value.clone();
     let (parent, last) = pointer.rsplit_once('/').expect("a pointer");

@@ -1,5 +1,4 @@
-//! That the API server is told to ask the webhook about our own kinds, and about nothing else. A configuration that asks
-//! about more could hold up other people's objects: it must not pass here.
+//! The webhook configuration matches only Covenant's kinds. A wider one could block unrelated objects.
 
 use serde_json::{Value, json};
 
@@ -9,7 +8,7 @@ const CONTRACT: &str = "contract.secrets.codepop.tech";
 const CLAIM: &str = "claim.database.ayatori.ddupan.top";
 const PROTECT: &str = "protect.database.ayatori.ddupan.top";
 
-/// What one entry may ask about: its path, operations, group and resources.
+/// The path, operations, group and resources that an entry may have.
 fn allowed(
     entry: &str,
 ) -> Option<(&'static str, &'static [&'static str], &'static str, &'static [&'static str])> {
@@ -73,7 +72,7 @@ fn faults_of_entry(entry: &Value) -> Vec<String> {
     expect("/timeoutSeconds", json!(5));
     expect("/namespaceSelector", Value::Null);
     expect("/objectSelector", Value::Null);
-    // An unchanged spec must pass with the webhook away; a deletion has no new spec to compare.
+    // An unchanged spec must pass while the webhook is down. A deletion has no new spec to compare.
     let condition = "request.operation != 'UPDATE' || object.?spec != oldObject.?spec";
     let conditions = json!([{"name": "spec-changes", "expression": condition}]);
     expect("/matchConditions", if path == "/validate" { conditions } else { Value::Null });
@@ -115,7 +114,7 @@ fn shipped() -> Value {
 }
 
 #[test]
-fn the_shipped_configuration_asks_about_our_kinds_alone() {
+fn shipped_configuration_matches_only_our_kinds() {
     assert_eq!(faults(&shipped()), Vec::<String>::new());
 }
 
@@ -129,7 +128,7 @@ fn there_is_no_mutating_webhook_and_no_second_configuration() {
 }
 
 #[test]
-fn a_wider_or_weaker_configuration_is_found_out() {
+fn wider_or_weaker_configuration_is_detected() {
     let shipped = shipped();
     let worse = [
         with(&shipped, "/webhooks/0/rules/0/apiGroups", json!(["*"])),

@@ -11,11 +11,11 @@ use covenant::controlplane::postgresql::{self, Options, PostgreSql};
 /// The address at which Pods reach what a test has started.
 pub const ADDRESS: &str = "10.88.78.1";
 
-/// How long a command or a condition may take. It is a guard, not a measure.
+/// A timeout against hangs, not a performance limit.
 const PATIENCE: Duration = Duration::from_mins(4);
 
-/// Runs the calling test again as the command of `tests/node/cluster`; there it runs `test`. So all that the test starts is
-/// in the cluster's network and ends with the cluster. Inside `tests/node/cluster bash`, it uses that cluster.
+/// Re-runs the calling test under `tests/node/cluster` and calls `test` there, so that everything it starts is in the
+/// cluster's network and ends with the cluster. Inside `tests/node/cluster bash`, it uses that cluster.
 pub fn on_node(test: fn()) {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock();
@@ -26,7 +26,7 @@ pub fn on_node(test: fn()) {
         }
         return;
     }
-    // Inside, nothing can be fetched.
+    // Fetch now, because the cluster has no outside network.
     postgresql::obtain(postgresql::newest()).unwrap();
     let status = Command::new("tests/node/cluster")
         .env("COVENANT_TEST_BINARIES", binaries())

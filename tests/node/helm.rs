@@ -39,7 +39,7 @@ fn a_release_is_tested_upgraded_rolled_back_and_removed() {
             wait_for_rollout("platform");
         });
         assert_eq!(keys(), before, "Helm has emptied a Secret that the controller fills");
-        team::breaks_and_mends_its_secret();
+        team::break_and_fix_secret();
 
         eventually(uninstall::OBJECTS);
         sh(&format!(
@@ -89,7 +89,7 @@ fn a_release_with_your_own_certificate_takes_over_what_an_earlier_one_left() {
             COVENANT_NAMESPACE=platform webhook-certs/make-certificate.sh $TMPDIR/own
             kubectl -n platform create secret tls covenant-webhook-tls --cert $TMPDIR/own/tls.crt --key $TMPDIR/own/tls.key");
         install("--set certificates.variant=files --set-file certificates.ca=$TMPDIR/own/ca.crt");
-        team::breaks_and_mends_its_secret();
+        team::break_and_fix_secret();
         team::logs_in(&server);
 
         sh("kubectl -n platform scale deployment covenant-controller --replicas 0");

@@ -25,12 +25,12 @@ fn an_earlier_installation_is_upgraded_restarted_and_removed() {
         });
         eventually("kubectl get events -A --field-selector reason=DriftCorrected | grep failurePolicy");
 
-        // The old controller works on when the new image does not exist.
+        // The old controller keeps working if the new image does not exist.
         sh("kubectl -n covenant-system set image deployment/covenant-controller controller=covenant:missing");
         eventually("kubectl -n covenant-system get pods | grep ImagePull");
         let server = start_postgresql();
         team::move_in(&server, "covenant-system");
-        team::breaks_and_mends_its_secret();
+        team::break_and_fix_secret();
 
         uninstall::wait_for_the_garbage_collector();
         uninstall::delete_and_follow_the_warning(&format!("-k {OVERLAY}"));

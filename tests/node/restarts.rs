@@ -53,7 +53,7 @@ fn contract(secret: &str, kinds: &[&str], name: &str) -> Value {
 
 fn apply_all(objects: impl IntoIterator<Item = Value>) {
     let objects: String = objects.into_iter().map(|object| object.to_string()).collect();
-    // On the client side, 200 objects take minutes.
+    // Client-side apply would take minutes for 200 objects.
     sh(&format!("kubectl apply --server-side --validate=false -f - <<'END'\n{objects}\nEND"));
 }
 
@@ -110,7 +110,7 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
             sh(&format!("kill {killer}; grep -c 'starts as' $TMPDIR/controller.log"))
         );
 
-        // Under another key the same content has another fingerprint, and that is no change.
+        // A new fingerprint key changes the fingerprint, but must not count as a content change.
         let fingerprint = "kubectl get sctr/web -o jsonpath={.status.content.fingerprint} | cut -d: -f2";
         let before = sh(fingerprint);
         let key = serde_json::json!({"stringData": {"key": "k".repeat(32)}});

@@ -11,15 +11,15 @@ pub fn move_in(server: &PostgreSql, namespace: &str) {
     logs_in(server);
 }
 
-/// The delivered Secret opens the database.
+/// Logs in with the delivered Secret.
 pub fn logs_in(server: &PostgreSql) {
     sh("kubectl wait --for condition=Ready pgt/orders --timeout 3m");
     let password = sh("kubectl get secret main-orders-postgresql -o jsonpath={.data.password} | base64 -d");
     assert_eq!(server.psql_as("orders", &password, "orders", "SELECT current_user").stdout, "orders\n");
 }
 
-/// The contract follows its Secret, so a controller is at work.
-pub fn breaks_and_mends_its_secret() {
+/// Shows that a controller is running: the contract's status follows its Secret.
+pub fn break_and_fix_secret() {
     sh(r#"kubectl patch secret web -p '{"stringData": {"password": "short"}}'
           kubectl wait --for condition=Ready=False sctr/web --timeout 3m
           kubectl patch secret web -p '{"stringData": {"password": "long-enough-once-more"}}'

@@ -5,7 +5,7 @@ use covenant::controller::database::provision::marker;
 use crate::server::{Names, kind, servers};
 
 #[tokio::test]
-async fn a_database_in_use_is_parked_and_dropped_and_its_names_are_free() {
+async fn database_in_use_is_renamed_and_dropped_and_its_names_are_free() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("parked");
@@ -34,7 +34,7 @@ async fn a_database_in_use_is_parked_and_dropped_and_its_names_are_free() {
 }
 
 #[tokio::test]
-async fn nothing_is_parked_that_is_not_what_was_recorded() {
+async fn nothing_is_renamed_unless_it_has_the_recorded_identity() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("kept");
@@ -82,12 +82,12 @@ async fn logins_are_closed_only_if_all_have_the_marker() {
 }
 
 #[tokio::test]
-async fn a_database_whose_drop_broke_off_can_still_be_parked_and_dropped() {
+async fn half_dropped_database_can_still_be_renamed_and_dropped() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, .. } = &Names::of("broken");
         let evidence = server.provision(&administrator, names).await;
-        // This is how the server marks it.
+        // This is how PostgreSQL marks an interrupted drop.
         let oid = evidence.database_oid;
         server.sql("postgres", &format!("UPDATE pg_database SET datconnlimit = -2 WHERE oid = {oid}"));
 
@@ -100,7 +100,7 @@ async fn a_database_whose_drop_broke_off_can_still_be_parked_and_dropped() {
 }
 
 #[tokio::test]
-async fn a_role_whose_database_is_gone_is_parked_alone() {
+async fn role_without_its_database_is_renamed_alone() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { role, uid, .. } = &Names::of("alone");

@@ -1,6 +1,6 @@
 //! Everything that is tested against real PostgreSQL servers.
 //!
-//! `support` says which, [`PostgreSql::start`] finds their programs, or fetches them.
+//! `support` selects the versions, and [`PostgreSql::start`] finds or fetches their binaries.
 #![cfg(all(feature = "controller", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

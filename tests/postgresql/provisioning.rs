@@ -71,7 +71,7 @@ async fn the_password_and_the_marker_of_a_role_can_be_replaced() {
 }
 
 #[tokio::test]
-async fn a_survey_tells_what_the_server_is_and_holds() {
+async fn server_info_describes_the_server_and_its_contents() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names = Names::of("surveyed");
@@ -103,7 +103,7 @@ async fn a_survey_tells_what_the_server_is_and_holds() {
         let role = survey.roles.iter().find(|found| found.name == names.role).unwrap();
         assert_eq!(role.comment, marker(&names.uid));
         assert!(role.is_manageable);
-        // Made by somebody else, so that the administrator cannot act for it.
+        // Another role created it, so the administrator cannot manage it.
         let foreign = survey.roles.iter().find(|found| found.name == "foreign_role").unwrap();
         assert!(!foreign.is_manageable);
         assert!(!survey.roles.iter().any(|found| found.name == "postgres"));

@@ -79,7 +79,7 @@ impl Server {
         output.stdout.trim().to_owned()
     }
 
-    /// Makes a role and its open database, and tells what identifies them.
+    /// Creates a role and its open database, and returns their identity.
     pub async fn provision(&self, administrator: &Session, names: &Names) -> ServerIdentity {
         let Names { database, role, uid, password } = names;
         administrator.create_role(role, password, &marker(uid)).await.unwrap();

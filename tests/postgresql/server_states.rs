@@ -58,7 +58,7 @@ async fn a_server_that_takes_no_writes_says_so() {
 }
 
 #[tokio::test]
-async fn a_statement_that_nobody_waits_for_is_cancelled() {
+async fn abandoned_statement_is_cancelled() {
     for server in servers() {
         let administrator = server.administrator().await;
         administrator.create_role("locked", "secret", &marker("uid-locked")).await.unwrap();
@@ -91,7 +91,7 @@ async fn a_statement_that_nobody_waits_for_is_cancelled() {
 }
 
 #[tokio::test]
-async fn nobody_waits_for_ever_for_a_server_that_hangs() {
+async fn hung_server_times_out() {
     let major = majors()[0];
     let server = Server { major, server: start(major, "") };
     let session = server.administrator().await;

@@ -61,7 +61,7 @@ fn data_settings_and_port_outlive_a_restart() {
 }
 
 #[test]
-fn a_server_without_tls_can_be_had() {
+fn server_can_start_without_tls() {
     let options = Options { tls: false, ..Options::default() };
     let server = PostgreSql::start(majors()[0], options).unwrap();
     assert_eq!(rows(server.psql("postgres", "SHOW ssl")), "off\n");

@@ -1,4 +1,4 @@
-//! Input that cannot be read, or only with care: each fault is one clear line, found at once, and hides nothing else.
+//! Unreadable and unusual input: each error is one clear line, is found quickly, and hides no other error.
 
 use std::io::Write as _;
 
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
 
-/// A document that cannot be read: its text, the line of the fault, and a word of what is said.
+/// Unreadable documents: the text, the line of the error, and a word from the message.
 const BROKEN: &[(&str, u32, &str)] = &[
     ("a: 1\n\tb: 2\n", 2, "tab"),
     ("a:\n\t- 1\n", 2, "tab"),
@@ -49,7 +49,7 @@ const BROKEN: &[(&str, u32, &str)] = &[
 ];
 
 #[test]
-fn what_cannot_be_read_is_one_finding_with_its_line() {
+fn unreadable_document_is_one_finding_with_its_line() {
     for (text, line, word) in BROKEN {
         let run = check_input(&["-o", "json"], text);
         assert_eq!(run.code, 2, "{text:?}: {}", run.out);
@@ -73,7 +73,7 @@ fn what_cannot_be_read_is_one_finding_with_its_line() {
 }
 
 #[test]
-fn what_is_only_odd_is_read() {
+fn unusual_but_valid_input_is_read() {
     let crlf = GOOD.replace('\n', "\r\n");
     let odd = [
         ("CRLF", crlf.clone()),
@@ -112,9 +112,9 @@ fn json_good() -> Value {
         "spec": {"secretRef": {"name": "web"}}})
 }
 
-/// Ten levels of nine: three thousand million texts, if it were unfolded.
+/// Ten levels of nine aliases would expand to three billion strings.
 #[test]
-fn a_small_file_that_unfolds_without_end_is_refused_before_it_does() {
+fn billion_laughs_is_refused() {
     let mut laughs = String::from("a0: &a0 [lol, lol, lol, lol, lol, lol, lol, lol, lol]\n");
     for level in 1..10 {
         let aliases = vec![format!("*a{}", level - 1); 9].join(", ");
@@ -133,9 +133,9 @@ fn a_small_file_that_unfolds_without_end_is_refused_before_it_does() {
     }
 }
 
-/// A finding for each, and each with its line. With time that grows by the square of their number this one never ends.
+/// Each field gets a finding with its line. A quadratic algorithm would never finish this test.
 #[test]
-fn very_many_unknown_fields_are_all_told() {
+fn very_many_unknown_fields_are_all_reported() {
     let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();
     let run = check_input(&["-q", "-"], &contract("web", &format!("\n  secretRef: {{name: web}}\n{fields}")));
     assert!(run.code == 1 && run.out.contains("100000 errors"), "{}", run.out);
@@ -145,7 +145,7 @@ fn very_many_unknown_fields_are_all_told() {
 fn a_file_of_a_gigabyte_is_refused_unread() {
     let folder = Folder::new("gigabyte");
     let file = std::fs::File::create(folder.0.join("large.yaml")).unwrap();
-    // Sparse: it takes no room.
+    // A sparse file uses no disk space.
     file.set_len(1 << 30).unwrap();
     folder.file("good.yaml", GOOD);
     let run = folder.check(&["-o", "json", "."]);
@@ -202,7 +202,7 @@ fn more_than_a_hundred_mebibytes_are_refused_together() {
 }
 
 #[test]
-fn what_is_no_text_is_told_with_its_line() {
+fn binary_input_is_reported_with_its_line() {
     let folder = Folder::new("binary");
     let mut program = std::fs::read(env!("CARGO_BIN_EXE_covenant")).unwrap();
     program.truncate(300_000);
@@ -225,11 +225,11 @@ fn what_is_no_text_is_told_with_its_line() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn what_the_system_will_not_read_is_told_in_its_words() {
+fn read_errors_include_the_os_message() {
     use std::os::unix::fs::symlink;
     let folder = Folder::new("unreadable");
     folder.file("good.yaml", GOOD);
-    // Opens, and fails when it is read, whoever reads.
+    // This file opens but cannot be read, even by root.
     symlink("/proc/self/mem", folder.0.join("mem.yaml")).unwrap();
     let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
@@ -240,7 +240,7 @@ fn what_the_system_will_not_read_is_told_in_its_words() {
     );
     let inside = folder.check(&["good.yaml/more.yaml"]);
     assert_eq!((inside.code, inside.err.lines().count()), (2, 1), "{}", inside.err);
-    // A file without permissions; whoever may read everything reads this too.
+    // A file without permissions, which root can still read.
     let locked = folder.0.join("locked.yaml");
     std::fs::File::create(&locked).unwrap().write_all(GOOD.as_bytes()).unwrap();
     let mut permissions = std::fs::metadata(&locked).unwrap().permissions();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::harness::{GOOD, SECRET, check_input, contract};
 
 #[test]
-fn a_contract_is_judged_with_its_secret_wherever_it_stands() {
+fn contract_is_evaluated_with_its_secret_anywhere_in_the_input() {
     let keys = "{name: token}, {name: url, minLength: 100}, {name: absent}, {name: gone}, {name: may, required: false}";
     let bad = contract("bad", &format!("{{secretRef: {{name: web}}, requiredKeys: [{keys}]}}"));
     let elsewhere = contract("elsewhere", "{secretRef: {name: other}, requiredKeys: [{name: token}]}");
@@ -52,7 +52,7 @@ fn a_contract_is_judged_with_its_secret_wherever_it_stands() {
 }
 
 #[test]
-fn an_external_secret_is_judged_by_what_the_input_says_of_it() {
+fn external_secret_is_evaluated_from_the_input() {
     let contract = contract(
         "web",
         "{secretRef: {name: web}, externalSecretRef: {name: web, apiVersion: external-secrets.io/v1}, \
@@ -101,7 +101,7 @@ fn an_external_secret_is_judged_by_what_the_input_says_of_it() {
 }
 
 #[test]
-fn an_invalid_contract_is_not_ready_and_an_unknown_word_is_not_known() {
+fn invalid_contract_is_not_ready_and_unsupported_value_is_unknown() {
     let invalid = contract("invalid", "{secretRef: {name: web}, rotation: {maxAge: 30d}}");
     let later = contract("later", "{secretRef: {name: web}, requiredKeys: [{name: token, format: TOML}]}");
     let report = check_input(&["-o", "json"], &[&invalid, &later, SECRET].join("---\n")).json();
@@ -114,7 +114,7 @@ fn an_invalid_contract_is_not_ready_and_an_unknown_word_is_not_known() {
 }
 
 #[test]
-fn a_secret_that_no_cluster_would_take_is_unreadable() {
+fn invalid_secret_is_unreadable() {
     let secret = SECRET.replace("stringData: {token: CANARY-3f1", "data: {token: CANARY-3f1");
     let run = check_input(&["-o", "json"], &[GOOD, &secret].join("---\n"));
     assert_eq!(run.code, 2);
@@ -127,7 +127,7 @@ fn a_secret_that_no_cluster_would_take_is_unreadable() {
 }
 
 #[test]
-fn every_fault_of_a_secret_is_told_with_its_key_and_line() {
+fn secret_errors_are_reported_with_key_and_line() {
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata:\n  token: CANARY-3f1\n  good: aGk=\n  url: CANARY\n\
                   stringData:\n  port: 5432\n";
     let run = check_input(&["-o", "json"], &[GOOD, secret].join("---\n"));
@@ -148,7 +148,7 @@ fn every_fault_of_a_secret_is_told_with_its_key_and_line() {
 }
 
 #[test]
-fn of_a_secret_given_twice_the_last_counts() {
+fn last_duplicate_secret_wins() {
     let empty = SECRET.replace("{token: CANARY-3f1, url: CANARY-9a2}", "{}");
     let run = check_input(&["-o", "json"], &[GOOD, &empty, SECRET].join("---\n"));
     assert_eq!(run.code, 0, "{}", run.out);
@@ -163,7 +163,7 @@ fn of_a_secret_given_twice_the_last_counts() {
 }
 
 #[test]
-fn of_a_sealed_secret_only_the_keys_are_known() {
+fn sealed_secret_reveals_only_its_keys() {
     let sealed = "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {name: web}
 spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     let keys = |keys: &str| contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{keys}]}}"));
@@ -189,7 +189,7 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
         (unknown(), "False KeysInvalid".to_owned(), json!(["absent"]))
     );
     assert_eq!(conditions(&missing, &[sealed, SECRET]).0, "True SecretFound", "the Secret itself tells more");
-    // SOPS leaves the keys in the clear; what it encrypts is no base64, and no value either.
+    // SOPS leaves the keys readable. Its ciphertext is neither base64 nor the real value.
     let sops = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata: {token: 'ENC[x]', made: 'ENC[y]'}\nsops: {mac: x}\n";
     assert_eq!(conditions(&there, &[sops]), (unknown(), unknown(), json!([])));
     assert_eq!(conditions(&missing, &[sops]).2, json!(["absent"]));
@@ -238,7 +238,7 @@ fn the_keys_that_an_external_secret_makes_are_known() {
 }
 
 #[test]
-fn a_workload_of_the_input_is_judged_and_its_findings_are_listed() {
+fn input_workload_is_evaluated_and_its_findings_are_listed() {
     let contract = contract(
         "web",
         "{secretRef: {name: web}, requiredKeys: [{name: token}], \
@@ -271,7 +271,7 @@ fn a_workload_of_the_input_is_judged_and_its_findings_are_listed() {
 }
 
 #[test]
-fn an_imported_credential_lies_where_the_flag_permits_it() {
+fn imported_credential_path_must_be_allowed_by_the_flag() {
     let database = "apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLDatabase
 metadata: {name: orders}
@@ -300,7 +300,7 @@ spec:
 }
 
 #[test]
-fn a_secret_is_found_by_whatever_makes_it() {
+fn secret_is_found_through_its_producer() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: password}]}");
     let external = "apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: {name: shop}\nspec:";
     let certificate = "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: shop}\nspec:";

@@ -1,12 +1,11 @@
-//! The formats that other tools read: SARIF, JUnit XML and the annotations of a workflow. Each points at the right line, and
-//! no name in a manifest breaks out of its place.
+//! SARIF, JUnit XML and GitHub annotations: each points at the right line and escapes names from manifests.
 
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract};
 use crate::{json_schema, program};
 
-/// Findings of every chain: fields, keys, a workload, an unreadable document and an object given twice.
+/// Input with every type of finding: fields, keys, a workload, an unreadable document and a duplicate.
 fn everything(folder: &Folder) {
     folder.file("deploy/seven.yaml", SEVEN);
     folder.file("deploy/broken.yaml", "kind: X\n---\nb: [\n");
@@ -103,7 +102,7 @@ fn github_gets_its_own_fingerprint_where_its_action_does_not_make_one() {
 }
 
 #[test]
-fn who_has_more_annotations_than_github_shows_is_told() {
+fn exceeding_the_github_annotation_limit_adds_a_notice() {
     let keys = |count: usize| {
         let keys: Vec<String> = (0..count).map(|key| format!("{{name: k{key}, envName: 9}}")).collect();
         contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{}]}}", keys.join(", ")))
@@ -154,7 +153,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_object() {
 }
 
 #[test]
-fn annotations_stand_at_the_line_of_the_field() {
+fn annotations_point_at_the_line_of_the_field() {
     let folder = Folder::new("annotations");
     everything(&folder);
     let run = folder.check(&["-o", "github", "."]);
@@ -190,7 +189,7 @@ fn annotations_stand_at_the_line_of_the_field() {
 }
 
 #[test]
-fn a_workflow_gets_annotations_where_nothing_else_is_asked_for() {
+fn annotations_are_the_default_in_github_actions() {
     let folder = Folder::new("workflow");
     folder.file("app/seven.yaml", SEVEN);
     let app = folder.0.join("app");
@@ -205,9 +204,9 @@ fn a_workflow_gets_annotations_where_nothing_else_is_asked_for() {
     assert!(workflow("true", &["-o", "text", "seven.yaml"]).starts_with("seven.yaml:2: "));
 }
 
-/// Names that mean something to a format, in every place that a manifest can name something.
+/// Puts special characters of each format into every name that a manifest can have.
 #[test]
-fn no_name_breaks_out_of_its_place() {
+fn names_are_escaped_in_every_format() {
     let hostile = "x\n::error::owned%0A]]>\"'<b/>&amp;\u{1b}[31m\u{202e}\u{200b}\u{9b}, a:b {0} [t](u)";
     let name = json!(hostile);
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
@@ -252,7 +251,7 @@ fn no_name_breaks_out_of_its_place() {
 }
 
 #[test]
-fn the_name_of_a_file_that_cannot_be_read_does_not_steer_the_terminal() {
+fn name_of_an_unreadable_file_is_escaped() {
     let folder = Folder::new("names");
     folder.file("a\n::error::owned\u{1b}[31m.yaml", [0xff]);
     let run = folder.check(&["-o", "github", "."]);

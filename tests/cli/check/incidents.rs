@@ -1,4 +1,5 @@
-//! Mistakes from public incidents that only files show: undeclared consumers, ciphertext, and the type in a maker.
+//! Mistakes from public incidents that only files reveal: undeclared consumers, ciphertext, and a producer's
+//! Secret type.
 
 use super::harness::{GOOD, SECRET, check_input};
 
@@ -29,7 +30,7 @@ fn ciphertext_is_unknown_in_a_file_and_an_error_in_a_stored_secret() {
 }
 
 #[test]
-fn the_type_that_a_maker_gives_its_secret_is_checked() {
+fn secret_type_from_a_producer_is_checked() {
     let contract = GOOD.replace("{name: web}", "{name: web, type: kubernetes.io/dockerconfigjson}");
     let sealed = "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {name: web}\nspec: {encryptedData: {token: x}}";
     let run = check_input(&["-"], &format!("{contract}---\n{sealed}"));

@@ -1,4 +1,4 @@
-//! What is read, and what is told of input that cannot be read: broken documents, links, other kinds, duplicates.
+//! Reading input: broken documents, symlinks, other kinds and duplicates.
 
 use serde_json::{Value, json};
 
@@ -36,7 +36,7 @@ fn an_input_without_a_single_document_is_unusable() {
 }
 
 #[test]
-fn what_is_broken_does_not_hide_the_rest() {
+fn broken_input_does_not_hide_the_rest() {
     let folder = Folder::new("broken");
     folder.file(
         "a.yaml",
@@ -87,9 +87,9 @@ fn lists_json_and_standard_input_are_read() {
     assert_eq!(report["summary"]["skipped"], 2);
 }
 
-/// As `kubectl get --output yaml` writes it: what the document is comes after its items.
+/// In `kubectl get --output yaml`, `kind` comes after `items`.
 #[test]
-fn the_items_of_a_list_are_judged_one_by_one_at_their_own_lines() {
+fn list_items_are_validated_at_their_own_lines() {
     let item = |name: &str, spec: &str| contract(name, spec).trim_end().replace('\n', "\n  ");
     let bad = item("bad", "\n  secretRef: {name: &name Bad_Name}");
     let typed = "metadata: {name: typed}\n  spec: {secretRef: {name: *name}}";
@@ -110,7 +110,7 @@ fn the_items_of_a_list_are_judged_one_by_one_at_their_own_lines() {
     let report = check_input(&["-o", "json", "-"], &list(&items, "SecretContractList")).json();
     let lines: Vec<_> = report["results"].as_array().unwrap().iter().map(|entry| &entry["line"]).collect();
     assert_eq!((json!(lines), &report["summary"]["unreadable"]), (json!([4, 8, 13, 14]), &json!(1)));
-    // A list that is broken at its end is unreadable as a whole, and what is no list keeps its items.
+    // A list that is broken at its end is unreadable as a whole. In other kinds, `items` is an ordinary field.
     let broken = check_input(&["-o", "json", "-"], &list(&items, "[")).json();
     assert_eq!((&broken["summary"]["unreadable"], &broken["summary"]["objects"]), (&json!(1), &json!(0)));
     let other = check_input(&["-o", "json", "-"], &format!("{GOOD}items: [{{a: 1}}]\n")).json();
@@ -118,7 +118,7 @@ fn the_items_of_a_list_are_judged_one_by_one_at_their_own_lines() {
 }
 
 #[test]
-fn of_an_object_given_twice_the_last_counts() {
+fn last_duplicate_object_wins() {
     let text = format!("{}---\n{}", contract("web", "{}"), contract("web", "{secretRef: {name: web}}"));
     let run = check_input(&["-o", "json"], &text);
     assert_eq!(run.code, 0, "{}", run.out);
@@ -130,7 +130,7 @@ fn of_an_object_given_twice_the_last_counts() {
 }
 
 #[test]
-fn a_mistyped_group_is_not_somebody_elses() {
+fn mistyped_group_is_not_skipped() {
     let run = check_input(&["-o", "json"], &GOOD.replace("secrets.codepop", "secret.codepop"));
     let report = run.json();
     assert_eq!((run.code, &report["results"][0]["verdict"]), (1, &json!("Invalid")), "{}", run.out);
@@ -154,7 +154,7 @@ fn a_kind_or_version_that_does_not_exist_is_not_skipped() {
 }
 
 #[test]
-fn what_no_api_server_would_take_as_a_fact_is_skipped() {
+fn facts_of_unserved_api_versions_are_skipped() {
     let web = "kind: Secret\nmetadata: {name: web}\nstringData: {a: text}\n";
     let deployment = "apiVersion: apps/v1beta2\nkind: Deployment\nmetadata: {name: web}\nspec: {}\n";
     let contract = contract(
@@ -170,7 +170,7 @@ fn what_no_api_server_would_take_as_a_fact_is_skipped() {
 }
 
 #[test]
-fn what_the_api_server_holds_of_metadata_is_judged_here() {
+fn metadata_is_validated_as_by_the_api_server() {
     let nameless = GOOD.replace("{name: good}", "{namespce: shop}");
     let odd = GOOD.replace("{name: good}", "{name: Not_Good, labels: {on: on}}");
     let run = check_input(&["-o", "json"], &[&nameless, &odd].map(String::as_str).join("---\n"));
@@ -183,7 +183,7 @@ fn what_the_api_server_holds_of_metadata_is_judged_here() {
 }
 
 #[test]
-fn of_a_boolean_for_a_text_people_are_told_to_quote_it_and_programs_get_the_words_of_the_api_server() {
+fn boolean_for_a_string_gets_a_hint_in_text_and_api_server_wording_in_json() {
     let text = contract("web", "{secretRef: {name: y}, requiredKeys: [{name: no}, {name: 7}]}");
     let run = check_input(&["-"], &text);
     let hint = "a plain y, yes, on, n, no or off is a boolean; quote it\n";
@@ -198,7 +198,7 @@ fn of_a_boolean_for_a_text_people_are_told_to_quote_it_and_programs_get_the_word
 }
 
 #[test]
-fn database_kinds_are_judged_too() {
+fn database_kinds_are_validated_too() {
     let tenant = "apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLTenant
 metadata: {name: orders}
@@ -215,7 +215,7 @@ spec:
 
 #[cfg(unix)]
 #[test]
-fn loops_of_links_end_and_a_link_to_nowhere_is_told() {
+fn symlink_loops_end_and_dangling_links_are_reported() {
     use std::os::unix::fs::symlink;
     let folder = Folder::new("links");
     folder.file("a/good.yaml", GOOD);
@@ -256,7 +256,7 @@ fn no_value_of_a_secret_is_in_any_output() {
 }
 
 #[test]
-fn nothing_that_looks_like_ours_is_passed_over() {
+fn nothing_that_resembles_a_covenant_object_is_skipped() {
     let no_version = "kind: SecretContract\nmetadata: {name: a}\nspec: {secretRef: {name: a}}\n";
     let run = check_input(&["-o", "json", "-"], no_version);
     assert_eq!(run.code, 1);

@@ -1,4 +1,4 @@
-//! Files in a folder that are no objects of their own: patches, and what belongs to other tools.
+//! Files in a folder that are not complete objects: patches, and other tools' files.
 
 use serde_json::json;
 
@@ -35,7 +35,7 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
             let told = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(told.contains("contracts: 1 Ready") && !told.contains("given twice"), "{}", run.out);
-            // Only named files are not built.
+            // A folder is built; files that are named individually are not.
             assert_eq!(told.contains("overlays/prod | covenant check -"), arguments != ["."], "{}", run.out);
         }
     }
@@ -68,7 +68,7 @@ fn templates_of_a_chart_are_left_to_helm() {
 }
 
 #[test]
-fn a_fact_given_twice_is_told_where_a_contract_refers_to_it() {
+fn duplicate_fact_is_reported_if_a_contract_refers_to_it() {
     let other = DEPLOYMENT.replace("web}\nspec", "other}\nspec");
     let run = check_input(&["-"], &[GOOD, SECRET, SECRET, &other, &other].join("---\n"));
     assert_eq!((run.code, run.out.matches("given twice").count()), (0, 1), "{}", run.out);
@@ -90,13 +90,13 @@ fn files_of_other_tools_are_skipped() {
 }
 
 #[test]
-fn a_key_that_stands_twice_in_an_object_that_is_not_judged_is_a_warning() {
+fn duplicate_key_in_an_unvalidated_object_is_a_warning() {
     let claim = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: a}\nspec:\n  storageClassName: x\n  \
                  storageClassName: x\n";
     let run = check_input(&["-o", "json", "-"], claim);
     let finding = run.json()["results"][0]["findings"][0].clone();
     assert_eq!((run.code, &finding["reason"]), (0, &json!("DuplicateKey")), "{}", run.out);
-    // In a list only the object that has it is concerned.
+    // In a list, only the item with the duplicate key is affected.
     let indented = |text: &str| format!("- {}\n", text.trim_end().replace('\n', "\n  "));
     let list = |items: &[&str]| {
         let items: String = items.iter().map(|item| indented(item)).collect();

@@ -1,11 +1,11 @@
-//! The forms of the answer: text, JSON, exit codes, and the order of what is said.
+//! The output of `check`: text, JSON, exit codes and ordering.
 
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract, fields};
 
 #[test]
-fn all_seven_faults_come_at_once() {
+fn all_seven_errors_are_reported_at_once() {
     let run = check_input(&["-o", "json"], SEVEN);
     assert_eq!(run.code, 1, "{}", run.err);
     let report = run.json();
@@ -89,14 +89,14 @@ fn the_json_form_is_the_documented_one() {
         (&json!(2), &json!(1), &json!(1))
     );
     assert_eq!((&summary["skipped"], &summary["unreadable"]), (&json!(1), &json!(0)));
-    // The order of the fields is part of what a person reads.
+    // People read the JSON too, so field order matters.
     let order = ["\"file\"", "\"document\"", "\"verdict\"", "\"conditions\"", "\"findings\"", "\"summary\""];
     let places: Vec<_> = order.iter().map(|key| run.out.find(key).unwrap()).collect();
     assert!(places.is_sorted(), "{places:?}");
 }
 
 #[test]
-fn text_names_line_fault_and_remedy_by_file() {
+fn text_shows_line_error_and_remedy_by_file() {
     let folder = Folder::new("text");
     folder
         .file("b/web.yaml", SEVEN)
@@ -137,7 +137,7 @@ fn text_names_line_fault_and_remedy_by_file() {
 }
 
 #[test]
-fn each_fault_of_a_contract_is_told_with_the_place_where_it_is_mended() {
+fn each_contract_error_says_where_to_fix_it() {
     let folder = Folder::new("places");
     let spec = "\n  secretRef: {name: web}\n  requiredKeys:\n  - name: token\n  - name: url\n    minLength: 40\n  - name: cert\n  \
                 workloadRefs:\n  - {apiVersion: apps/v1, kind: Deployment, name: app}\n  rotation: {maxAge: 720h}";
@@ -197,7 +197,7 @@ fn exit_codes_are_those_of_the_documentation() {
 }
 
 #[test]
-fn an_old_fault_is_a_warning_and_a_new_one_an_error() {
+fn existing_error_is_ratcheted_and_a_new_one_is_not() {
     let folder = Folder::new("old");
     let key = |name: &str, env: &str| format!("{{name: {name}, envName: {env}}}");
     let spec = |keys: &[String]| format!("{{secretRef: {{name: web}}, requiredKeys: [{}]}}", keys.join(", "));
@@ -213,15 +213,15 @@ fn an_old_fault_is_a_warning_and_a_new_one_an_error() {
     let new = folder.check(&["--old", "old.yaml", "new.yaml", "-o", "json"]);
     assert_eq!(new.code, 1);
     assert_eq!(new.json()["summary"]["errors"], 1);
-    // Another object's faults excuse nothing.
+    // An old error in another object is not ratcheted.
     folder.file("other.yaml", contract("other", &spec(&[key("a", "9A")])));
     assert_eq!(folder.check(&["--old", "old.yaml", "other.yaml"]).code, 1);
 }
 
-/// A full disk, or a pipeline whose next program has gone, takes away the words and nothing else.
+/// A full disk or a closed pipe on standard error loses only the diagnostics.
 #[cfg(target_os = "linux")]
 #[test]
-fn the_report_and_the_exit_code_do_not_hang_on_standard_error() {
+fn report_and_exit_code_survive_a_broken_stderr() {
     let folder = Folder::new("stderr");
     folder.file("seven.yaml", SEVEN);
     for (arguments, told) in [(&["check", "nowhere.yaml", "seven.yaml"][..], "1 refused"), (&["chekc"], "")] {
@@ -250,7 +250,7 @@ fn a_field_is_found_whatever_its_name_holds() {
 }
 
 #[test]
-fn strict_takes_what_is_unknown_for_an_error() {
+fn strict_makes_unknown_an_error() {
     let later = contract("later", "{secretRef: {name: web}, requiredKeys: [{name: token, format: TOML}]}");
     assert_eq!(check_input(&["-"], GOOD).code, 0);
     let run = check_input(&["-o", "json", "--strict", "-"], &[GOOD, &later].join("---\n"));

@@ -1,4 +1,4 @@
-//! What the text for people says of common mistakes: all of them at once, each cause with its fault, and where the other one is.
+//! The text output for common mistakes: all are reported at once, each with its cause and related positions.
 
 use serde_json::json;
 
@@ -11,7 +11,7 @@ fn words(text: &str) -> String {
 }
 
 #[test]
-fn every_workload_is_told_of_and_a_container_once() {
+fn every_workload_is_reported_and_each_container_once() {
     let web = contract(
         "web",
         "\n  secretRef: {name: web}\n  requiredKeys: [{name: token}, {name: url}]\n  workloadRefs:\n  - {apiVersion: apps/v1, \
@@ -41,7 +41,7 @@ fn every_workload_is_told_of_and_a_container_once() {
 }
 
 #[test]
-fn a_mistyped_workload_is_told_though_it_does_not_count() {
+fn mistyped_workload_is_reported_even_if_ready_ignores_it() {
     let web = contract(
         "web",
         "{secretRef: {name: web}, requiredKeys: [{name: token}], workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: wbe}]}",
@@ -56,14 +56,14 @@ fn a_mistyped_workload_is_told_though_it_does_not_count() {
 }
 
 #[test]
-fn a_version_without_its_group_is_no_other_kind() {
+fn api_version_without_a_group_is_not_skipped() {
     let run = check_input(&["-"], &GOOD.replace("secrets.codepop.tech/v1alpha1", "v1alpha1"));
     assert_eq!(run.code, 1, "{}", run.out);
     assert!(run.out.contains("-:1: error: apiVersion: Unsupported value: \"v1alpha1\""), "{}", run.out);
 }
 
 #[test]
-fn people_and_programs_are_given_the_same_counts() {
+fn text_and_json_have_the_same_counts() {
     let keys = "requiredKeys: [{name: token, minLength: 90}, {name: a}, {name: b}]";
     let input = [&contract("web", &format!("{{secretRef: {{name: web}}, {keys}}}")), SECRET].join("---\n");
     let run = check_input(&["-"], &input);
@@ -78,7 +78,7 @@ fn people_and_programs_are_given_the_same_counts() {
 }
 
 #[test]
-fn of_two_that_want_the_same_each_is_told_where_the_other_stands() {
+fn conflicting_objects_point_at_each_other() {
     let tenant = |name: &str, role: &str| {
         format!(
             "apiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: PostgreSQLTenant\nmetadata: {{name: {name}, namespace: \
@@ -95,7 +95,7 @@ fn of_two_that_want_the_same_each_is_told_where_the_other_stands() {
 }
 
 #[test]
-fn a_sealed_secret_of_the_wrong_form_is_told_as_such() {
+fn malformed_sealed_secret_is_reported() {
     let sealed = |keys: &str| {
         format!(
             "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {{name: web}}\nspec:\n  encryptedData:\n{keys}"
@@ -127,7 +127,7 @@ fn a_label_is_found_on_its_own_line() {
 }
 
 #[test]
-fn an_empty_variable_is_none() {
+fn empty_variable_counts_as_unset() {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"));
     command.args(["check", "-q", "-"]).env_remove("GITHUB_ACTIONS");
     command.env("COVENANT_EXTERNAL_SECRET_API_VERSION", "").env("COVENANT_CREDENTIAL_PATH", "");
@@ -151,7 +151,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
 }
 
 #[test]
-fn an_external_secret_in_another_version_is_no_broken_one() {
+fn external_secret_in_another_version_is_not_called_broken() {
     let reference = "externalSecretRef: {name: web, apiVersion: external-secrets.io/v1}, policy: {requireExternalSecretReady: true}";
     let web = contract("web", &format!("{{secretRef: {{name: web}}, {reference}}}"));
     let external = "apiVersion: external-secrets.io/v1alpha1\nkind: ExternalSecret\nmetadata: {name: web}\n";
@@ -162,7 +162,7 @@ fn an_external_secret_in_another_version_is_no_broken_one() {
 }
 
 #[test]
-fn a_uri_that_is_none_comes_with_the_usual_cause() {
+fn invalid_uri_is_reported_with_the_usual_cause() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: token, format: URI}]}");
     let told = |value: &str| {
         let secret = format!(
@@ -179,7 +179,7 @@ fn a_uri_that_is_none_comes_with_the_usual_cause() {
 }
 
 #[test]
-fn notes_are_told_though_the_contract_is_ready() {
+fn notes_are_shown_for_a_ready_contract() {
     let web = contract(
         "web",
         "{secretRef: {name: web}, requiredKeys: [{name: token}], workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: web}]}",

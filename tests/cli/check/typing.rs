@@ -1,4 +1,4 @@
-//! What people mistype: the text names the very cause, and where it stands.
+//! Typos: the output names the actual cause and its position.
 
 use super::harness::{GOOD, SECRET, check_input, contract};
 
@@ -10,7 +10,7 @@ fn told(documents: &[&str]) -> (i32, String) {
 }
 
 #[test]
-fn a_mistyped_field_or_kind_of_a_secret_is_told_with_what_is_meant() {
+fn mistyped_secret_field_or_kind_gets_a_suggestion() {
     for (right, wrong, expected) in [
         ("stringData", "stingData", "-:9: error: unknown field \"stingData\": is \"stringData\" meant?"),
         ("stringData", "values", "-:9: error: unknown field \"values\": remove it"),
@@ -66,7 +66,7 @@ fn characters_that_look_like_others_are_named() {
 }
 
 #[test]
-fn a_name_that_kustomize_generated_is_told_as_such() {
+fn kustomize_generated_name_is_recognised() {
     let web = contract(
         "web",
         "{secretRef: {name: web}, requiredKeys: [{name: token}], workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: \
@@ -80,7 +80,7 @@ fn a_name_that_kustomize_generated_is_told_as_such() {
                     made";
     assert!(code == 1 && text.contains(expected) && text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");
-    // Another Secret with a long name is none.
+    // A Secret with an ordinary suffix is not mistaken for a generated one.
     let (code, text) = told(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);
     assert!(code == 0 && text.contains("not part of the input"), "{text}");
 }
