@@ -19,7 +19,7 @@ fn annotations_and_labels() {
     };
     let mut page = Page::new(
         "Annotations, labels and finalizers",
-        "Set only those that are described as a request or a setting. Covenant writes the others for itself.",
+        "Each entry says who sets it. Leave those that Covenant sets alone.",
     );
     for (heading, suffix) in
         [("Annotations", "_ANNOTATION"), ("Labels", "_LABEL"), ("Finalizers", "_FINALIZER")]
