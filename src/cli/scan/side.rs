@@ -140,17 +140,15 @@ impl<'a> Reader<'a> {
         self.side.problems.extend(problems.into_iter().map(|it| (Effect::of(&it, None, is_strict), it)));
         self.side.charts.extend(charts.iter().map(|chart| builds::argument(Path::new(chart))));
         self.side.unused_excludes.push(unused_excludes);
-        // Flux may replace `${NAME}` by what only the cluster knows, also in a root that it reaches through another source.
-        let substitutes_variables = roots.iter().any(|root| root.is_deployed);
         for root in roots {
             // Two paths may overlap.
             if self.ids.insert(folder.id_of(&root)) {
-                self.root(folder.id_of(&root), root, substitutes_variables);
+                self.root(folder.id_of(&root), root);
             }
         }
     }
 
-    fn root(&mut self, id: String, root: repository::Root, substitutes_variables: bool) {
+    fn root(&mut self, id: String, root: repository::Root) {
         let effect = |problem: &Problem| {
             (Effect::of(problem, Some(&root), self.settings.is_complete), problem.clone())
         };
@@ -163,7 +161,8 @@ impl<'a> Reader<'a> {
             builds: !root.is_broken && root.problems.iter().all(|problem| problem.kind != ProblemKind::Patch),
             problems: problems.collect(),
         });
-        self.open(substitutes_variables);
+        // Flux or a script may replace `${NAME}`, and the repository need not show that.
+        self.open(true);
         let mut holdings = Holdings::default();
         for mut object in root.objects().take_while(|_| !root.is_broken) {
             if !self.settings.is_complete {

@@ -185,7 +185,7 @@ fn data_that_a_tool_fills_in_is_no_syntax_error() {
     let secret =
         |value| format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\ndata:\n  token: {value}\n");
     repository.overlay("prod", "", &[("mail.yaml", &secret("${TOKEN}"))]);
-    assert_eq!(repository.scan(&[]), expected(0, "warning ImplausibleValue prod/mail.yaml:5 [prod]"));
+    assert_eq!(repository.scan(&[]), expected(0, ""));
     assert_eq!(repository.scan(&["--complete"]).0, 2);
     assert_eq!(repository.file("prod/mail.yaml", &secret("CANARY!")).scan(&[]).0, 2);
     let replacements = "replacements: [{source: {kind: Deployment}, targets: [{select: {kind: Secret}}]}]\n";
@@ -227,4 +227,15 @@ fn markdown_fits_a_comment_and_says_what_it_left_out() {
     let left_out = 400 - run.out.matches("**error**").count();
     assert!(run.code == 1 && run.out.len() < 65_536 && left_out < 300, "{}", run.out.len());
     assert!(run.out.contains(&format!("Left out to fit a comment: {left_out} findings and ")), "{}", run.out);
+}
+
+#[test]
+fn secret_for_flux_itself_may_be_applied_by_a_script() {
+    let repository = Repository::new("bootstrap");
+    repository.file("bootstrap/login.yaml", &external("login", "password"));
+    let source = "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: {name: shop}\nspec: {secretRef: {name: login}}\n";
+    repository.kustomization("cluster", "", &[("source.yaml", source)]);
+    assert!(!repository.scan(&[]).1.contains("MakerLeftOut"));
+    repository.kustomization("cluster", "", &[("web.yaml", &deployment("web", "login", "password"))]);
+    assert!(repository.scan(&[]).1.contains("MakerLeftOut"));
 }

@@ -195,6 +195,15 @@ fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Optio
 
 /// The finding for a Secret that only `holder` makes, a root that is not applied together with its user.
 fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
+    // Flux needs its own Secrets before it can apply anything, so a script applies them, from a folder that nothing includes.
+    let is_of_flux =
+        |user: &ObjectRef| user.group().ends_with(".toolkit.fluxcd.io") && user.kind != "HelmRelease";
+    if holder.role == Role::Stray
+        && !is_complete
+        && row.users.iter().all(|(user, _)| is_of_flux(&user.object))
+    {
+        return None;
+    }
     let place = match holder.role {
         Role::Stray => "a folder that no kustomization, Flux or Argo CD includes",
         _ => "another environment",
