@@ -3,6 +3,7 @@
 #![cfg(feature = "demo")]
 
 mod fields;
+mod findings;
 mod flags;
 mod helm;
 mod metrics;

@@ -1,0 +1,78 @@
+//! The findings of `covenant scan`, each with an example from `examples/REASON.diff`.
+//!
+//! An example is a command after `$ `, and files that each begin with `# NAME`. Lines with `-` are only in the wrong version, and
+//! lines with `+` only in the right one.
+
+use std::process::Command;
+
+use covenant::rules::scan::ScanReason;
+
+use super::{Page, read};
+use crate::check::harness::{Folder, run};
+use crate::roots::GIT_ENVIRONMENT;
+
+/// The findings that only a cluster can cause, with what to do. `tests/apiserver` shows them.
+const OF_A_CLUSTER: [(ScanReason, &str); 2] = [
+    (ScanReason::StalePods, "Restart the workload, as the note says."),
+    (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
+];
+
+#[test]
+fn findings() {
+    let mut page = Page::new(
+        "Findings of covenant scan",
+        "In each example, the lines with `-` cause the finding, and the lines with `+` remove it. A line `# NAME` begins a file.\n\
+         [Scan](../scan.md) describes the command.",
+    );
+    for reason in ScanReason::ALL {
+        let meaning = reason.explain().split_whitespace().collect::<Vec<_>>().join(" ");
+        page.block(&format!("## {reason}\n\n{meaning}"));
+        if let Some((_, remedy)) = OF_A_CLUSTER.iter().find(|(known, _)| known == reason) {
+            page.block(&format!("It is a note of `--server`. {remedy}"));
+            continue;
+        }
+        let example = read(format!("tests/cli/reference/examples/{reason}.diff"));
+        let (severity, message) = run_example(*reason, &example);
+        page.block(&format!("```diff\n{example}```\n\n```text\n{severity}: {message}\n```"));
+    }
+    page.assert_current("findings.md");
+}
+
+/// Runs both versions, and returns the severity and the message of the finding. The right version is the base revision.
+fn run_example(reason: ScanReason, example: &str) -> (String, String) {
+    let folder = Folder::new(&format!("example-{reason}"));
+    let scan = |left_out: char| {
+        let lines = example.lines().filter(|line| !line.starts_with(left_out));
+        let text = lines.flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"]).collect::<String>();
+        let mut parts = text.split("\n# ");
+        let arguments: Vec<_> =
+            parts.next().unwrap().strip_prefix("$ covenant ").unwrap().split(' ').collect();
+        for (name, content) in parts.map(|file| file.split_once('\n').unwrap()) {
+            folder.file(name, format!("{content}\n"));
+        }
+        if left_out == '-' {
+            for command in [&["init", "-q"][..], &["add", "."], &["commit", "-qm", "right"]] {
+                assert!(
+                    Command::new("git")
+                        .args(command)
+                        .current_dir(&folder.0)
+                        .envs(GIT_ENVIRONMENT)
+                        .status()
+                        .unwrap()
+                        .success()
+                );
+            }
+        }
+        run(&[&arguments[..], &["-o", "json"]].concat(), &folder.0, "").json()["findings"]
+            .as_array()
+            .unwrap()
+            .clone()
+    };
+    let (right, wrong) = (scan('-'), scan('+'));
+    let is_fine = right.iter().all(|it| it["severity"] == "note" && it["reason"] != reason.as_str());
+    assert!(is_fine, "the right version of {reason} has {right:?}");
+    let finding = wrong.iter().find(|it| it["reason"] == reason.as_str());
+    let finding = finding.unwrap_or_else(|| panic!("the wrong version of {reason} has only {wrong:?}"));
+    let text = |field: &str| finding[field].as_str().unwrap().to_owned();
+    (text("severity"), text("message"))
+}
