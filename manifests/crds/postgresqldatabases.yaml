@@ -383,7 +383,7 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: What a person should know, with the next step where there is one. At most 1 KiB.
+                      description: Human-readable details, with the next step if there is one. At most 1 KiB.
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -393,9 +393,7 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: >-
-                        One word from a closed list that says why, for tools. `covenant explain`
-                        describes each.
+                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -473,8 +471,8 @@ spec:
                 properties:
                   completed:
                     description: >-
-                      Whether the binding had been recorded on both sides. An incomplete binding
-                      leaves nothing behind.
+                      Whether both the Tenant and the Database had recorded the binding. An
+                      incomplete binding leaves nothing behind.
                     type: boolean
                   policy:
                     description: >-
@@ -505,9 +503,9 @@ spec:
                 type: object
               loginWasOpen:
                 description: >-
-                  True from when a revocation finds an open login while the credential store
-                  fails, until the new password is verified. Covenant closes the logins meanwhile, and
-                  opens the owner again only if this is set.
+                  True if a revocation disabled a working login while the credential store was
+                  failing, until the new password is verified. Covenant re-enables the owner's login
+                  only if this is set.
                 type: boolean
               observedGeneration:
                 description: >-
@@ -518,11 +516,11 @@ spec:
                 type: integer
               pendingRequests:
                 description: >-
-                  The requests for a new password that are not answered yet. They are carried out
+                  Requests for a new password that are not complete yet. Covenant completes them
                   even if the annotation is changed or removed.
                 properties:
                   revoke:
-                    description: Asks for a new password, and for the end of all sessions.
+                    description: Asks for a new password and ends all sessions.
                     maxLength: 256
                     type: string
                   rotate:
@@ -543,8 +541,8 @@ spec:
                 properties:
                   completed:
                     description: >-
-                      Whether the binding had been recorded on both sides. An incomplete binding
-                      leaves nothing behind.
+                      Whether both the Tenant and the Database had recorded the binding. An
+                      incomplete binding leaves nothing behind.
                     type: boolean
                   policy:
                     description: >-
@@ -575,8 +573,8 @@ spec:
                 type: object
               revocation:
                 description: >-
-                  The last value of the annotation `database.ayatori.ddupan.top/revoke` that was
-                  carried out.
+                  The last value of the annotation `database.ayatori.ddupan.top/revoke` whose
+                  revocation is complete.
                 maxLength: 256
                 type: string
               rotation:

@@ -262,7 +262,7 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: What a person should know, with the next step where there is one. At most 1 KiB.
+                      description: Human-readable details, with the next step if there is one. At most 1 KiB.
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -272,9 +272,7 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: >-
-                        One word from a closed list that says why, for tools. `covenant explain`
-                        describes each.
+                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                       maxLength: 64
                       minLength: 1
                       type: string

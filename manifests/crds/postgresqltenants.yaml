@@ -286,16 +286,16 @@ spec:
                     type: string
                   maxOverlap:
                     description: >-
-                      How long the old login works at most after the new one was delivered. Then it
-                      is closed and its sessions are ended, even if it is in use. A Go duration, at
-                      least minOverlap. Omitted: no limit.
+                      Maximum time that the old login keeps working after the new one is delivered.
+                      After that it is disabled and its sessions are ended, even if it is in use. A Go
+                      duration, at least minOverlap. Omitted: no limit.
                     maxLength: 64
                     minLength: 1
                     type: string
                   minOverlap:
                     description: >-
-                      How long the old login works at least after the new one was delivered, for
-                      clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
+                      Minimum time that the old login keeps working after the new one is delivered,
+                      for clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -355,7 +355,7 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: What a person should know, with the next step where there is one. At most 1 KiB.
+                      description: Human-readable details, with the next step if there is one. At most 1 KiB.
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -365,9 +365,7 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: >-
-                        One word from a closed list that says why, for tools. `covenant explain`
-                        describes each.
+                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -438,8 +436,8 @@ spec:
                 properties:
                   deliveredTime:
                     description: >-
-                      When the Secret got the login, as long as the previous one works. Pods from
-                      before then count as its users.
+                      When the current login was written to the Secret. Present while the previous
+                      login still works; older Pods are assumed to use that one.
                     format: date-time
                     type: string
                   nextRotationTime:
@@ -447,25 +445,25 @@ spec:
                     format: date-time
                     type: string
                   previousUsername:
-                    description: The login before it, as long as that one still works.
+                    description: The previous user name. Present while that login still works.
                     maxLength: 63
                     type: string
                   request:
                     description: >-
                       The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`
-                      that the Secret answers.
+                      whose new password is in the Secret.
                     maxLength: 256
                     type: string
                   revoked:
                     description: >-
                       The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke`
-                      that the Secret answers.
+                      whose new password is in the Secret.
                     maxLength: 256
                     type: string
                   username:
                     description: >-
-                      The user name in the Secret: the owner of the database, or its twin, whose name
-                      begins with `_`.
+                      The user name in the Secret: the database's owner, or the second login role,
+                      whose name begins with `_`.
                     maxLength: 63
                     type: string
                 type: object
@@ -482,11 +480,11 @@ spec:
                 type: integer
               pendingRequests:
                 description: >-
-                  The requests of the Tenant's annotations that the Secret does not answer yet.
-                  They are carried out even if the annotation is changed or removed.
+                  Requests from the Tenant's annotations whose new password is not in the Secret
+                  yet. Covenant completes them even if the annotation is changed or removed.
                 properties:
                   revoke:
-                    description: Asks for a new password, and for the end of all sessions.
+                    description: Asks for a new password and ends all sessions.
                     maxLength: 256
                     type: string
                   rotate:

@@ -381,7 +381,7 @@ spec:
                       format: date-time
                       type: string
                     message:
-                      description: What a person should know, with the next step where there is one. At most 1 KiB.
+                      description: Human-readable details, with the next step if there is one. At most 1 KiB.
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -391,9 +391,7 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: >-
-                        One word from a closed list that says why, for tools. `covenant explain`
-                        describes each.
+                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -436,8 +434,9 @@ spec:
                     type: string
                   fingerprint:
                     description: >-
-                      An HMAC under a key of the controller. Without that key it says nothing about
-                      the values, not even whether two contracts or two changes have the same.
+                      An HMAC of the content, with a key that the controller holds. Without that key
+                      it reveals nothing about the values, not even whether they are equal across
+                      contracts or changes.
                     maxLength: 128
                     type: string
                   immutable:
@@ -452,7 +451,7 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   knownSince:
-                    description: Since when the content is known to be what it is now.
+                    description: The time since which the content is known to be unchanged.
                     format: date-time
                     type: string
                   replacedImmutable:
@@ -465,8 +464,8 @@ spec:
                     type: boolean
                   restarts:
                     description: >-
-                      Whether that change restarts workloads: `rotation.restartOnChange` has been
-                      true ever since.
+                      Whether the last change triggers restarts: `rotation.restartOnChange` has been
+                      true since that change.
                     type: boolean
                   revokedTime:
                     description: The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.

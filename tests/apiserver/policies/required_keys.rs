@@ -71,7 +71,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     warning(&secret("web", &json!({"user": "changed"})), &[]);
 }
 
-/// Prints the figures of docs/secret-contract.md, and asserts nothing about time.
+/// Prints the figures of docs/figures.md, and asserts nothing about time.
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stderr, reason = "the figures are for a person to read")]
