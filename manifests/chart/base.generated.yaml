@@ -525,7 +525,7 @@ crds/postgresqldatabases.yaml: |
                         format: date-time
                         type: string
                       message:
-                        description: What a person should know, with the next step where there is one. At most 1 KiB.
+                        description: Human-readable details, with the next step if there is one. At most 1 KiB.
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -535,9 +535,7 @@ crds/postgresqldatabases.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: >-
-                          One word from a closed list that says why, for tools. `covenant explain`
-                          describes each.
+                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -615,8 +613,8 @@ crds/postgresqldatabases.yaml: |
                   properties:
                     completed:
                       description: >-
-                        Whether the binding had been recorded on both sides. An incomplete binding
-                        leaves nothing behind.
+                        Whether both the Tenant and the Database had recorded the binding. An
+                        incomplete binding leaves nothing behind.
                       type: boolean
                     policy:
                       description: >-
@@ -647,9 +645,9 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 loginWasOpen:
                   description: >-
-                    True from when a revocation finds an open login while the credential store
-                    fails, until the new password is verified. Covenant closes the logins meanwhile, and
-                    opens the owner again only if this is set.
+                    True if a revocation disabled a working login while the credential store was
+                    failing, until the new password is verified. Covenant re-enables the owner's login
+                    only if this is set.
                   type: boolean
                 observedGeneration:
                   description: >-
@@ -660,11 +658,11 @@ crds/postgresqldatabases.yaml: |
                   type: integer
                 pendingRequests:
                   description: >-
-                    The requests for a new password that are not answered yet. They are carried out
+                    Requests for a new password that are not complete yet. Covenant completes them
                     even if the annotation is changed or removed.
                   properties:
                     revoke:
-                      description: Asks for a new password, and for the end of all sessions.
+                      description: Asks for a new password and ends all sessions.
                       maxLength: 256
                       type: string
                     rotate:
@@ -685,8 +683,8 @@ crds/postgresqldatabases.yaml: |
                   properties:
                     completed:
                       description: >-
-                        Whether the binding had been recorded on both sides. An incomplete binding
-                        leaves nothing behind.
+                        Whether both the Tenant and the Database had recorded the binding. An
+                        incomplete binding leaves nothing behind.
                       type: boolean
                     policy:
                       description: >-
@@ -717,8 +715,8 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 revocation:
                   description: >-
-                    The last value of the annotation `database.ayatori.ddupan.top/revoke` that was
-                    carried out.
+                    The last value of the annotation `database.ayatori.ddupan.top/revoke` whose
+                    revocation is complete.
                   maxLength: 256
                   type: string
                 rotation:
@@ -1089,7 +1087,7 @@ crds/postgresqlinstances.yaml: |
                         format: date-time
                         type: string
                       message:
-                        description: What a person should know, with the next step where there is one. At most 1 KiB.
+                        description: Human-readable details, with the next step if there is one. At most 1 KiB.
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -1099,9 +1097,7 @@ crds/postgresqlinstances.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: >-
-                          One word from a closed list that says why, for tools. `covenant explain`
-                          describes each.
+                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -1451,16 +1447,16 @@ crds/postgresqltenants.yaml: |
                       type: string
                     maxOverlap:
                       description: >-
-                        How long the old login works at most after the new one was delivered. Then it
-                        is closed and its sessions are ended, even if it is in use. A Go duration, at
-                        least minOverlap. Omitted: no limit.
+                        Maximum time that the old login keeps working after the new one is delivered.
+                        After that it is disabled and its sessions are ended, even if it is in use. A Go
+                        duration, at least minOverlap. Omitted: no limit.
                       maxLength: 64
                       minLength: 1
                       type: string
                     minOverlap:
                       description: >-
-                        How long the old login works at least after the new one was delivered, for
-                        clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
+                        Minimum time that the old login keeps working after the new one is delivered,
+                        for clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -1520,7 +1516,7 @@ crds/postgresqltenants.yaml: |
                         format: date-time
                         type: string
                       message:
-                        description: What a person should know, with the next step where there is one. At most 1 KiB.
+                        description: Human-readable details, with the next step if there is one. At most 1 KiB.
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -1530,9 +1526,7 @@ crds/postgresqltenants.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: >-
-                          One word from a closed list that says why, for tools. `covenant explain`
-                          describes each.
+                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -1603,8 +1597,8 @@ crds/postgresqltenants.yaml: |
                   properties:
                     deliveredTime:
                       description: >-
-                        When the Secret got the login, as long as the previous one works. Pods from
-                        before then count as its users.
+                        When the current login was written to the Secret. Present while the previous
+                        login still works; older Pods are assumed to use that one.
                       format: date-time
                       type: string
                     nextRotationTime:
@@ -1612,25 +1606,25 @@ crds/postgresqltenants.yaml: |
                       format: date-time
                       type: string
                     previousUsername:
-                      description: The login before it, as long as that one still works.
+                      description: The previous user name. Present while that login still works.
                       maxLength: 63
                       type: string
                     request:
                       description: >-
                         The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`
-                        that the Secret answers.
+                        whose new password is in the Secret.
                       maxLength: 256
                       type: string
                     revoked:
                       description: >-
                         The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke`
-                        that the Secret answers.
+                        whose new password is in the Secret.
                       maxLength: 256
                       type: string
                     username:
                       description: >-
-                        The user name in the Secret: the owner of the database, or its twin, whose name
-                        begins with `_`.
+                        The user name in the Secret: the database's owner, or the second login role,
+                        whose name begins with `_`.
                       maxLength: 63
                       type: string
                   type: object
@@ -1647,11 +1641,11 @@ crds/postgresqltenants.yaml: |
                   type: integer
                 pendingRequests:
                   description: >-
-                    The requests of the Tenant's annotations that the Secret does not answer yet.
-                    They are carried out even if the annotation is changed or removed.
+                    Requests from the Tenant's annotations whose new password is not in the Secret
+                    yet. Covenant completes them even if the annotation is changed or removed.
                   properties:
                     revoke:
-                      description: Asks for a new password, and for the end of all sessions.
+                      description: Asks for a new password and ends all sessions.
                       maxLength: 256
                       type: string
                     rotate:
@@ -2164,7 +2158,7 @@ crds/secretcontracts.yaml: |
                         format: date-time
                         type: string
                       message:
-                        description: What a person should know, with the next step where there is one. At most 1 KiB.
+                        description: Human-readable details, with the next step if there is one. At most 1 KiB.
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -2174,9 +2168,7 @@ crds/secretcontracts.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: >-
-                          One word from a closed list that says why, for tools. `covenant explain`
-                          describes each.
+                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -2219,8 +2211,9 @@ crds/secretcontracts.yaml: |
                       type: string
                     fingerprint:
                       description: >-
-                        An HMAC under a key of the controller. Without that key it says nothing about
-                        the values, not even whether two contracts or two changes have the same.
+                        An HMAC of the content, with a key that the controller holds. Without that key
+                        it reveals nothing about the values, not even whether they are equal across
+                        contracts or changes.
                       maxLength: 128
                       type: string
                     immutable:
@@ -2235,7 +2228,7 @@ crds/secretcontracts.yaml: |
                       type: array
                       x-kubernetes-list-type: atomic
                     knownSince:
-                      description: Since when the content is known to be what it is now.
+                      description: The time since which the content is known to be unchanged.
                       format: date-time
                       type: string
                     replacedImmutable:
@@ -2248,8 +2241,8 @@ crds/secretcontracts.yaml: |
                       type: boolean
                     restarts:
                       description: >-
-                        Whether that change restarts workloads: `rotation.restartOnChange` has been
-                        true ever since.
+                        Whether the last change triggers restarts: `rotation.restartOnChange` has been
+                        true since that change.
                       type: boolean
                     revokedTime:
                       description: The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.
