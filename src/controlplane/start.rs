@@ -60,7 +60,7 @@ impl ControlPlane {
         Ok(plane)
     }
 
-    /// Waits until the API server is ready: at the start, and after it or etcd was started again.
+    /// Waits until the API server is ready. Call it at startup, and after restarting the API server or etcd.
     pub fn wait_until_ready(&self) -> Result<(), Error> {
         self.wait_until(&[KUBE_APISERVER, ETCD], &["get", "--raw=/readyz", "--request-timeout=10s"])
     }

@@ -29,7 +29,7 @@ pub(super) struct Trust {
 type State = (&'static str, String);
 
 impl Trust {
-    /// `client` reads the configuration; it needs `get` on this one name.
+    /// `client` needs `get` only on Covenant's own webhook configuration.
     pub(super) const fn new(client: Client, metrics: Metrics) -> Self {
         Self { client, metrics, seen: None, logged: None }
     }

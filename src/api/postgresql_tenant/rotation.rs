@@ -9,7 +9,7 @@ use crate::api::postgresql_database::effective::is_rotation_pending;
 use crate::api::{names, raw};
 use crate::go::duration;
 
-/// The shortest `every`.
+/// The minimum of `spec.rotation.every`.
 pub const SHORTEST_PERIOD: SignedDuration = SignedDuration::from_hours(1);
 /// The default of `minOverlap`.
 pub const DEFAULT_MIN_OVERLAP: SignedDuration = SignedDuration::from_hours(1);

@@ -43,7 +43,7 @@ impl<'a> Owner<'a> {
         self.kind == kind && if self.is_prefix { name.starts_with(self.name) } else { name == self.name }
     }
 
-    /// The CronJob that would give a Job this name: NAME-MINUTES.
+    /// Infers the CronJob from a Job's name of the form `<cronjob>-<timestamp in minutes>`.
     pub(super) fn cron_job(self) -> Option<Self> {
         let (name, minutes) = self.name.rsplit_once('-').filter(|_| self.kind == "Job")?;
         minutes.bytes().all(|byte| byte.is_ascii_digit()).then_some(Self::new("CronJob", name))

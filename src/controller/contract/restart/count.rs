@@ -15,7 +15,7 @@ use crate::rules::secret_contract::state::selected_containers;
 
 /// The time between two counts of Pods that are changing.
 pub const SHORTEST: SignedDuration = SignedDuration::from_secs(5);
-/// The time between two counts of outdated Pods if their workload does not change.
+/// How often outdated Pods are counted again while their workload is unchanged.
 const LONGEST: SignedDuration = SignedDuration::from_hours(1);
 /// How long a kubelet may take to report that a container has started.
 const REPORT_DELAY: SignedDuration = SignedDuration::from_secs(10);

@@ -78,7 +78,7 @@ impl Observation {
 pub struct Verification {
     /// The identity to record: the server's system identifier and the OIDs.
     pub identity: Option<ServerIdentity>,
-    /// The Database's requests that the current password fulfils.
+    /// The Database's `rotate` and `revoke` requests that were completed by setting the current password.
     pub answered: Requests,
     /// The Tenant's last revocation that the current password fulfils.
     pub tenant_revocation: Option<String>,

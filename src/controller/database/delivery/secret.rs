@@ -184,7 +184,7 @@ impl Delivery<'_> {
         match (is_same, found.immutable) {
             (true, false) => SecretStep::Keep,
             (false, false) => SecretStep::Change,
-            // Recreating leaves a short gap. Better now than when the password changes.
+            // A recreated Secret is briefly missing, which does less harm now than during a password change.
             (_, true) => SecretStep::Renew,
         }
     }

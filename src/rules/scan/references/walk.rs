@@ -112,7 +112,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Reads a map or a list in the scope that its field opens.
+    /// Descends into a map or a list. Its field's name may change the scope.
     fn enter(&mut self, field: Field<'_>, value: &'a Value, siblings: &'a Fields, scope: Scope<'_>) {
         if let Some(values) = self.values.filter(|it| scope.release.is_none() && field.is_any(it.fields)) {
             let (namespace, name) = (word_at(self.object, values.namespace), &self.reference.name);
