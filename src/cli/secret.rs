@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 use super::report::Finding;
 use crate::api::raw;
-use crate::cli::input::object::{Object, Place};
+use crate::cli::input::object::{Object, Place, malformed_keys};
 use crate::cli::text_at;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{OwnerReference, SecretBytes, SecretFacts};
@@ -126,7 +126,7 @@ pub fn encrypted_keys(object: &Object) -> Option<BTreeSet<String>> {
 }
 
 /// The keys that hold SOPS ciphertext, as when kustomize generates a Secret from encrypted files. Empty for a Secret exported
-/// from a cluster, where it is too late to decrypt them.
+/// from a cluster, where it is too late to decrypt them, and for one with a `sops` field, which [`parse`] rejects.
 pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
     let data = parse(secret).ok().filter(|facts| facts.uid.is_empty()).map(|facts| facts.data);
     let is_encrypted =
@@ -144,6 +144,15 @@ pub fn faults(object: &Object) -> Vec<Finding> {
             let place = object.place_of(["metadata", "name"]);
             faults.push(Finding::unreadable_at(&place, "the Secret has no name", "give it a metadata.name"));
         }
+        faults.extend(malformed_keys(&object.lines).map(|(map, key, value)| {
+            let remedy = if value.lacks_colon() {
+                "put a space after the colon, and quote a value that has a comma"
+            } else {
+                "use only letters, digits, dashes, underscores and dots in keys"
+            };
+            let problem = format!("an entry of {map} is not a valid KEY: VALUE");
+            Finding::unreadable_at(&object.place_of([map, key]), &problem, remedy)
+        }));
         if object.value.get("sops").is_none() {
             faults.extend(parse(object).err().unwrap_or_default());
         }

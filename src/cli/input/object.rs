@@ -10,6 +10,7 @@ use super::yaml::{
 };
 use crate::api::Message;
 use crate::cli::text_at;
+use crate::format::secret_key;
 
 /// A position in the input.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -59,7 +60,14 @@ pub struct Object {
 impl Object {
     /// The object of a tree that was read from a file.
     pub(crate) fn new(Tree { node, repeated }: Tree) -> Self {
-        Self { place: Place::of(&node), value: node.to_value(), lines: node, repeated }
+        let mut value = node.to_value();
+        // Such a key may be a piece of a value. Without it in `value`, no message can quote it.
+        for (map, key, _) in malformed_keys(&node) {
+            if let Some(entries) = value.get_mut(map).and_then(Value::as_object_mut) {
+                entries.remove(key);
+            }
+        }
+        Self { place: Place::of(&node), value, lines: node, repeated }
     }
 
     /// `apiVersion`; empty if there is none.
@@ -99,6 +107,19 @@ impl Object {
             Place { line: node.line, ..self.place.clone() }
         }
     }
+}
+
+/// The entries of a Secret whose key is invalid or has no colon, each with the name of its map.
+pub(crate) fn malformed_keys(object: &Node) -> impl Iterator<Item = (&'static str, &str, &Node)> {
+    let is_secret = object.text_at(&["kind"]) == "Secret" && object.text_at(&["apiVersion"]) == "v1";
+    let maps = ["data", "stringData"].into_iter().filter(move |_| is_secret);
+    let entries =
+        maps.flat_map(|map| object.entries_at(&[map]).iter().map(move |(key, value)| (map, &**key, value)));
+    entries.filter(|(_, key, value)| {
+        // A tool replaces variables and templates, and `$patch` is a directive.
+        let is_replaced = key.starts_with('$') || key.contains("${") || key.contains("{{");
+        value.lacks_colon() || !is_replaced && !secret_key(key).is_empty()
+    })
 }
 
 /// What one document, or an item of a list, turns out to be.

@@ -10,7 +10,7 @@
 //! | `loader`, `resource` | parses each file once; an object during a build |
 //! | `kustomize` | builds one kustomization |
 //! | `flux`, `argo`, `deployment` | which folder a Kustomization or an Application deploys, and with which settings |
-//! | `survey`, `plain`, `graph` | which kustomizations and files nothing includes, and what such a file is |
+//! | `survey`, `plain`, `graph`, `unlisted` | which kustomizations and files nothing includes, and what such a file is |
 //! | `roots`, `naming` | decides what is a root, and what it is called |
 
 mod argo;
@@ -29,8 +29,10 @@ mod problem;
 mod resource;
 mod roots;
 mod survey;
+mod unlisted;
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::PathBuf;
 
 pub use files::{FileKind, Files, WorkTree};
@@ -86,11 +88,29 @@ pub struct Root {
     /// For each generated name with a hash, the name without it.
     pub hashed_names: BTreeMap<String, String>,
     resources: Vec<Resource>,
+    /// The objects of files that lie beside its own, and that nothing includes.
+    unlisted: Vec<Resource>,
+    /// See `Build::inputs`.
+    inputs: u64,
 }
 
 impl Root {
     /// Its objects. Roots share their parsed files, but these copies do not, so drop each when you are done with it.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.resources.iter().map(Resource::to_object)
+    }
+
+    /// The objects of files that lie beside its own, and that nothing includes.
+    pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
+        self.unlisted.iter().map(Resource::to_object)
+    }
+
+    /// If it is only partly built, a hash that shows whether it differs between two revisions.
+    pub fn digest(&self) -> Option<u64> {
+        self.problems.first()?;
+        let mut hasher = DefaultHasher::new();
+        self.inputs.hash(&mut hasher);
+        self.resources.iter().for_each(|resource| resource.node.to_value().hash(&mut hasher));
+        Some(hasher.finish())
     }
 }

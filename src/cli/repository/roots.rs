@@ -17,7 +17,7 @@ use super::paths::{Found, Paths, Unresolved, join, parent};
 use super::plain::{self, Plain};
 use super::problem::PATH_MISSING;
 use super::survey::{is_in_kustomization, survey};
-use super::{Exclude, Files, Location, Problem, ProblemKind, Repository, Root, flux};
+use super::{Exclude, Files, Location, Problem, ProblemKind, Repository, Root, flux, unlisted};
 use crate::api::Message;
 
 /// With variables, Flux Kustomizations can yield new ones without end.
@@ -229,7 +229,7 @@ impl Finder<'_> {
     fn into_repository(mut self, live: &BTreeMap<usize, String>, loose: Vec<(String, bool)>) -> Repository {
         let mut drafts = Vec::new();
         let (mut plain_folders, mut kustomized) = (BTreeMap::<String, Output>::new(), HashSet::new());
-        let mut deployed_files = HashSet::new();
+        let (mut deployed_files, mut left_out) = (HashSet::new(), Vec::new());
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index) else { continue };
             let Unit { origin, folder, mut output, hashed_names, unfollowed, .. } = unit;
@@ -247,6 +247,7 @@ impl Finder<'_> {
                         .left_out
                         .extend(output.files.iter().map(|file| self.path(file)).collect::<Vec<_>>());
                     self.repository.problems.extend(output.plain_problems);
+                    left_out.append(&mut output.build.resources);
                 }
                 Origin::Kustomization => {
                     let is_stray =
@@ -272,12 +273,9 @@ impl Finder<'_> {
         let plain_files = loose.into_iter().filter(is_plain).map(|(file, _)| self.path(&file)).collect();
         let mut problems = std::mem::take(&mut self.builder.loader.paths.problems);
         problems.extend(std::mem::take(&mut self.repository.problems));
-        Repository {
-            roots: named(drafts),
-            problems: problems.into_iter().collect(),
-            plain_files,
-            ..self.repository
-        }
+        let mut roots = named(drafts);
+        unlisted::assign(&mut roots, &left_out);
+        Repository { roots, problems: problems.into_iter().collect(), plain_files, ..self.repository }
     }
 
     fn path(&self, file: &str) -> PathBuf {
@@ -286,7 +284,10 @@ impl Finder<'_> {
 
     fn root(&self, folder: &str, output: Output) -> Root {
         let Output {
-            build: Build { resources, mut problems, .. }, mut plain_problems, is_kustomized, ..
+            build: Build { resources, mut problems, inputs, .. },
+            mut plain_problems,
+            is_kustomized,
+            ..
         } = output;
         let is_broken = problems.iter().any(|problem| problem.kind.is_fatal());
         problems.append(&mut plain_problems);
@@ -302,6 +303,8 @@ impl Finder<'_> {
             problems: problems.into_iter().collect(),
             hashed_names: BTreeMap::new(),
             resources,
+            unlisted: Vec::new(),
+            inputs,
         }
     }
 

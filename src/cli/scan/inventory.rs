@@ -9,6 +9,7 @@ use crate::cli::input::object::{Item, Object, Place};
 use crate::cli::input::yaml::{self, repeated_keys};
 use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
+use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
 
 /// Everything that was read.
@@ -70,6 +71,20 @@ impl Inventory {
     pub fn reference(&mut self, object: &Value) -> ObjectRef {
         self.last_id += 1;
         ObjectRef::new(object, &self.namespace, self.last_id)
+    }
+
+    /// The makers of an object that is not applied.
+    pub fn unlisted_makers(&mut self, object: &Object) -> Vec<Maker> {
+        // An unencrypted Secret that nothing includes is usually an example, which a person fills in and applies.
+        if object.kind() == "Secret" && secret::encrypted_keys(object).is_none() {
+            return Vec::new();
+        }
+        let reference = self.reference(&object.value);
+        let makers = Maker::of_object(&object.value, &reference);
+        if !makers.is_empty() {
+            self.sources.insert(reference.id, Source::new(object, &[]));
+        }
+        makers
     }
 
     fn add_object(&mut self, mut object: Object) {

@@ -87,7 +87,7 @@ pub struct Flags {
     pub made_elsewhere: Vec<Declaration>,
 
     /// Nothing else makes Secrets: one without a maker is an error. So is a file or root that cannot be read or built,
-    /// and no error is lowered to a warning.
+    /// and a skipped build step lowers no error. Findings in Helm values stay warnings; --strict fails on those.
     #[arg(long)]
     pub complete: bool,
 

@@ -40,6 +40,8 @@ pub struct Built {
     pub name: String,
     /// Whether kustomize could build it, as far as that is known.
     pub builds: bool,
+    /// If it is only partly built, a hash that shows whether the change touches it.
+    pub digest: Option<u64>,
     /// Its problems.
     pub problems: Vec<(Effect, Problem)>,
 }
@@ -159,6 +161,7 @@ impl<'a> Reader<'a> {
             id: id.clone(),
             name: root.name.clone(),
             builds: !root.is_broken && root.problems.iter().all(|problem| problem.kind != ProblemKind::Patch),
+            digest: root.digest(),
             problems: problems.collect(),
         });
         // Flux or a script may replace `${NAME}`, and the repository need not show that.
@@ -173,8 +176,15 @@ impl<'a> Reader<'a> {
         }
         let role = if root.is_stray { Role::Stray } else { Role::Applied };
         let skipped = root.problems.iter().map(skipped).max().unwrap_or_default();
+        let mut unlisted = Vec::new();
+        // A plugin may read any file.
+        let has_plugin = root.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin);
+        for object in root.unlisted_objects().take_while(|_| !has_plugin) {
+            let makers = self.inventory.unlisted_makers(&object);
+            unlisted.extend(makers.into_iter().map(|maker| (maker, object.place.file.to_string())));
+        }
         let repository::Root { name, hashed_names, .. } = root;
-        self.close(Root { id, name, role, skipped, holdings, hashed_names, ..Root::default() });
+        self.close(Root { id, name, role, skipped, holdings, hashed_names, unlisted, ..Root::default() });
     }
 
     fn files(&mut self, files: &[&Path]) -> Result<(), Failure> {

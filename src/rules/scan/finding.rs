@@ -15,8 +15,8 @@ closed_words! {
         /// Nothing makes a Secret that is used, but another has a similar name, the same name in another namespace, or
         /// the keys that are taken.
         SimilarSecret,
-        /// Only a root that is not applied together with the user makes a Secret: another overlay, or a folder that nothing
-        /// includes.
+        /// The maker of a Secret is not applied together with its user: it is in another overlay, or in a file or folder that
+        /// nothing includes.
         MakerLeftOut,
         /// With --base: a root still uses a Secret whose maker the change has removed.
         MakerRemoved,

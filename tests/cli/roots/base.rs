@@ -118,3 +118,16 @@ fn a_revision_that_cannot_be_read_is_refused_with_the_remedy() {
         refusal("partial", &[".", "--base", "HEAD^"]).contains("\"prod/mail.yaml\"; clone without --filter")
     );
 }
+
+#[test]
+fn a_changed_root_that_is_partly_built_gets_a_note() {
+    let repository = Repository::new("partly-built");
+    let more = "- https://git.example.com/shop//base\npatches: [{path: patch.yaml}]\n";
+    repository.kustomization("prod", more, &[("mail.yaml", &external("mail", "token"))]);
+    repository.file("prod/patch.yaml", &deployment("web", "mail", "token"));
+    assert_eq!(repository.commit().scan(&BASE), expected(0, ""));
+    repository.file("prod/patch.yaml", &deployment("web", "mail", "login"));
+    assert_eq!(repository.scan(&BASE), expected(0, "note NotFollowed"));
+    repository.commit().file("prod/mail.yaml", &external("mail", "other"));
+    assert_eq!(repository.scan(&BASE), expected(0, "note NotFollowed"));
+}

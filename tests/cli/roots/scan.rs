@@ -239,3 +239,79 @@ fn secret_for_flux_itself_may_be_applied_by_a_script() {
     repository.kustomization("cluster", "", &[("web.yaml", &deployment("web", "login", "password"))]);
     assert!(repository.scan(&[]).1.contains("MakerLeftOut"));
 }
+
+#[test]
+fn a_piece_of_a_value_is_not_printed_as_a_key() {
+    let repository = Repository::new("malformed-key");
+    let write = |data: &str| {
+        let secret = format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\nstringData: {data}\n");
+        repository.file("all.yaml", &format!("{secret}---\n{}", deployment("web", "mail", "token")))
+    };
+    for data in ["{token:CANARY}", "{token: ab,CANARY}", "{a: b, CANARY , c: d}", "{\"token=CANARY\": a}"] {
+        let (code, findings) = write(data).scan(&[]);
+        assert!(code == 2 && findings.contains("InputUnreadable all.yaml:4"), "{data}: {findings}");
+        for arguments in [&["scan", "all.yaml", "--all"][..], &["scan", ".", "--contracts"], &["check", "."]]
+        {
+            assert_eq!(repository.run(arguments).code, 2, "{data}: {arguments:?}");
+        }
+    }
+    for data in ["{token: ab, a: null, b: }", "\n  token: ab\n  a:\n  ${KEY}: b"] {
+        assert_eq!(write(data).scan(&[]), expected(0, ""), "{data}");
+    }
+}
+
+#[test]
+fn a_root_with_a_remote_base_gets_no_suggestion_from_other_roots() {
+    let repository = Repository::new("remote-spare");
+    let more = "- https://git.example.com/shop//base\nnamespace: hub\n";
+    repository.file("README.md", "").commit();
+    repository.kustomization("spoke", "namespace: spoke\n", &[("a.yaml", &external("mail", "a"))]);
+    repository.kustomization("hub", more, &[("b.yaml", &deployment("web", "mail", "a"))]);
+    for flags in [&[][..], &["--base", "HEAD"]] {
+        assert_eq!(repository.scan(flags), expected(0, "note NotFollowed; note MakerUnknown"));
+    }
+}
+
+#[test]
+fn a_label_transformer_lowers_no_error_and_patches_see_its_labels() {
+    let repository = Repository::with_overlays("transformer", &[]);
+    let transformer = |kind| {
+        format!(
+            "apiVersion: builtin\nkind: {kind}\nlabels: {{a: b}}\nfieldSpecs: [{{path: metadata/labels, create: true}}]\n"
+        )
+    };
+    repository.overlay("prod", "transformers: [t.yaml]\n", &[("mail.yaml", &external("mail", "login"))]);
+    assert_eq!(repository.file("prod/t.yaml", &transformer("PatchTransformer")).scan(&[]).0, 0);
+    repository.file("prod/t.yaml", &transformer("LabelTransformer"));
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+    let patch = "resources: [../prod]\npatches:\n- target: {kind: ExternalSecret, labelSelector: a=b}\n  \
+                 patch: '[{op: replace, path: /spec/data/0/secretKey, value: token}]'\n";
+    assert_eq!(repository.file("top/kustomization.yaml", patch).scan(&[]), expected(0, ""));
+}
+
+#[test]
+fn a_maker_in_an_unlisted_file_is_left_out_unless_it_is_an_example() {
+    let repository = Repository::with_overlays("unlisted", &[]);
+    repository.overlay("prod", "namespace: shop\n", &[]).file("base/mail.yaml", &external("mail", "token"));
+    assert_eq!(repository.scan(&[]), expected(0, "warning MakerLeftOut base/web.yaml:10 [prod]"));
+    let text = repository.run(&["scan", "."]).out;
+    assert!(text.contains("base/mail.yaml: list it"), "{text}");
+    repository.file("base/mail.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: mail}\n");
+    assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
+}
+
+#[test]
+fn the_files_of_ksops_are_read() {
+    let repository = Repository::with_overlays("ksops", &[]);
+    let secret = |name| {
+        format!(
+            "apiVersion: v1\nkind: Secret\nmetadata: {{name: '{name}'}}\ndata: {{login: 'ENC[x]'}}\nsops: {{}}\n"
+        )
+    };
+    repository.overlay("prod", "generators: [ksops.yaml]\n", &[]);
+    repository.file("prod/ksops.yaml", "apiVersion: viaduct.ai/v1\nkind: ksops\nfiles: [./mail.enc.yaml]\n");
+    repository.file("prod/mail.enc.yaml", &secret("mail"));
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+    repository.file("prod/mail.enc.yaml", &secret("ENC[x]"));
+    assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
+}

@@ -131,6 +131,12 @@ impl<'a> Composer<'_, 'a> {
         indentation.contains('\t') && indentation.trim().is_empty()
     }
 
+    /// Whether a key in a flow map is all of its entry.
+    fn ends_entry(&self, key: &Span) -> bool {
+        let after = key.end.byte_offset().and_then(|offset| self.text.get(offset..)).unwrap_or_default();
+        after.trim_start().starts_with([',', '}'])
+    }
+
     fn list(&mut self, depth: usize) -> Result<Vec<Node>, Unreadable> {
         let mut items = Vec::new();
         loop {
@@ -180,7 +186,9 @@ impl<'a> Composer<'_, 'a> {
                 self.keep(anchor, &Node::written(self.origin.clone(), line, 0).with_text(&key), &span)?;
             }
             let found = self.next()?;
-            entries.push(((key.into(), self.node(found, depth + 1)?.on_line(line)), false));
+            let mut value = self.node(found, depth + 1)?.on_line(line);
+            value.lacks_colon = value.is_null() && self.ends_entry(&span);
+            entries.push(((key.into(), value), false));
         }
         entries.sort_by(|((left, _), _), ((right, _), _)| left.cmp(right));
         for pair in entries.windows(2) {

@@ -44,6 +44,8 @@ pub struct Node {
     content: Content,
     weight: u32,
     depth: u16,
+    /// Whether it is the null of a key that has no colon, as `b` in `{a: 1, b}`.
+    pub(super) lacks_colon: bool,
 }
 
 impl PartialEq for Node {
@@ -127,6 +129,10 @@ impl Node {
 
     pub(crate) fn is_null(&self) -> bool {
         matches!(self.content, Content::Null)
+    }
+
+    pub(crate) const fn lacks_colon(&self) -> bool {
+        self.lacks_colon
     }
 
     pub(crate) fn is_true(&self) -> bool {
@@ -244,6 +250,7 @@ impl Node {
             content,
             weight,
             depth,
+            lacks_colon: false,
         }
     }
 

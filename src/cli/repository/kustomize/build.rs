@@ -1,6 +1,7 @@
 //! The state of one build, and the limits that keep it small.
 
 use std::collections::{BTreeSet, HashMap};
+use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::rc::Rc;
 
 use super::fields::Field;
@@ -61,11 +62,26 @@ pub struct Build {
     /// From `configurations`.
     pub fields: BTreeSet<Rc<Field>>,
     pub steps: Steps,
+    /// A hash of the kustomizations and patches that were read after a step was skipped. They may change unseen objects.
+    pub inputs: u64,
 }
 
 impl Build {
     pub fn report(&mut self, kind: ProblemKind, node: &Node, message: Message) {
         self.problems.insert(Problem::at(kind, node, message));
+    }
+
+    /// Adds a kustomization or a patch to `inputs`.
+    pub fn record_input(&mut self, input: &Node) {
+        if !self.problems.is_empty() {
+            self.hash_input(input.to_value());
+        }
+    }
+
+    fn hash_input(&mut self, input: impl Hash) {
+        let mut hasher = DefaultHasher::new();
+        (self.inputs, input).hash(&mut hasher);
+        self.inputs = hasher.finish();
     }
 
     /// Reports a step that fails on the known objects. After a skipped step, such as a remote base, that proves nothing.
@@ -89,6 +105,7 @@ impl Build {
         self.steps.spend(base.problems.len() + base.fields.len(), entry)?;
         self.problems.extend(base.problems.iter().cloned());
         self.fields.extend(base.fields.iter().cloned());
+        self.hash_input(base.inputs);
         self.append(base.resources.iter().cloned(), entry)
     }
 

@@ -1,4 +1,4 @@
-//! `helmCharts` and `generators`. Neither is run, but a chart's values are kept as an object, because they name Secrets
+//! `helmCharts` and `generators`. Neither is run (for KSOPS see `plugins`), but a chart's values are kept as an object, because they name Secrets
 //! and other objects that the chart will use.
 
 use std::rc::Rc;
@@ -42,7 +42,11 @@ impl Builder<'_> {
             };
             let is_chart = |node: &&Node| node.text_at(&["kind"]) == KIND;
             let charts: Vec<_> = parsed.documents.iter().map(|tree| &tree.node).filter(is_chart).collect();
-            if charts.is_empty() || charts.len() < parsed.documents.len() {
+            let mut is_followed = !parsed.documents.is_empty();
+            for generator in parsed.documents.iter().map(|tree| &tree.node).filter(|node| !is_chart(node)) {
+                is_followed &= self.add_ksops_files(build, folder, generator)?;
+            }
+            if !is_followed {
                 build.report(ProblemKind::Plugin, entry, PLUGIN);
             }
             charts.into_iter().try_for_each(|chart| self.add_chart(build, folder, chart))?;

@@ -14,6 +14,7 @@ mod kustomization;
 mod merge;
 mod names;
 mod patch;
+mod plugins;
 mod select;
 mod transform;
 
@@ -53,7 +54,6 @@ const IS_COMPONENT: Message =
     Message::new("the folder on this line is a Component", "list it under components");
 const NO_OBJECT: Message = Message::new("a resource must have a kind and a metadata.name", "");
 const REPLACEMENTS: Message = Message::new("replacements are not applied", "");
-const TRANSFORMERS: Message = Message::new("transformers are not run", "");
 const OPENAPI: Message = Message::new("a custom OpenAPI schema is not used for patches", "");
 
 pub struct Builder<'a> {
@@ -149,9 +149,8 @@ impl<'a> Builder<'a> {
         if let Some(first) = kustomization.list("replacements").first() {
             build.report(ProblemKind::Replacements, first, REPLACEMENTS);
         }
-        if let Some(first) = kustomization.list("transformers").first() {
-            build.report(ProblemKind::Plugin, first, TRANSFORMERS);
-        }
+        self.run_transformers(build, kustomization)?;
+        build.record_input(fields);
         build.check_weight(fields)
     }
 
@@ -235,6 +234,7 @@ impl<'a> Builder<'a> {
         let file = self.resolve_file(build, folder, entry)?;
         let parsed = self.loader.parse(&file);
         build.problems.extend(parsed.problems.iter().cloned());
+        parsed.documents.iter().for_each(|tree| build.record_input(&tree.node));
         Some(parsed)
     }
 }

@@ -117,3 +117,15 @@ fn selector(kind: &str) -> Option<&'static [&'static str]> {
         _ => None,
     }
 }
+
+/// Adds labels or annotations to the objects of `kind`, or to all if that is empty.
+pub fn add_to_metadata(build: &mut Build, pairs: Option<&Node>, field: &str, kind: &str) -> Result<(), Stop> {
+    let Some(pairs) = pairs else { return Ok(()) };
+    build.visit_all(STEPS + pairs.entries().len(), pairs)?;
+    let path = ["metadata", field];
+    for resource in build.resources.iter_mut().filter(|it| kind.is_empty() || it.kind() == kind) {
+        let entries = resource.node.entries_at(&path).iter().chain(pairs.entries()).cloned();
+        resource.node = resource.node.with_field(&path, pairs.with_entries(entries));
+    }
+    Ok(())
+}

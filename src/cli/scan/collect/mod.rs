@@ -122,6 +122,8 @@ impl Scan {
         let of_roots = base.clone().flat_map(|side| &side.roots).flat_map(|root| &root.problems);
         let known: HashSet<_> =
             of_roots.chain(base.clone().flat_map(|side| &side.problems)).map(|(_, it)| key(it)).collect();
+        let digests: HashMap<_, _> =
+            base.clone().flat_map(|side| &side.roots).map(|root| (&root.id, root.digest)).collect();
         let built: HashSet<_> =
             base.flat_map(|side| &side.roots).filter(|root| root.builds).map(|root| &root.id).collect();
         let of_roots =
@@ -136,7 +138,10 @@ impl Scan {
             if is_newly_broken {
                 new.insert(Effect::NewlyBroken.min(*effect), problem, name);
             } else {
-                if known.contains(&key(problem)) { &mut old } else { &mut new }
+                // Silence about a changed root would read as if all of it had been checked.
+                let hides_change = *effect == Effect::NotFollowed
+                    && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
+                if known.contains(&key(problem)) && !hides_change { &mut old } else { &mut new }
                     .insert(*effect, problem, name);
             }
         }

@@ -226,7 +226,11 @@ impl<'a> Changes<'a> {
             return None;
         }
         let near = [Near::Name(name), Near::Namespace(&root.id, namespace.clone())];
-        let maker = near.iter().find_map(|near| self.new_makers.get(near)?.first())?;
+        let mut makers = near.iter().filter_map(|near| self.new_makers.get(near)).flatten();
+        let maker = makers.find(|maker| {
+            !root.has_skipped(Skipped::Manifests)
+                || root.estate.makers.of_object(&maker.object).contains(maker)
+        })?;
         let made = if maker.secret == *name {
             format!("it in namespace {}", quote_bounded(&maker.target().namespace))
         } else {

@@ -16,7 +16,7 @@ pub use self::baseline::Baseline;
 pub use self::holdings::Holdings;
 use self::lending::{Foreign, Lenders, lend_contracts};
 use super::evaluate::consequence;
-use super::makers::Maker;
+use super::makers::{self, Maker, Reach};
 use super::missing::needed;
 use super::{Estate, Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
 use crate::rules::finding::Severity;
@@ -38,6 +38,8 @@ pub struct Root {
     pub holdings: Holdings,
     /// The names to which kustomize has added a hash, each with the name without it.
     pub hashed_names: BTreeMap<String, String>,
+    /// The makers in files that lie beside its own and that nothing includes, each with its file.
+    pub unlisted: Vec<(Maker, String)>,
 }
 
 /// How sure it is that a root is applied.
@@ -160,9 +162,11 @@ impl Roots {
         let may_be_made =
             |row: &Row<'_>| root.has_skipped(Skipped::Manifests) || root.estate.is_presumed(row.secret);
         for row in rows.iter().filter(|row| lacks_maker(row) && !may_be_made(row)) {
-            let Some(maker) = foreign.get(row.secret) else { continue };
-            let Some(holder) = self.all.get(maker.root) else { continue };
-            if let Some(finding) = left_out(row, &maker.object, holder, root.estate.is_complete()) {
+            let in_other_root = || {
+                let maker = foreign.get(row.secret)?;
+                left_out(row, &maker.object, self.all.get(maker.root)?, root.estate.is_complete())
+            };
+            if let Some(finding) = not_listed(row, root).or_else(in_other_root) {
                 replace(&mut findings, finding);
             }
         }
@@ -193,15 +197,37 @@ fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Optio
     Some(finding.about(row.secret, None).with_severity(severity))
 }
 
-/// The finding for a Secret that only `holder` makes, a root that is not applied together with its user.
-fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
-    // Flux needs its own Secrets before it can apply anything, so a script applies them, from a folder that nothing includes.
+/// Flux needs its own Secrets before it can apply anything, so a script applies them, from files that nothing includes.
+fn is_only_for_flux(row: &Row<'_>) -> bool {
     let is_of_flux =
         |user: &ObjectRef| user.group().ends_with(".toolkit.fluxcd.io") && user.kind != "HelmRelease";
-    if holder.role == Role::Stray
-        && !is_complete
-        && row.users.iter().all(|(user, _)| is_of_flux(&user.object))
-    {
+    row.users.iter().all(|(user, _)| is_of_flux(&user.object))
+}
+
+/// The finding for a Secret whose maker is in a file that no kustomization lists.
+fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
+    let is_complete = root.estate.is_complete();
+    let (maker, file) = root.unlisted.iter().find(|(maker, _)| {
+        maker.secret == row.secret.name
+            && maker.reach == Reach::Namespace
+            && maker.role != makers::Role::Merges
+            && maker
+                .namespace
+                .as_ref()
+                .is_none_or(|it| *it == row.secret.namespace || row.secret.is_anywhere())
+            && (is_complete || !is_only_for_flux(row))
+    })?;
+    let remedy = format!(
+        "{} would make it, but no kustomization lists {file}: list it, or declare the Secret with --made-elsewhere",
+        maker.object
+    );
+    let reason = if is_complete { ScanReason::SecretNotMade } else { ScanReason::MakerLeftOut };
+    Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(&maker.object)))
+}
+
+/// The finding for a Secret that only `holder` makes, a root that is not applied together with its user.
+fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
+    if holder.role == Role::Stray && !is_complete && is_only_for_flux(row) {
         return None;
     }
     let place = match holder.role {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use super::{Role, Root};
+use super::{Role, Root, Skipped};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::makers::{Maker, Reach};
 
@@ -23,6 +23,10 @@ pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
         }
     }
     let spare = |root: &Root| -> BTreeMap<_, _> {
+        if root.has_skipped(Skipped::Manifests) {
+            // The manifests that are not seen probably make the Secret.
+            return BTreeMap::new();
+        }
         let estate = &root.estate;
         let lacking = estate.referenced().into_iter().filter(|secret| estate.makers_of(secret).0.is_empty());
         let keys: BTreeSet<_> = lacking.flat_map(keys).collect();

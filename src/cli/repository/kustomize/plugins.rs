@@ -1,0 +1,94 @@
+//! The generators and transformers whose effect on Secrets is known without running them.
+
+use std::rc::Rc;
+
+use super::build::{Build, Stop};
+use super::{Builder, Kustomization, transform};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::loader::Parsed;
+use crate::cli::repository::resource::Resource;
+use crate::cli::repository::{FileKind, ProblemKind};
+
+const TRANSFORMER: Message = Message::new("a transformer is not run", "");
+
+impl Builder<'_> {
+    pub(super) fn run_transformers(
+        &mut self,
+        build: &mut Build,
+        kustomization: &Kustomization,
+    ) -> Result<(), Stop> {
+        for entry in kustomization.list("transformers") {
+            build.steps.spend(1, entry)?;
+            let parsed = if entry.text().is_some_and(|text| text.contains('\n')) {
+                Rc::new(Parsed::inline(entry))
+            } else {
+                self.parse_if_file(&kustomization.folder, entry).unwrap_or_default()
+            };
+            let mut is_followed = !parsed.documents.is_empty() && parsed.problems.is_empty();
+            for transformer in &parsed.documents {
+                is_followed &= run_builtin(build, &transformer.node)?;
+            }
+            if !is_followed {
+                build.report(ProblemKind::Plugin, entry, TRANSFORMER);
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the files that a KSOPS generator decrypts, as they are. Returns whether that is all the generator does.
+    pub(super) fn add_ksops_files(
+        &mut self,
+        build: &mut Build,
+        folder: &str,
+        generator: &Node,
+    ) -> Result<bool, Stop> {
+        if (generator.text_at(&["apiVersion"]), generator.text_at(&["kind"])) != ("viaduct.ai/v1", "ksops") {
+            return Ok(false);
+        }
+        let mut is_followed = generator.get("secretFrom").is_none();
+        for entry in generator.items_at(&["files"]) {
+            let parsed = self.parse_if_file(folder, entry);
+            if parsed.is_none_or(|parsed| parsed.objects().0.iter().all(is_ordinary)) {
+                self.add_resource(build, folder, entry)?;
+            } else {
+                is_followed = false;
+            }
+        }
+        Ok(is_followed && generator.get("files").is_some())
+    }
+
+    fn parse_if_file(&mut self, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+        match self.loader.paths.resolve(folder, entry.text()?) {
+            Ok((file, FileKind::File)) => Some(self.loader.parse(&file)),
+            _ => None,
+        }
+    }
+}
+
+/// Whether an encrypted object shows its identity, and asks kustomize for neither a hash nor a merge.
+fn is_ordinary(object: &Resource) -> bool {
+    let identity = [object.api_version(), object.kind(), object.name()];
+    let annotations = object.node.entries_at(&["metadata", "annotations"]);
+    identity.iter().all(|text| !text.is_empty() && !text.starts_with("ENC["))
+        && !object.namespace().starts_with("ENC[")
+        && !annotations.iter().any(|(key, _)| key.starts_with("kustomize.config.k8s.io/"))
+}
+
+/// Returns whether the transformer is followed. Labels and annotations are set, because patches select by them and some
+/// annotations make Secrets.
+fn run_builtin(build: &mut Build, transformer: &Node) -> Result<bool, Stop> {
+    let field = match (transformer.text_at(&["apiVersion"]), transformer.text_at(&["kind"])) {
+        ("builtin", "ImageTagTransformer" | "ReplicaCountTransformer") => return Ok(true),
+        ("builtin", "LabelTransformer") => "labels",
+        ("builtin", "AnnotationsTransformer") => "annotations",
+        _ => return Ok(false),
+    };
+    let path = format!("metadata/{field}");
+    let specs = transformer.items_at(&["fieldSpecs"]).iter().filter(|spec| spec.text_at(&["path"]) == path);
+    for spec in specs {
+        let kind = spec.text_at(&["kind"]);
+        transform::add_to_metadata(build, transformer.get(field), field, kind)?;
+    }
+    Ok(true)
+}

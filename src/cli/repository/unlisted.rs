@@ -1,0 +1,37 @@
+//! Finds the roots whose kustomizations may have forgotten to list a file.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::Path;
+
+use super::Root;
+use super::resource::Resource;
+
+/// Gives each root those `left_out` objects that are in its folder, or in the folder of one of its manifests.
+pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
+    if left_out.is_empty() {
+        return;
+    }
+    // A generator can name a file, which the survey does not see.
+    let built: HashSet<_> = roots.iter().flat_map(|root| &root.resources).filter_map(file_of).collect();
+    let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
+    for object in left_out {
+        if let Some(folder) = file_of(object).filter(|file| !built.contains(file)).and_then(folder_of) {
+            by_folder.entry(folder).or_default().push(object);
+        }
+    }
+    for root in roots.iter_mut().filter(|root| root.is_kustomized) {
+        let files: HashSet<_> = root.resources.iter().filter_map(file_of).collect();
+        let folders: BTreeSet<_> =
+            files.into_iter().filter_map(folder_of).chain([Path::new(&root.folder)]).collect();
+        let objects = folders.into_iter().filter_map(|folder| by_folder.get(folder)).flatten();
+        root.unlisted = objects.copied().cloned().collect();
+    }
+}
+
+fn file_of(object: &Resource) -> Option<&str> {
+    Some(&object.node.origin()?.file)
+}
+
+fn folder_of(file: &str) -> Option<&Path> {
+    Path::new(file).parent()
+}
