@@ -88,7 +88,11 @@ fn flags(program: &str, arguments: &[&str]) -> BTreeSet<String> {
 /// What a page shows as code: the lines of its blocks, and what stands between backticks.
 fn code(page: &Path) -> Vec<String> {
     let text = std::fs::read_to_string(page).unwrap();
-    let blocks = text.split("\n```").skip(1).step_by(2).flat_map(str::lines).map(str::to_owned);
+    let blocks = text.split("\n```").skip(1).step_by(2).flat_map(|block| {
+        // The dash before a removed line does not begin a flag.
+        let marker = if block.starts_with("diff") { "-" } else { "" };
+        block.lines().map(move |line| line.strip_prefix(marker).unwrap_or(line).to_owned())
+    });
     let span = Regex::new("`([^`\n]+)`").unwrap();
     let prose = prose(page);
     let spans = span.captures_iter(&prose).map(|found| found.get(1).unwrap().as_str().to_owned());
