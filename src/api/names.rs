@@ -50,12 +50,13 @@ pub const CONFIRMED_SERVER_ANNOTATION: &str = "database.ayatori.ddupan.top/confi
 /// that the new Instance is the database's server. The value is the new Instance's UID.
 pub const CONFIRMED_INSTANCE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-instance-uid";
 
-/// You set it to request a new password; each new value is one request. On a `PostgreSQLTenant` it needs `spec.rotation`, and the
-/// old login keeps working during the overlap. On a `PostgreSQLDatabase` the old password stops working at once.
+/// You set it to request a new password. Any value that differs from the last one carried out is a request, also an older
+/// value. On a `PostgreSQLTenant` it needs `spec.rotation`, and the old login keeps working during the overlap.
+/// On a `PostgreSQLDatabase` the old password stops working at once.
 pub const ROTATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotate";
 
-/// You set it on a `PostgreSQLTenant` or `PostgreSQLDatabase` when a password has leaked. Each new value replaces the
-/// password at once and ends all sessions.
+/// You set it on a `PostgreSQLTenant` or `PostgreSQLDatabase` when a password has leaked. Any value that differs from the
+/// last one carried out replaces the password at once and ends all sessions.
 pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 
 /// An administrator sets it on a recreated `PostgreSQLDatabase`, for example after a restore from backup, to take over the
@@ -63,12 +64,13 @@ pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 /// the Conflict message.
 pub const FORMER_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/former-uid";
 
-/// An administrator sets it on a `PostgreSQLDatabase` whose server is gone for good, so that deletion can finish without
-/// dropping the database. Any value counts, so a typo cannot cause a drop.
+/// An administrator sets it on a `PostgreSQLDatabase` whose drop is blocked or whose server is gone for good, so that
+/// deletion can finish without the drop. It needs the verb `reopen`. Any value counts, so a typo cannot cause a drop.
 pub const ABANDON_ANNOTATION: &str = "database.ayatori.ddupan.top/abandon";
 
-/// An administrator sets it on a Released `PostgreSQLDatabase` to bind it to a waiting Tenant that has the same namespace and
-/// name as the former Tenant. Any value counts. Covenant removes the annotation.
+/// An administrator sets it on a Released `PostgreSQLDatabase` to give a team its data back after its Tenant was deleted and
+/// created again. The new Tenant must have the same namespace and name, and gets the database with its password. It needs the
+/// verb `reopen`. Any value counts, and Covenant removes the annotation.
 pub const HAND_BACK_ANNOTATION: &str = "database.ayatori.ddupan.top/hand-back";
 
 /// An administrator sets it on an imported `PostgreSQLDatabase` to accept a database that was recreated on the server, for
@@ -104,8 +106,9 @@ pub const DELIVERY_SUFFIX: &str = "postgresql";
 /// You or your rotation tool set it on a Secret: the RFC 3339 time of the last rotation. A contract's `rotation.maxAge`
 /// counts from it, unless the contract names another annotation. Covenant sets it on the Secrets that it delivers.
 pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
-/// Covenant sets it on a delivered Secret when the previous password stopped working at once, as after a revocation.
-/// The value is the time of that change. Restarts for such a change are not delayed.
+/// Covenant sets it on a delivered Secret to the time when the previous password stopped working, after `revoke`, or `rotate`
+/// on a Database. Running Pods can no longer log in then, so a contract with `restartOnChange` restarts them without its usual
+/// delay.
 pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
 /// Covenant sets it on a pod template to restart the workload (`rotation.restartOnChange`). The value is the time when
 /// the Secret changed.

@@ -5,6 +5,7 @@ mod advice;
 mod commands;
 mod events;
 mod namespace;
+mod notes;
 mod report;
 mod requests;
 mod text;
@@ -158,12 +159,13 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         None => read()?,
     };
     advice::for_made_secrets(&server, &mut subjects);
+    notes::add(&server, &mut subjects);
     match flags.output {
         Output::Json => {
             let results = subjects.iter().map(|subject| &subject.report).collect();
             print_json(&Answer { api_version: API_VERSION, results })?
         }
-        Output::Text if subjects.is_empty() => {
+        Output::Text if subjects.is_empty() && targets.iter().all(|target| target.name.is_none()) => {
             let what =
                 if flags.targets.is_empty() { "objects of Covenant's kinds" } else { "objects of this kind" };
             print(&format!("no {what}{}\n", place(is_namespaced, namespace)))?

@@ -32,7 +32,7 @@ pub(super) struct Report {
     pub(super) reason: Option<String>,
     pub(super) phase: Option<String>,
     pub(super) problems: Vec<Problem>,
-    /// The whole message of each condition that is True and has a note.
+    /// The whole message of each condition that is True and has a note, then the notes about requests.
     pub(super) notes: Vec<String>,
     /// The stored status of Ready, which may be for an older generation.
     #[serde(skip)]

@@ -5,6 +5,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 
 use serde_json::Value;
 
+use super::notes::mistakes;
 use crate::api::Kind;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -26,6 +27,8 @@ pub(super) struct Reading {
     is_import: bool,
     /// False for a Tenant without `spec.rotation`.
     can_rotate: bool,
+    /// Describes a label or annotation that was meant as a request and is not one.
+    mistake: Option<String>,
 }
 
 impl Reading {
@@ -40,6 +43,7 @@ impl Reading {
             is_import: database.is_some_and(is_import),
             // A new Tenant's first password satisfies any request.
             can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
+            mistake: mistaken_request(Kind::PostgreSQLTenant, tenant),
             recorded: status.pending_requests,
         }
     }
@@ -53,6 +57,7 @@ impl Reading {
             answered: status.answered(),
             is_import: is_import(database),
             can_rotate: true,
+            mistake: mistaken_request(Kind::PostgreSQLDatabase, database),
             recorded: status.pending_requests,
         }
     }
@@ -66,6 +71,10 @@ impl Reading {
                 .then_some("the Tenant has no spec.rotation; add that, or remove the annotation")
         }
     }
+}
+
+fn mistaken_request(kind: Kind, object: &Value) -> Option<String> {
+    mistakes(kind, object).into_iter().find(|mistake| mistake.is_request).map(|mistake| mistake.text)
 }
 
 fn is_import(database: &Value) -> bool {
@@ -122,6 +131,9 @@ impl Tracker {
     /// request will never finish.
     pub(super) fn update(&mut self, readings: &[Reading]) -> ControlFlow<String, Option<String>> {
         for reading in readings {
+            if let Some(mistake) = &reading.mistake {
+                return Break(mistake.clone());
+            }
             self.add(reading);
         }
         let reading_of = |awaited: &Awaited| readings.iter().find(|reading| reading.uid == awaited.uid);
@@ -192,6 +204,11 @@ mod tests {
         assert_eq!(outcome(&[asked, reverted, recorded]), None);
         assert_eq!(outcome(&[asked, recorded, (git, None, leak), reverted]), Some(true));
         assert_eq!(outcome(&[(None, leak, None), (None, None, leak)]), Some(true));
+    }
+
+    #[test]
+    fn empty_request_fails_the_wait() {
+        assert_eq!(outcome(&[(Some(""), None, None)]), Some(false));
     }
 
     #[test]

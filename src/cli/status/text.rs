@@ -15,9 +15,10 @@ const FAULT: usize = 4;
 /// The text about one object.
 pub(super) fn of(report: &Report, style: Style) -> String {
     let title = style.paint(Paint::Bold, &printable(&report.title()));
+    let notes: String = report.notes.iter().map(|note| message_lines(note, CONDITION, style)).collect();
     let Some(reason) = report.reason.as_deref().map(printable) else {
         return format!(
-            "{title} has not been evaluated yet\n{}",
+            "{title} has not been evaluated yet\n{}{notes}",
             remedy_lines(&check_controller(), CONDITION, style)
         );
     };
@@ -48,12 +49,23 @@ pub(super) fn of(report: &Report, style: Style) -> String {
             indentation = FAULT;
         }
         for found in &problem.faults {
-            text.push_str(&fault(&printable(found), indentation, style.width));
+            text.push_str(&message_lines(found, indentation, style));
         }
         text.extend(problem.remedy.iter().map(|step| remedy_lines(step, indentation, style)));
     }
-    for note in &report.notes {
-        text.push_str(&fault(&printable(note), CONDITION, style.width));
+    text.push_str(&notes);
+    text
+}
+
+/// Formats a message. A statement or command has no full stop, so a note that follows one starts a new line.
+fn message_lines(message: &str, indentation: usize, style: Style) -> String {
+    let (mut text, mut start) = (String::new(), 0);
+    let notes = message.match_indices(" Note: ").map(|(at, _)| at);
+    let breaks = notes.filter(|at| message.get(..*at).is_some_and(|before| !before.ends_with('.')));
+    for end in breaks.chain([message.len()]) {
+        let part = message.get(start..end).unwrap_or_default();
+        text.push_str(&fault(&printable(part), indentation, style.width));
+        start = end + 1;
     }
     text
 }
@@ -157,6 +169,13 @@ mod tests {
         ]);
         let (text, _) = of_contract(&contract(&conditions, &json!({})), 100);
         assert_eq!(text, format!("SecretContract shop/web is Ready\n  {message}\n"));
+    }
+
+    #[test]
+    fn a_note_after_a_statement_starts_a_new_line() {
+        let style = Style { colour: false, width: 100 };
+        let lines = message_lines("Bound. Note: run REVOKE x FROM PUBLIC Note: more.", 2, style);
+        assert_eq!(lines, "  Bound. Note: run REVOKE x FROM PUBLIC\n  Note: more.\n");
     }
 
     #[test]

@@ -51,10 +51,23 @@ pub(super) fn wait(
         std::thread::sleep(PAUSE);
         match read() {
             Ok((newer, true)) => subjects = newer,
-            Err(failure) if begun.elapsed() >= limit => return Err(failure),
-            _ => {}
+            Ok(_) => {}
+            Err(failure) => {
+                if let Some(deleted) = subjects.iter().position(|subject| is_gone(server, subject)) {
+                    tell(format!("{} was deleted during the wait", subjects.remove(deleted).report.title()));
+                    return Ok((subjects, false));
+                }
+                if begun.elapsed() >= limit {
+                    return Err(failure);
+                }
+            }
         }
     }
+}
+
+/// Whether an object that was named on the command line no longer exists.
+fn is_gone(server: &Server, Subject { kind, report, is_named, .. }: &Subject) -> bool {
+    *is_named && matches!(server.get(*kind, report.namespace.as_deref(), &report.name), Ok(None))
 }
 
 /// Describes the first thing that is still pending. `password` is the result of [`awaited_password`].

@@ -86,7 +86,8 @@ fn a_rotation_that_is_not_done_says_why() {
             !message(&rotated).contains("not verified yet") && !message(&rotated).contains("still works")
         );
     }
-    until_says(&released, "Passwords from before the rotation \"1\" no longer work");
+    until_says(&released, "may still be able to log in, unless the password was replaced after the release");
+    until_says(&released, &format!("pgdb {released} database.ayatori.ddupan.top/revoke=$request"));
     assert_eq!(status("free").code, 0);
 }
 
@@ -110,6 +111,26 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));
+}
+
+#[test]
+#[ignore = "slow"]
+fn waiting_ends_when_the_object_is_deleted() {
+    let world = World::new("vanished", *majors().last().unwrap());
+    let lab = &world.lab;
+    lab.create(TENANT, "shop", &json!({"databaseRef": {"name": "absent"}}));
+    lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
+    lab.quiet();
+    let is_poll = |read: &Write| read.target.contains("/postgresqltenants/shop");
+    let rule = lab.rig.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
+    let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", "2m"];
+    let mut status = Command::new(COVENANT);
+    status.args(arguments).env("KUBECONFIG", &lab.rig.kubeconfig);
+    let waiting = std::thread::spawn(move || run(&mut status, ""));
+    eventually("the command has seen the Tenant", || (lab.rig.hits(rule) == 2).then_some(()));
+    lab.delete(TENANT, "shop");
+    let told = waiting.join().unwrap();
+    assert!(told.code == 1 && told.err.contains("shop was deleted during the wait"), "{}", told.err);
 }
 
 #[test]

@@ -245,17 +245,16 @@ pub(crate) fn released(
     status: &PostgreSQLDatabaseStatus,
     is_awaited: bool,
 ) -> String {
+    let mut lock_out = String::new();
     let kept = if database.is_import() {
         "the database was kept. Its password still works until it is changed on the server".to_owned()
     } else if !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open {
         "the database was kept. A new password was requested".to_owned()
-    } else if let Some(request) = status.rotation.as_ref().or(status.revocation.as_ref()) {
-        format!(
-            "the database was kept. Passwords from before the rotation \"{}\" no longer work. If the tenant still existed then, \
-             give the annotation {} a new value to lock it out",
-            foreign_within(request, 40),
-            names::ROTATE_ANNOTATION
-        )
+    } else if !status.answered().is_empty() {
+        lock_out =
+            format!(" To lock the former team out: {}", Request::Revoke.on_database(&database.metadata.name));
+        "the database was kept. The former team may still be able to log in, unless the password was replaced after the release"
+            .to_owned()
     } else if database.status.attempt.is_some() {
         format!(
             "the database was kept. Its password still works until the annotation {} asks for a new one",
@@ -285,13 +284,15 @@ pub(crate) fn released(
     let patch = format!(
         r#"[{{"op":"test","path":"/spec/tenantRef/uid","value":{uid}}},{{"op":"remove","path":"/spec/tenantRef"}}]"#
     );
-    format!(
+    let message = format!(
         "{} is gone, and {kept}. To re-open it: kubectl patch postgresqldatabases.database.ayatori.ddupan.top {} --type=json -p \
          {} (needs the verb reopen; \"the server rejected our request\" means that the UID has changed).",
         tenant(bound),
         database.metadata.name,
         shell::quote(&patch)
-    )
+    );
+    // With very long names there is no room for a second command, and it must not be cut.
+    if message.len() + lock_out.len() <= MAX_MESSAGE_BYTES { message + &lock_out } else { message }
 }
 
 pub(crate) fn handed_back(new: &TenantRef) -> String {

@@ -1,0 +1,192 @@
+//! Notes about requests that the conditions do not show: annotations that Covenant ignores, and requests that still wait.
+
+use serde_json::Value;
+
+use super::Subject;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::{Kind, names};
+use crate::cli::server::Server;
+use crate::cli::{conditions, text_at};
+use crate::rules::suggestion::nearest;
+use crate::status::stored;
+
+const NOT_REVOKED: &str = "is not done, and the old password may still work";
+
+/// The annotations that ask for a new password, without their prefix.
+const REQUESTS: [&str; 2] = ["revoke", "rotate"];
+/// The annotations that only a Database takes.
+const DATABASE_ONLY: [&str; 2] = ["abandon", "hand-back"];
+
+/// A label or annotation that was evidently meant for Covenant, and has no effect.
+pub(super) struct Mistake {
+    /// Whether it was meant to ask for a new password.
+    pub(super) is_request: bool,
+    pub(super) text: String,
+}
+
+/// The mistakes on a Tenant or Database.
+pub(super) fn mistakes(kind: Kind, object: &Value) -> Vec<Mistake> {
+    let mut found = Vec::new();
+    for (field, is_label) in [("/metadata/annotations", false), ("/metadata/labels", true)] {
+        for (key, value) in object.pointer(field).and_then(Value::as_object).into_iter().flatten() {
+            found.extend(value.as_str().and_then(|value| mistake(kind, object, is_label, key, value)));
+        }
+    }
+    found
+}
+
+fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -> Option<Mistake> {
+    let mut known = REQUESTS.into_iter().chain(DATABASE_ONLY);
+    // Only keys with Covenant's own prefixes are checked for typos. Any other key may belong to another tool.
+    let word = match key.split_once('/') {
+        Some((names::DATABASE_GROUP | names::SECRETS_GROUP, word)) => nearest(word, known)?,
+        None if !is_label => known.find(|word| *word == key)?,
+        _ => return None,
+    };
+    let (meant, is_request) = (format!("{}/{word}", names::DATABASE_GROUP), REQUESTS.contains(&word));
+    let annotated = object.pointer("/metadata/annotations").and_then(|all| all.get(&meant));
+    let remedy = if !is_request && kind == Kind::PostgreSQLTenant {
+        format!("remove it; an administrator sets the annotation {meant} on the PostgreSQLDatabase")
+    } else if annotated.and_then(Value::as_str) != Some(value) {
+        format!("remove it, and set the annotation {meant}")
+    } else if is_request && value.is_empty() {
+        "it is empty; give it a value, or remove it".to_owned()
+    } else {
+        // This is the right annotation, or the right one has been set to the same value since.
+        return None;
+    };
+    let (field, name) = (if is_label { "label" } else { "annotation" }, text_at(object, "/metadata/name"));
+    Some(Mistake { is_request, text: format!("the {field} {key} on {kind} {name} has no effect: {remedy}") })
+}
+
+/// Adds the notes to the reports of Tenants and Databases.
+pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
+    let database_of = |tenant: &Value| {
+        let name = Some(text_at(tenant, "/status/databaseRef/name")).filter(|name| !name.is_empty())?;
+        let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
+        let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
+        // Most teams may not read their Database.
+        listed.or_else(|| server.get(Kind::PostgreSQLDatabase, None, name).ok().flatten())
+    };
+    let notes_of = |Subject { kind, object, .. }: &Subject| match kind {
+        Kind::PostgreSQLTenant => of_tenant(object, database_of(object).as_ref()),
+        Kind::PostgreSQLDatabase => of_database(object),
+        Kind::SecretContract | Kind::PostgreSQLInstance => Vec::new(),
+    };
+    let notes: Vec<_> = subjects.iter().map(notes_of).collect();
+    for (subject, notes) in subjects.iter_mut().zip(notes) {
+        subject.report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
+    }
+}
+
+fn of_database(database: &Value) -> Vec<String> {
+    let mut notes: Vec<_> =
+        mistakes(Kind::PostgreSQLDatabase, database).into_iter().map(|found| found.text).collect();
+    let status: PostgreSQLDatabaseStatus = stored(database);
+    if let Some(value) = status.requests(database).unanswered(&status.answered()).revoke {
+        let name = text_at(database, "/metadata/name");
+        notes.push(format!("the revocation {value:?} on PostgreSQLDatabase {name} {NOT_REVOKED}"));
+    }
+    notes
+}
+
+/// `database` is the Tenant's Database, if the user may read it.
+fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
+    let mut notes: Vec<_> =
+        mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
+    let status: PostgreSQLTenantStatus = stored(tenant);
+    let pending = status.requests(tenant).unanswered(&status.answered());
+    let is_reported = conditions(tenant).iter().any(|condition| condition.message.contains(NOT_REVOKED));
+    let previous = status.login.and_then(|login| login.previous_username);
+    match (pending.revoke, pending.rotate, previous) {
+        // A new Tenant has no old password.
+        (Some(value), ..) if !is_reported && status.binding.is_some() => {
+            notes.push(format!("the revocation {value:?} {NOT_REVOKED}"));
+        }
+        (None, Some(value), Some(previous)) if tenant.pointer("/spec/rotation").is_some() => {
+            notes.push(format!(
+                "the rotation {value:?} waits for the running overlap, which ends when the login {previous:?} is closed"
+            ));
+        }
+        _ => {}
+    }
+    notes.extend(database.into_iter().flat_map(of_database));
+    notes
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::api::names::{ABANDON_ANNOTATION, HAND_BACK_ANNOTATION, REVOKE_ANNOTATION, ROTATE_ANNOTATION};
+
+    fn found(kind: Kind, field: &str, key: &str, value: &str) -> Vec<Mistake> {
+        mistakes(kind, &json!({"metadata": {"name": "orders", field: {key: value}}}))
+    }
+
+    #[test]
+    fn mistaken_request_names_the_right_annotation() {
+        for kind in [Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase] {
+            for (field, key, value, meant) in [
+                ("annotations", "database.ayatori.ddupan.top/revok", "1", REVOKE_ANNOTATION),
+                ("annotations", "database.ayatori.ddupan.top/Rotate", "1", ROTATE_ANNOTATION),
+                ("annotations", REVOKE_ANNOTATION, "", REVOKE_ANNOTATION),
+                ("annotations", "revoke", "1", REVOKE_ANNOTATION),
+                ("annotations", "secrets.codepop.tech/revoke", "1", REVOKE_ANNOTATION),
+                ("labels", REVOKE_ANNOTATION, "1", REVOKE_ANNOTATION),
+            ] {
+                let found = found(kind, field, key, value);
+                assert!(matches!(&found[..], [one] if one.is_request && one.text.contains(meant)), "{key}");
+            }
+        }
+    }
+
+    #[test]
+    fn database_annotation_on_a_tenant_is_a_mistake() {
+        for key in [ABANDON_ANNOTATION, HAND_BACK_ANNOTATION] {
+            assert!(found(Kind::PostgreSQLDatabase, "annotations", key, "").is_empty());
+            let found = found(Kind::PostgreSQLTenant, "annotations", key, "true");
+            assert!(!found[0].is_request && found[0].text.ends_with("on the PostgreSQLDatabase"));
+        }
+    }
+
+    #[test]
+    fn valid_corrected_and_foreign_keys_are_not_mistakes() {
+        for (field, key) in [
+            ("annotations", REVOKE_ANNOTATION),
+            ("annotations", names::ROTATED_AT_ANNOTATION),
+            ("annotations", names::REVOKED_AT_ANNOTATION),
+            ("annotations", "example.com/revoke"),
+            ("annotations", "remote"),
+            ("labels", "rotate"),
+        ] {
+            assert!(found(Kind::PostgreSQLTenant, field, key, "1").is_empty(), "{key}");
+        }
+        let corrected = json!({"metadata": {"annotations": {"revoke": "1", REVOKE_ANNOTATION: "1"}}});
+        assert!(mistakes(Kind::PostgreSQLTenant, &corrected).is_empty());
+    }
+
+    #[test]
+    fn pending_revocation_of_a_database_is_noted_on_its_tenant_too() {
+        let mut database = json!({"metadata": {"name": "db", "annotations": {REVOKE_ANNOTATION: "leak"}}});
+        let expected = [format!("the revocation \"leak\" on PostgreSQLDatabase db {NOT_REVOKED}")];
+        assert_eq!(of_database(&database), expected);
+        assert_eq!(of_tenant(&json!({}), Some(&database)), expected);
+        database["status"] = json!({"revocation": "leak"});
+        assert!(of_tenant(&json!({}), Some(&database)).is_empty());
+    }
+
+    #[test]
+    fn rotation_behind_an_overlap_is_noted() {
+        let notes = |answered: &str| {
+            let login = json!({"username": "_orders", "previousUsername": "orders", "request": answered});
+            let tenant = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "2"}},
+                "spec": {"rotation": {}}, "status": {"login": login}});
+            of_tenant(&tenant, None)
+        };
+        assert!(notes("1")[0].starts_with("the rotation \"2\" waits for the running overlap"));
+        assert!(notes("2").is_empty());
+    }
+}
