@@ -37,7 +37,6 @@ pub struct Answer {
 #[derive(Deserialize)]
 struct Version {
     go: String,
-    unicode: String,
 }
 
 /// A real Go.
@@ -79,7 +78,6 @@ impl Oracle {
         if oracle.minor < 25 {
             return Err(format!("found {}", version.go));
         }
-        println!("comparing with {}, Unicode {}", version.go, version.unicode);
         Ok(oracle)
     }
 

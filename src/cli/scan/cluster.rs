@@ -30,7 +30,7 @@ pub fn scan(server: &Server, namespace: Option<&str>, inventory: &mut Inventory)
     for resource in reader.kinds() {
         let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| match namespace {
             Some(namespace) if !resource.is_namespaced => {
-                estate.add_for_namespace(object, reference, namespace)
+                estate.add_for_namespace(object, reference, namespace);
             }
             _ => _ = estate.add(object, reference),
         };
@@ -121,7 +121,9 @@ impl<'a> Reader<'a> {
             }
             let estate = &mut self.inventory.estate;
             if Kind::of(api_version, kind) == Some(Kind::PostgreSQLTenant) {
-                Maker::of_object(&object, &reference).iter().for_each(|maker| estate.reserve(maker.target()));
+                for maker in Maker::of_object(&object, &reference) {
+                    estate.reserve(maker.target());
+                }
             }
             add(estate, &object, &reference);
             self.progress.count(plural);
@@ -172,8 +174,8 @@ impl<'a> Reader<'a> {
 
     /// Lists the names of the Secrets, and returns the namespaces for which that has worked.
     fn list_secrets<'n>(&mut self, namespaces: &[Option<&'n str>]) -> Vec<Option<&'n str>> {
-        let list = |namespace: &Option<&str>| {
-            let listed = self.server.for_each_metadata("secrets", *namespace, |name, metadata| {
+        let mut list = |namespace: Option<&str>| {
+            let listed = self.server.for_each_metadata("secrets", namespace, |name, metadata| {
                 let estate = &mut self.inventory.estate;
                 if metadata.labels.get(names::MANAGED_BY_LABEL).is_some_and(|it| it == names::MANAGED_BY) {
                     estate.reserve(name.clone());
@@ -184,7 +186,7 @@ impl<'a> Reader<'a> {
             });
             listed.is_ok()
         };
-        namespaces.iter().copied().filter(list).collect()
+        namespaces.iter().copied().filter(|namespace| list(*namespace)).collect()
     }
 
     /// Looks in all namespaces for the Secrets whose references name none. Returns whether that was allowed.

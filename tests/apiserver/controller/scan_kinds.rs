@@ -208,6 +208,7 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &ControlPlane) {
 
 #[test]
 #[ignore = "slow"]
+#[expect(clippy::print_stdout, reason = "the figure is for the manual")]
 #[cfg(target_os = "linux")]
 fn a_large_cluster_is_scanned_in_256_mib() {
     let own = OwnControlPlane::start();

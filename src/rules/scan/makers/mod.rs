@@ -212,7 +212,7 @@ impl Makers {
 /// Splits the makers of one Secret into those whose keys it gets, and those that another maker overrules.
 ///
 /// An ExternalSecret that owns its Secret replaces the data of a plain one. A SealedSecret refuses to touch a plain one.
-pub(super) fn overrule<'a>(makers: Vec<&'a Maker>) -> (Vec<&'a Maker>, Vec<&'a Maker>) {
+pub(super) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
     let is_plain = |maker: &Maker| maker.object.kind == "Secret" && maker.reach == Reach::Namespace;
     let is_owner = |maker: &Maker, kind| maker.role == Role::Owns && maker.object.kind == kind;
     if makers.iter().any(|maker| is_owner(maker, "ExternalSecret")) {

@@ -128,7 +128,7 @@ fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
     let type_ = is_alone.then(|| type_at(object, "/spec/target/template/type"));
     let (listed_keys, is_complete) = written_keys(object);
     let keys = (is_complete && (is_alone || role == Role::Merges)).then(|| listed_keys.clone());
-    vec![Maker { keys, listed_keys, type_, role, ..named(secret) }]
+    vec![Maker { keys, type_, listed_keys, role, ..named(secret) }]
 }
 
 fn cluster_external_secret(object: &Value, name: &str) -> Vec<Maker> {

@@ -10,7 +10,7 @@ fn mentions(api_version: &str, kind: &str, spec: Value) -> String {
     let found = Mentions::of_object(&object, &ObjectRef::new(&object, "shop", 0));
     let references = found.references.iter().map(|it| {
         let paths = it.keys.iter().map(|(_, path)| path).chain([&it.path]);
-        assert!(paths.clone().all(|path| object.pointer(path).is_some()), "{:?}", Vec::from_iter(paths));
+        assert!(paths.clone().all(|path| object.pointer(path).is_some()), "{:?}", paths.collect::<Vec<_>>());
         let keys: Vec<_> = it.keys.iter().map(|(key, _)| format!(" {key}")).collect();
         format!("{:?} {}/{}{}", it.grade, it.secret.namespace, it.secret.name, keys.concat())
     });
