@@ -13,7 +13,6 @@ import (
 	"runtime"
 	"strconv"
 	"time"
-	"unicode"
 )
 
 // A question about one text. Values are only asked about with a pattern.
@@ -39,7 +38,7 @@ func main() {
 	defer output.Flush()
 	questions := json.NewDecoder(input)
 	answers := json.NewEncoder(output)
-	version := map[string]string{"go": runtime.Version(), "unicode": unicode.Version}
+	version := map[string]string{"go": runtime.Version()}
 	if err := answers.Encode(version); err != nil {
 		fail(err)
 	}
