@@ -249,9 +249,11 @@ fn tenant_with_wiped_status_is_treated_as_new() {
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, &name);
     lab.patch_status(TENANT, "shop", &Value::Null);
-    let shop = lab.get(TENANT, "shop");
-    let entries = shop["metadata"]["managedFields"].as_array().unwrap();
-    assert!(entries.iter().all(|entry| entry["subresource"].is_null()), "{entries:#?}");
+    assert_eq!(
+        lab.get(TENANT, "shop")["status"],
+        json!({"observedGeneration": 0}),
+        "only the default is left"
+    );
     lab.start();
     let shop = lab.until_bound("shop");
     assert_ne!(shop["status"]["databaseRef"]["uid"], before.as_str());
