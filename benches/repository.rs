@@ -125,7 +125,7 @@ fn overlay(name: &str, environment: &str) -> String {
     format!(
         "namespace: {name}\nresources: [../base]\nsecretGenerator: [{{name: session, literals: [key={environment}]}}]\n\
          patches:\n- path: patch.yaml\n- target: {{kind: ExternalSecret}}\n  \
-         patch: '[{{op: replace, path: /spec/data/0/remoteRef/key, value: {environment}}}]'\n"
+         patch: '- {{op: replace, path: /spec/data/0/remoteRef/key, value: {environment}}}'\n"
     )
 }
 
