@@ -1,9 +1,10 @@
 //! Builds a document from the parser's events, handling anchors, merge keys, duplicate keys and limits.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use granit_parser::{Event, Options, Parser, ScalarStyle, Span, StrInput, StructureStyle};
+use serde_json::Value;
 
 use super::Tree;
 use super::node::{Entry, Node, Origin};
@@ -17,6 +18,9 @@ pub const MAX_DEPTH: usize = 200;
 /// How much a document may grow through aliases, by [`Node::weight`]. This stops "billion laughs" documents early.
 const MAX_ALIAS_WEIGHT: usize = 16 << 20;
 
+/// How many keys and strings are remembered for reuse.
+const MAX_INTERNED: usize = 4096;
+
 type Found<'a> = (Event<'a>, Span);
 
 /// The documents of a YAML text that begins on `first_line` of its file. `origin` is called once for each.
@@ -28,15 +32,25 @@ pub(super) fn trees(
     let mut options = Options::default();
     options.set_emit_comments(false);
     let mut remaining = Some(Parser::new_from_str_with_options(text, options));
+    let mut texts = HashSet::new();
     std::iter::from_fn(move || {
         let parser = remaining.as_mut()?;
         let origin = origin();
         let root = loop {
             match parser.next_event()? {
                 Ok((Event::DocumentStart(..), _)) => {
-                    let (anchors, repeated) = (HashMap::new(), Vec::new());
-                    break Composer { parser, text, first_line, origin, anchors, alias_weight: 0, repeated }
-                        .root();
+                    let (anchors, repeated, texts) = (HashMap::new(), Vec::new(), &mut texts);
+                    break Composer {
+                        parser,
+                        text,
+                        first_line,
+                        origin,
+                        anchors,
+                        alias_weight: 0,
+                        repeated,
+                        texts,
+                    }
+                    .root();
                 }
                 Ok((Event::StreamEnd, _)) => return None,
                 Ok(_) => {}
@@ -61,6 +75,8 @@ struct Composer<'p, 'a> {
     anchors: HashMap<usize, Node>,
     alias_weight: usize,
     repeated: Vec<RepeatedKey>,
+    /// The keys and strings of the file so far. Manifests repeat most of them, so each is allocated once.
+    texts: &'p mut HashSet<Arc<str>>,
 }
 
 impl<'a> Composer<'_, 'a> {
@@ -108,7 +124,10 @@ impl<'a> Composer<'_, 'a> {
         let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = resolve::resolve(&text, style, tag.as_deref());
-                (here.with_value(value.map_err(|problem| self.at(&span, problem))?), anchor)
+                match value.map_err(|problem| self.at(&span, problem))? {
+                    Value::String(text) => (here.with_shared_text(self.intern(&text)), anchor),
+                    value => (here.with_value(value), anchor),
+                }
             }
             Event::SequenceStart(_, anchor, _) => (here.with_items(self.list(depth)?), anchor),
             Event::MappingStart(StructureStyle::Block, ..) if self.follows_tab(&span) => {
@@ -122,6 +141,18 @@ impl<'a> Composer<'_, 'a> {
             self.keep(anchor, &node, &span)?;
         }
         Ok(node)
+    }
+
+    fn intern(&mut self, text: &str) -> Arc<str> {
+        // A scan drops each object after reading it, so the set must not grow with the input.
+        if self.texts.len() >= MAX_INTERNED {
+            self.texts.clear();
+        }
+        self.texts.get(text).cloned().unwrap_or_else(|| {
+            let text = Arc::<str>::from(text);
+            self.texts.insert(Arc::clone(&text));
+            text
+        })
     }
 
     /// Whether a value is indented with a tab. Our parser accepts that at the top level; kubectl's does not.
@@ -188,7 +219,7 @@ impl<'a> Composer<'_, 'a> {
             let found = self.next()?;
             let mut value = self.node(found, depth + 1)?.on_line(line);
             value.lacks_colon = value.is_null() && self.ends_entry(&span);
-            entries.push(((key.into(), value), false));
+            entries.push(((self.intern(&key), value), false));
         }
         entries.sort_by(|((left, _), _), ((right, _), _)| left.cmp(right));
         for pair in entries.windows(2) {

@@ -269,7 +269,11 @@ impl Node {
     }
 
     pub(crate) fn with_text(&self, text: &str) -> Self {
-        self.holding(Content::Text(text.into()))
+        self.with_shared_text(text.into())
+    }
+
+    pub(super) fn with_shared_text(&self, text: Arc<str>) -> Self {
+        self.holding(Content::Text(text))
     }
 
     pub(crate) fn with_items(&self, items: impl IntoIterator<Item = Self>) -> Self {
