@@ -4,6 +4,11 @@
 //! have no async runtime, HTTP, clock, file or log. The other modules are the three programs and what they share.
 //! `docs/architecture.md` has the map.
 
+#![cfg_attr(
+    not(all(feature = "cli", feature = "controller")),
+    allow(dead_code, unused_imports, reason = "only the programs use some private items of the pure modules")
+)]
+
 pub mod api;
 pub mod controller;
 pub mod format;
