@@ -6,7 +6,11 @@
 
 #![cfg_attr(
     not(all(feature = "cli", feature = "controller")),
-    allow(dead_code, unused_imports, reason = "only the programs use some private items of the pure modules")
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "only the programs use some private items of the pure modules"
+    )
 )]
 
 pub mod api;

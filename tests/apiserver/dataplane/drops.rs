@@ -16,10 +16,16 @@ fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())
 }
 
-fn until_event(world: &World, part: &str) {
+/// Waits for an Event about this Database. The control plane still has the Events of earlier tests.
+fn until_event(world: &World, database: &str, part: &str) {
     eventually(part, || {
         let events = world.lab.events_in("default");
-        events.iter().filter_map(|event| event["note"].as_str()).any(|note| note.contains(part)).then_some(())
+        events
+            .iter()
+            .filter(|event| event["regarding"]["name"] == database)
+            .filter_map(|event| event["note"].as_str())
+            .any(|note| note.contains(part))
+            .then_some(())
     });
 }
 
@@ -77,9 +83,10 @@ fn a_drop_that_leaves_the_database_says_so() {
     lab.until_gone(DATABASE, &database);
     assert_eq!(world.count("unmarked"), (0, 0));
 
-    lab.until_gone(DATABASE, &world.drop_tenant("given"));
+    let database = world.drop_tenant("given");
+    lab.until_gone(DATABASE, &database);
     assert_eq!(world.count("given"), (1, 0));
-    until_event(&world, "The database \"given\" on PostgreSQLInstance \"main\" was not dropped");
+    until_event(&world, &database, "The database \"given\" on PostgreSQLInstance \"main\" was not dropped");
 }
 
 #[test]
@@ -126,6 +133,6 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     lab.patch(DATABASE, &database, &json!({"metadata": {"finalizers": null}})).unwrap();
 
     release.send(()).unwrap();
-    until_event(&world, "Dropped database \"shop\"");
-    assert_eq!(world.count("shop"), (0, 0));
+    until_event(&world, &database, "Dropped database \"shop\"");
+    eventually("the role is dropped too", || (world.count("shop") == (0, 0)).then_some(()));
 }
