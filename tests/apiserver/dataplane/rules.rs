@@ -247,7 +247,7 @@ fn a_rotation_delivers_a_verified_password() {
         let database = world.database_of("shop");
         world.lab.delete(TENANT, "shop");
         let released = world.lab.until_reason(DATABASE, &database, "Released");
-        assert!(message(&released).contains("/rotate") && world.logs_in(&after));
+        assert!(message(&released).contains("/revoke") && world.logs_in(&after));
         world.lab.patch(DATABASE, &database, &annotate("rotate", "tuesday")).unwrap();
         world.lab.until(DATABASE, &database, "rotated", |found| found["status"]["rotation"] == "tuesday");
         assert!(!world.logs_in(&after));
