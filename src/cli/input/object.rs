@@ -226,6 +226,10 @@ fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
             node = node.with("apiVersion", item.with_text(api_version));
             node = node.with("kind", item.with_text(kind.trim_end_matches("List")));
         }
+        // SOPS encrypts a list as one document, and marks only the list.
+        if let Some(sops) = list.get("sops") {
+            node = node.with("sops", sops.clone());
+        }
         let next = items.get(index + 1).map_or(u32::MAX, |next| next.line);
         let repeated = tree.repeated.iter().filter(|key| (item.line..=next).contains(&key.line));
         unpack(Tree { node, repeated: repeated.copied().collect() }, depth + 1, visit);

@@ -312,6 +312,10 @@ fn the_files_of_ksops_are_read() {
     repository.file("prod/ksops.yaml", "apiVersion: viaduct.ai/v1\nkind: ksops\nfiles: [./mail.enc.yaml]\n");
     repository.file("prod/mail.enc.yaml", &secret("mail"));
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+    let item = "{apiVersion: v1, kind: Secret, metadata: {name: mail}, data: {token: 'ENC[x]'}}";
+    repository
+        .file("prod/mail.enc.yaml", &format!("apiVersion: v1\nkind: List\nitems: [{item}]\nsops: {{}}\n"));
+    assert_eq!(repository.scan(&[]), expected(0, ""));
     repository.file("prod/mail.enc.yaml", &secret("ENC[x]"));
     assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
 }
