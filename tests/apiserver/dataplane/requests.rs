@@ -23,7 +23,7 @@ impl World {
         run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", &self.lab.rig.kubeconfig), "")
     }
 
-    fn take_back(&self, kind: &str, name: &str, annotation: &str) {
+    pub fn take_back(&self, kind: &str, name: &str, annotation: &str) {
         let annotations = json!({format!("database.ayatori.ddupan.top/{annotation}"): null});
         self.lab.patch(kind, name, &json!({"metadata": {"annotations": annotations}})).unwrap();
     }

@@ -29,7 +29,7 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         assert_eq!((world.open_logins().as_str(), world.sessions().as_str()), ("", "0"));
         assert_eq!(world.wait_for_shop("0s").code, 1);
         // Neither the annotation nor the controller's memory is needed for the second half.
-        world.ask(kind, name, "revoke", "");
+        world.take_back(kind, name, "revoke");
         world.kill();
         platform.vault.unseal();
         world.start();
