@@ -1,9 +1,9 @@
-//! Benchmarks `covenant check` on many contracts and Secrets in one stream. It compares peak memory with the
-//! input size, and time with a baseline that only parses the documents and validates their schema.
+//! Benchmarks `covenant check` on a YAML stream with many contracts and Secrets. It compares peak memory with the input
+//! size. It compares run time with a baseline that only parses the documents and validates their schema.
 //!
-//! `cargo bench --profile bar --bench check` prints one line for each result, and fails if memory exceeds its
-//! limit. The two timings alternate in one run, and only their ratio is meaningful. Memory is measured for
-//! three inputs: contracts like the shipped sample, minimal contracts, and the former as one `List`.
+//! `cargo bench --profile bar --bench check` prints one line for each result, and fails if memory exceeds its limit. Only
+//! the ratio of the two run times is meaningful. Memory is measured for three inputs: contracts like the shipped sample,
+//! minimal contracts, and the sample contracts wrapped in one `List`.
 
 #![allow(
     clippy::expect_used,
@@ -21,18 +21,18 @@ use covenant::api::Kind;
 use covenant::cli::input::yaml;
 use covenant::rules::schema;
 
-/// How many contracts, each with its Secret.
+/// The number of contracts to generate. Each gets its own Secret.
 const CONTRACTS: usize = 10_000;
-/// How often each timing is repeated; the fastest counts.
+/// The number of times each measurement is repeated. The fastest run is reported.
 const ROUNDS: usize = 5;
-/// How much output stays unread while memory is sampled. It exceeds the pipe and the buffer, so the
-/// process is still alive.
+/// The number of output bytes to leave unread while sampling the child process's memory. They do not fit into the pipe and
+/// the child's buffer, so the child blocks on writing and cannot exit yet.
 const HELD_BACK: u64 = 256 << 10;
-/// The limit of peak memory, as a multiple of the input size.
+/// The benchmark fails if peak memory exceeds this multiple of the input size.
 const MEMORY: f64 = 40.0;
 
 fn main() -> ExitCode {
-    // `cargo test --all-targets` runs benches too, but without this flag.
+    // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
         return ExitCode::SUCCESS;
     }
@@ -70,13 +70,14 @@ fn main() -> ExitCode {
     if all_hold { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// The required keys of each generated contract, and the values of its Secret.
+/// YAML fragments for the generated input: `rules` is each contract's `requiredKeys`, and `values` is its Secret's
+/// `stringData`.
 struct Shape {
     rules: &'static str,
     values: &'static str,
 }
 
-/// Like `manifests/samples/accepted/contract.yaml`.
+/// A contract of realistic size, modelled on `manifests/samples/accepted/contract.yaml`.
 const SAMPLE: Shape = Shape {
     rules: "    - name: username\n    - name: password\n      minLength: 16\n      maxLength: 256\n    - name: endpoint\n      \
             format: URI\n      pattern: ^https://\n    - name: ca.crt\n      required: false\n      format: PEM\n",
@@ -89,7 +90,7 @@ const SMALL: Shape = Shape {
     values: "  password: correct-horse-battery-staple\n  url: https://example.com/\n",
 };
 
-/// Generates contracts and Secrets, with each Secret far from its contract.
+/// Generates a YAML stream with all contracts first, then their Secrets in reverse order.
 fn input(shape: &Shape) -> String {
     let mut text = String::new();
     for number in 0..CONTRACTS {
@@ -113,7 +114,8 @@ fn input(shape: &Shape) -> String {
     text
 }
 
-/// The same objects as the items of one list, as `kubectl get --output yaml` writes them: its kind comes last.
+/// Wraps the documents of a YAML stream in one `List`. As in the output of `kubectl get --output yaml`, `kind` comes after
+/// `items`.
 fn list(text: &str) -> String {
     let mut list = String::from("apiVersion: v1\nitems:\n");
     for document in text.split("---\n").skip(1) {
@@ -138,15 +140,17 @@ fn parse_and_validate_schema(text: &str) {
     assert_eq!(errors, 0);
 }
 
-/// Peak memory in bytes for an input. The first run finds the size of the output.
+/// Returns the peak memory of `covenant check` on `input`, in bytes. It runs the command twice, because sampling the memory
+/// requires knowing the size of the output in advance.
 fn peak(input: &str) -> u64 {
     let written = run(input, None).0;
     run(input, Some(written)).1
 }
 
-/// Runs the program, and returns the size of its output and its peak memory in bytes. Memory is sampled only
-/// if `output` gives the expected size: reading then pauses shortly before the end, while the process is
-/// still alive.
+/// Runs `covenant check`, and returns the size of its output and its peak memory, both in bytes.
+///
+/// Memory is sampled only if `output` gives the expected output size. Reading then pauses shortly before the end of the
+/// output, so that the process is still alive when it is sampled.
 fn run(input: &str, output: Option<u64>) -> (u64, u64) {
     let mut child = Command::new(env!("CARGO_BIN_EXE_covenant"))
         .args(["check", "-o", "json", "-"])

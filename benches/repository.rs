@@ -1,8 +1,8 @@
-//! `covenant scan .` on a generated repository, beside `kubectl kustomize` for each of its roots; with `--base`; and with
-//! ten times the roots.
+//! Benchmarks `covenant scan .` on a generated repository, against running `kubectl kustomize` on each overlay (a "root" in
+//! the output). It also measures a scan with `--base`, and a repository that is ten times as large.
 //!
-//! `cargo bench --profile bar --bench repository` prints one line a figure and ends with an error when one falls short. It
-//! needs Linux, `git` and `kubectl`. A number after `--` sets how many applications the smaller repository has.
+//! `cargo bench --profile bar --bench repository` prints one line for each result, and fails if a result exceeds its limit.
+//! It needs Linux, `git` and `kubectl`. A number after `--` sets how many applications the smaller repository has.
 
 #![allow(
     clippy::expect_used,
@@ -16,14 +16,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
-/// With six overlays each, about as many roots as the largest public repositories have.
+/// The default number of applications. Each has six overlays, which gives about as many overlays as the largest public
+/// repositories have.
 const APPLICATIONS: usize = 106;
 const ENVIRONMENTS: [&str; 6] = ["dev", "test", "stage", "prod-eu", "prod-us", "prod-asia"];
-/// How often each scan is measured; the least time counts.
+/// The number of times each scan is repeated. The fastest run is reported.
 const TURNS: usize = 3;
 
 fn main() -> ExitCode {
-    // `cargo test --all-targets` starts benches too, without this word.
+    // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
         return ExitCode::SUCCESS;
     }
@@ -56,8 +57,8 @@ fn main() -> ExitCode {
     if figures.iter().all(|(_, value, limit)| value <= limit) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// A Git repository with one commit. Each application has a base and its overlays, and borrows a pull Secret from the
-/// root `platform`.
+/// Generates a Git repository with one commit. Each application has a base and one overlay for each environment. Its image
+/// pull Secret comes from a separate kustomization, `platform`.
 fn repository(applications: usize) -> PathBuf {
     let top = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-repository-{applications}"));
     let _ = std::fs::remove_dir_all(&top);
@@ -94,7 +95,8 @@ fn repository(applications: usize) -> PathBuf {
     top
 }
 
-/// Three services, each with an ExternalSecret, a Deployment and a Service.
+/// Returns the manifests of an application's kustomize base: three components, each with an ExternalSecret, a Deployment and
+/// a Service.
 fn base(name: &str) -> String {
     let mut text = String::new();
     for service in ["web", "api", "worker"] {
@@ -141,7 +143,8 @@ fn run(folder: &Path, program: &str, arguments: &[&str]) {
     assert!(status.expect("it starts").success(), "{program} {arguments:?}");
 }
 
-/// The least CPU time of a scan in seconds, that of `git` included, and its peak memory in MiB.
+/// Runs `covenant scan` several times. Returns the lowest CPU time in seconds, including `git` subprocesses, and the peak
+/// memory in MiB.
 fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
     let (mut least, mut peak) = (f64::MAX, 0.0_f64);
     for _ in 0..TURNS {
@@ -165,7 +168,8 @@ fn peak_of(process: u32) -> Option<f64> {
     Some(line.trim().trim_end_matches(" kB").parse::<f64>().ok()? / 1024.0)
 }
 
-/// The CPU time of all child processes that have ended: `cutime` and `cstime`, which count hundredths of a second.
+/// Returns the total CPU time of all finished child processes, in seconds. It adds the fields `cutime` and `cstime` of
+/// `/proc/self/stat`, which are in hundredths of a second.
 fn seconds_of_children() -> f64 {
     let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
     let (_, fields) = stat.rsplit_once(") ").expect("a name");

@@ -1,7 +1,9 @@
-//! What one review costs between its body and its answer, without HTTP and TLS: `cargo bench --profile bar --bench review`.
+//! Benchmarks how long the webhook takes to parse, validate and answer one AdmissionReview, without HTTP and TLS. Run it
+//! with `cargo bench --profile bar --bench review`.
 //!
-//! The time says little on a busy machine, but the instructions are the same on every run:
-//! `valgrind --tool=callgrind --toggle-collect='*answered*' PROGRAM --bench 1000 admitted`. A file with a review may be named too.
+//! Timings are unreliable on a busy machine. For a repeatable result, count instructions instead: `valgrind --tool=callgrind
+//! --toggle-collect='*answered*' PROGRAM --bench 1000 admitted`. In place of `admitted`, you can pass `refused` or the path
+//! of a file that contains an AdmissionReview.
 
 #![allow(
     clippy::expect_used,
@@ -27,11 +29,11 @@ use covenant::rules::Installation;
 use covenant::webhook::{Review, answer, validate};
 use serde_json::Value;
 
-/// The default number of reviews.
+/// The number of AdmissionReviews to process, unless the command line gives another number.
 const REVIEWS: u32 = 100_000;
 
 fn main() {
-    // `cargo test --all-targets` runs benches too, but without this flag.
+    // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
         return;
     }

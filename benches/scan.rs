@@ -1,7 +1,8 @@
-//! `covenant scan` beside `kubectl kustomize`, which only passes the same objects through, and with ten times the input.
+//! Benchmarks `covenant scan` against `kubectl kustomize`, which only reads and prints the same objects. It also measures
+//! how time and memory grow when the input is ten times as large.
 //!
-//! `cargo bench --profile bar --bench scan` prints one line a figure and ends with an error when one falls short. It needs
-//! Linux and `kubectl`. A number after `--` sets how many applications the smaller input has.
+//! `cargo bench --profile bar --bench scan` prints one line for each result, and fails if a result exceeds its limit. It
+//! needs Linux and `kubectl`. A number after `--` sets how many applications the smaller input has.
 
 #![allow(
     clippy::expect_used,
@@ -16,13 +17,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
-/// Each has four objects, so this is about the size of a large estate.
+/// The default number of applications. Each has four objects, so the input is about as big as a large organisation's
+/// manifests.
 const APPLICATIONS: usize = 500;
-/// How often each is timed; the least time counts.
+/// The number of times each command is timed. The fastest run is reported.
 const TURNS: usize = 3;
 
 fn main() -> ExitCode {
-    // `cargo test --all-targets` starts benches too, without this word.
+    // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
         return ExitCode::SUCCESS;
     }
@@ -58,7 +60,7 @@ fn main() -> ExitCode {
     if figures.iter().all(|(_, ratio, limit)| ratio <= limit) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// A kustomization with one file of so many applications.
+/// Creates a kustomization folder whose `all.yaml` contains the given number of applications, and returns its path.
 fn folder(applications: usize) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-scan-{applications}"));
     std::fs::create_dir_all(&folder).expect("a folder");
@@ -68,7 +70,8 @@ fn folder(applications: usize) -> PathBuf {
     folder
 }
 
-/// An ExternalSecret, a Deployment, a CronJob and a Service. A Job makes the token, so nothing in the input does.
+/// Returns the manifests of one application: an ExternalSecret, a Deployment, a CronJob and a Service. The Pods also use a
+/// Secret `token-<name>` that no manifest creates, as if a Job created it at run time.
 fn application(number: usize) -> String {
     let name = format!("app-{number}");
     let metadata = format!("metadata: {{name: {name}, namespace: team-{}}}", number % 10);
@@ -101,7 +104,8 @@ fn seconds(mut command: Command) -> f64 {
     begun.elapsed().as_secs_f64()
 }
 
-/// Peak memory in MiB. The report is complete before its first byte is written, and the full pipe keeps the process there.
+/// Returns the peak memory of a scan in MiB. Memory is sampled after the first byte of output: by then the scan has built
+/// its whole report, and it cannot exit because the pipe is full.
 fn peak(folder: &Path) -> f64 {
     let mut child = scan(folder).stdout(Stdio::piped()).spawn().expect("it starts");
     let mut stdout = child.stdout.take().expect("piped");

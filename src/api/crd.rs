@@ -7,33 +7,35 @@ use serde_json::{Number, Value, json};
 
 use super::Kind;
 
-/// The longest name of an object.
+/// The maximum length of a Kubernetes object's name.
 const MAX_NAME: i64 = 253;
 
-/// The kind's CRD as it is installed. The output is deterministic.
+/// Returns the kind's CRD as JSON, ready to install. The output is deterministic.
 ///
 /// # Errors
 ///
-/// A serialization error, which does not occur for the four kinds.
+/// Fails if the CRD cannot be serialized, which does not happen for any of the four kinds.
 pub fn to_value(kind: Kind) -> Result<Value, serde_json::Error> {
     let mut value = serde_json::to_value(kind.crd())?;
     whole_numbers(&mut value);
     Ok(value)
 }
 
-/// The status of an object until the controller has reported. It records nothing.
+/// The default `status` in the CRDs. An object has this status until the controller first writes one.
 ///
-/// Tools that use kstatus, such as Helm and Flux, take an object without a status for healthy. They wait while
-/// `observedGeneration` differs from `metadata.generation`, which starts at 1.
+/// Tools that use kstatus, such as Helm and Flux, consider an object without a status healthy. `observedGeneration: 0` makes
+/// them wait instead, because it differs from `metadata.generation`, which starts at 1.
 pub(crate) fn default_status() -> Value {
     json!({"observedGeneration": 0})
 }
 
-/// Normalises a derived CRD for shipping.
+/// Cleans up a CRD that `#[derive(CustomResource)]` has generated:
 ///
-/// Removes `nullable`, which the derive adds to optional fields: tools that diff applied and stored objects treat null and
-/// omitted differently. Removes defaults in `status`, which only the controller writes. Unwraps each paragraph of a
-/// description into one line, and drops the title, which repeats the kind.
+/// - Removes `nullable` from optional fields, because tools that diff applied and stored objects treat null and omitted
+///   differently.
+/// - Removes the defaults of the fields in `status`, which only the controller writes.
+/// - Joins the lines of each paragraph in a description.
+/// - Removes the title, which only repeats the kind.
 pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
     let schemas = crd.spec.versions.iter_mut().filter_map(|version| version.schema.as_mut());
     for root in schemas.filter_map(|schema| schema.open_api_v3_schema.as_mut()) {
@@ -88,14 +90,14 @@ fn visit(node: &mut JSONSchemaProps, change: &mut impl FnMut(&mut JSONSchemaProp
     }
 }
 
-/// Undoes the line breaks that the source has inside a paragraph.
+/// Joins the lines of each paragraph into one line.
 fn unwrapped(text: &str) -> String {
     let paragraphs =
         text.split("\n\n").map(|paragraph| paragraph.split_whitespace().collect::<Vec<_>>().join(" "));
     paragraphs.collect::<Vec<_>>().join("\n\n")
 }
 
-/// Writes `0.0` as `0`, as the API server stores it.
+/// Rewrites whole floats such as `0.0` as integers, because the API server stores them that way.
 fn whole_numbers(value: &mut Value) {
     match value {
         Value::Number(number) if number.is_f64() => {

@@ -12,16 +12,16 @@ use super::crd::normalise;
 use super::names::{DATABASE_GROUP, NO_PRUNE_ANNOTATIONS, SECRETS_GROUP, VERSION};
 use super::{PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant, SecretContract};
 
-/// One of the kinds that users write.
+/// One of Covenant's four custom resource kinds.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Kind {
-    /// What a Secret must hold.
+    /// Declares what a Secret must contain.
     SecretContract,
     /// A PostgreSQL server that an administrator registers.
     PostgreSQLInstance,
     /// A database with its one login role, managed by the platform.
     PostgreSQLDatabase,
-    /// A team's claim for a database.
+    /// A team's request for a database.
     PostgreSQLTenant,
 }
 
@@ -72,7 +72,7 @@ impl Kind {
         }
     }
 
-    /// The name of one object of the kind, lower case.
+    /// The resource name: singular, lower case.
     pub const fn singular(self) -> &'static str {
         match self {
             Self::SecretContract => "secretcontract",
@@ -82,7 +82,7 @@ impl Kind {
         }
     }
 
-    /// The first part of the ids of the kind's rules: `contract` in `contract/env-name-grammar`.
+    /// The prefix of the IDs of this kind's validation rules, such as `contract` in `contract/env-name-grammar`.
     pub const fn rule_prefix(self) -> &'static str {
         match self {
             Self::SecretContract => "contract",
@@ -92,7 +92,8 @@ impl Kind {
         }
     }
 
-    /// The fully qualified resource name, `plural.group`. Needed because another project has a kind of the same name.
+    /// The fully qualified resource name, `plural.group`. The plural alone can be ambiguous, because another project also
+    /// defines a `SecretContract` kind.
     pub fn resource(self) -> String {
         format!("{}.{}", self.plural(), self.group())
     }
@@ -116,7 +117,7 @@ impl Kind {
         Self::find(group, kind).filter(|known| known.version() == version)
     }
 
-    /// The kind's definition as it is installed in a cluster.
+    /// Generates the kind's CustomResourceDefinition, as it is installed in a cluster.
     pub fn crd(self) -> CustomResourceDefinition {
         let mut crd = match self {
             Self::SecretContract => SecretContract::crd(),
@@ -125,7 +126,8 @@ impl Kind {
             Self::PostgreSQLTenant => PostgreSQLTenant::crd(),
         };
         if self == Self::PostgreSQLTenant {
-            // A provisioned service of the Service Binding specification: `status.binding.name` names its Secret.
+            // This label tells Service Binding (servicebinding.io) controllers that they can find a Tenant's Secret in
+            // `status.binding.name`.
             let label = ("servicebinding.io/provisioned-service".to_owned(), "true".to_owned());
             crd.metadata.labels = Some([label].into());
         }

@@ -6,19 +6,19 @@ use std::fmt;
 /// A problem and its remedy. Neither ends with a full stop.
 #[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Message {
-    /// The state or the problem. May be empty if the remedy is enough, as in `must be a DNS label`.
+    /// Describes the state or the problem. May be empty if the remedy alone is clear, such as `must be a DNS label`.
     pub summary: Cow<'static, str>,
     /// What to do, or what a valid value looks like. May be empty.
     pub remedy: Cow<'static, str>,
 }
 
 impl Message {
-    /// A fixed text.
+    /// Creates a message from static strings.
     pub const fn new(summary: &'static str, remedy: &'static str) -> Self {
         Self { summary: Cow::Borrowed(summary), remedy: Cow::Borrowed(remedy) }
     }
 
-    /// Whether both parts are empty.
+    /// Whether both the summary and the remedy are empty.
     pub fn is_empty(&self) -> bool {
         self.summary.is_empty() && self.remedy.is_empty()
     }
@@ -37,7 +37,7 @@ impl fmt::Display for Message {
     }
 }
 
-/// A plain string becomes the remedy, like the detail of a Kubernetes field error.
+/// Uses the string as the remedy and leaves the summary empty. This suits texts such as `must be a DNS label`.
 impl From<String> for Message {
     fn from(remedy: String) -> Self {
         Self { summary: Cow::Borrowed(""), remedy: Cow::Owned(remedy) }

@@ -1,7 +1,9 @@
-//! The API: the four kinds as types, their schemas and defaults, and all public names.
+//! Covenant's Kubernetes API: the Rust types, schemas and defaults of the four kinds, and the names of labels, annotations
+//! and finalizers. Validation is in `rules`.
 //!
-//! Validation is in `rules`. Each kind has a module with the typed `…Spec` and `…Status` from which the schema is
-//! generated, and `effective`, a lenient view of a raw object with defaults applied, which rules and controllers read.
+//! Each kind has a module with its `…Spec` and `…Status` types, from which the CRD's schema is generated. The submodule
+//! `effective` reads the kind from raw JSON, applies defaults, and tolerates invalid values. The validation rules and the
+//! controllers read objects through it.
 
 pub mod cel;
 pub mod conditions;

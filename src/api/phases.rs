@@ -1,19 +1,19 @@
-//! The phases of the database kinds: informational only.
+//! The values of `status.phase` for the three PostgreSQL kinds. A phase is a short summary for users.
 //!
-//! In `status` a phase is a plain string, so that an object of a later version still parses.
+//! The status structs store the phase as a plain string, so that they can parse a phase added by a later version.
 
 use super::words::closed_words;
 
 closed_words! {
     /// The phases of a `PostgreSQLInstance`.
     pub enum InstancePhase {
-        /// The controller has not inspected it yet.
+        /// The controller has not inspected the server yet.
         Pending,
         /// The connection, the server's identity and the administrator's privileges are being verified.
         Validating,
         /// The server can be used.
         Ready,
-        /// The Instance is being deleted and waits until nothing refers to it.
+        /// The Instance is being deleted. The deletion finishes when no Database or Tenant refers to it.
         Deleting,
     }
 }
@@ -21,17 +21,18 @@ closed_words! {
 closed_words! {
     /// The phases of a `PostgreSQLDatabase`.
     pub enum DatabasePhase {
-        /// The controller has not inspected it yet.
+        /// The controller has not inspected the database yet.
         Pending,
         /// The database is being created or verified.
         Validating,
-        /// The database was verified and is free to be bound.
+        /// The database was verified and is not bound to a Tenant, so a Tenant can request it.
         Available,
         /// The database belongs to the Tenant in `spec.tenantRef`.
         Bound,
-        /// The Tenant is being deleted and the release is recorded.
+        /// The Tenant is being deleted, and Covenant has begun to release the database from it.
         Releasing,
-        /// The Tenant is gone and the database was retained; an administrator may re-open it.
+        /// The Tenant was deleted and the database was retained. An administrator can re-open it, so that another Tenant can
+        /// request it.
         Released,
         /// The Database is being deleted.
         Deleting,
@@ -41,19 +42,21 @@ closed_words! {
 closed_words! {
     /// The phases of a `PostgreSQLTenant`.
     pub enum TenantPhase {
-        /// Binding has not begun: the spec can still be edited.
+        /// Covenant has not begun to bind the Tenant to a Database. The whole spec can still be edited.
         Pending,
-        /// Binding has begun: only spec.extensions, spec.delivery and spec.rotation can be changed.
+        /// Covenant has begun to bind the Tenant to a Database. From now on, only spec.extensions, spec.delivery and
+        /// spec.rotation can be changed.
         Binding,
-        /// Tenant and Database have recorded each other.
+        /// The Tenant is bound to its Database: each object refers to the other.
         Bound,
         /// The Secret is delivered, but an extension of spec.extensions is not installed yet.
         Provisioning,
-        /// The credential was verified and delivered.
+        /// The credential was verified and written to the Tenant's Secret.
         Ready,
-        /// The Tenant is being deleted and releases its database first.
+        /// The Tenant is being deleted. Covenant releases its database before the deletion finishes.
         Releasing,
-        /// The bound Database is gone. A new Database of the same name does not replace it.
+        /// The Database that the Tenant was bound to no longer exists. Covenant does not bind the Tenant to a new Database
+        /// of the same name.
         Lost,
     }
 }

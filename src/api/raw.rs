@@ -1,10 +1,10 @@
 //! Lenient accessors for raw JSON: `null` and values of the wrong type are treated as absent.
 //!
-//! The effective views are built on these. The rules report wrong types.
+//! The `effective` module of each kind uses them. Reporting wrong types is left to the validation in `rules`.
 
 use serde_json::Value;
 
-/// A list item with its original index, so that a finding can name its field path.
+/// A list item with its original index, so that an error message can give its path, such as `spec.extensions[2]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Indexed<T> {
     /// Zero-based index in the original list, counting skipped items of the wrong type.
@@ -13,7 +13,8 @@ pub struct Indexed<T> {
     pub value: T,
 }
 
-/// The field `name` of an object; absent when `parent` is absent or no object, or when the field is `null`.
+/// Returns the field `name` of `parent`. Returns `None` if `parent` is absent or not an object, or if the field is missing
+/// or `null`.
 pub fn field<'a>(parent: Option<&'a Value>, name: &str) -> Option<&'a Value> {
     parent?.get(name).filter(|value| !value.is_null())
 }
@@ -33,13 +34,13 @@ pub fn flag(parent: Option<&Value>, name: &str) -> Option<bool> {
     parent?.get(name)?.as_bool()
 }
 
-/// The field `name` if it is a whole number of 64 bits. `16.0` counts as 16, as it does for the API server.
+/// The field `name` if it is an integer that fits into an `i64`. `16.0` is accepted as 16, as the API server does.
 pub fn integer(parent: Option<&Value>, name: &str) -> Option<i64> {
     let number = parent?.get(name)?.as_number()?;
     number.as_i64().or_else(|| whole(number.as_f64()?))
 }
 
-/// The number, if it is a whole one.
+/// Converts `number` to an integer, if it has no fractional part and is small enough to be exact.
 pub(super) fn whole(number: f64) -> Option<i64> {
     // Above 2^53, an f64 cannot represent every integer.
     const EXACT: f64 = 9_007_199_254_740_992.0;
@@ -47,13 +48,13 @@ pub(super) fn whole(number: f64) -> Option<i64> {
     (number.fract() == 0.0 && number.abs() <= EXACT).then_some(number as i64)
 }
 
-/// The items of the list `name`, each with its index; empty when the field is absent or no list.
+/// Iterates over the items of the list `name`, each with its index. Yields nothing if the field is absent or not a list.
 pub fn items<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = Indexed<&'a Value>> {
     let list = parent.and_then(|parent| parent.get(name)?.as_array());
     list.into_iter().flatten().enumerate().map(|(index, value)| Indexed { index, value })
 }
 
-/// The string items of the list `name`, each with its index in the written list.
+/// Iterates over the strings in the list `name`, each with its original index. Items of other types are skipped.
 pub fn texts<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = Indexed<&'a str>> {
     items(parent, name).filter_map(|item| Some(Indexed { index: item.index, value: item.value.as_str()? }))
 }

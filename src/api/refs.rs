@@ -12,8 +12,8 @@ use super::cel;
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct InstanceRef {
-    /// Name of the PostgreSQLInstance. Required; a DNS subdomain of at most 253 characters. An Instance that does not
-    /// exist yet is accepted with a warning; until it exists Ready is False with reason InstanceNotFound.
+    /// Name of the PostgreSQLInstance. Required; a DNS subdomain of at most 253 characters. You can name an Instance that
+    /// does not exist yet: you get a warning, and Ready is False with reason InstanceNotFound until the Instance is created.
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("PostgreSQLInstance"))]
     pub name: String,
@@ -23,14 +23,15 @@ pub struct InstanceRef {
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DatabaseRef {
-    /// Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253 characters. While that Database cannot be
-    /// bound Ready is False with reason NotAvailable, and with reason Conflict when it is bound to another Tenant.
+    /// Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253 characters. If that Database is bound to
+    /// another Tenant, Ready is False with reason Conflict. If it cannot be bound for another reason, Ready is False with
+    /// reason NotAvailable.
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("PostgreSQLDatabase"))]
     pub name: String,
 }
 
-/// The full identity of a tenant.
+/// A reference to a PostgreSQLTenant by namespace, name and UID.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TenantRef {
@@ -42,13 +43,13 @@ pub struct TenantRef {
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("PostgreSQLTenant"))]
     pub name: String,
-    /// UID of the PostgreSQLTenant. Required, at most 128 characters: a new Tenant of the same name never inherits a
-    /// binding.
+    /// UID of the PostgreSQLTenant. Required; at most 128 characters. The UID keeps a new Tenant of the same name from
+    /// inheriting the database.
     #[schemars(length(min = 1, max = 128))]
     pub uid: String,
 }
 
-/// A tenant's identity as recorded in `status`. Every field is optional.
+/// A reference to a PostgreSQLTenant, as written in `status`. Every field is optional.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TenantIdentity {
@@ -63,7 +64,7 @@ pub struct TenantIdentity {
     pub uid: String,
 }
 
-/// A database's identity as recorded in `status`. Every field is optional.
+/// A reference to a PostgreSQLDatabase, as written in `status`. Every field is optional.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DatabaseIdentity {

@@ -1,4 +1,4 @@
-//! A parsed duration round-trips through its text.
+//! Checks that a parsed duration can be printed and parsed again without changing its value.
 #![no_main]
 
 use covenant::go::duration;

@@ -1,4 +1,4 @@
-//! Any JSON that `serde_json` parses into a value is valid here.
+//! Checks that `json::is_valid` accepts every input that `serde_json` can parse.
 #![no_main]
 
 use covenant::format::json;

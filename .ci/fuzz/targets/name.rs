@@ -1,4 +1,4 @@
-//! A name that is valid in a stricter grammar is valid in the looser ones.
+//! Checks that the name validators agree with each other: for example, every valid DNS label is also a valid DNS subdomain.
 #![no_main]
 
 use covenant::format::{dns_label, dns_subdomain, env_name, qualified_name, secret_key};

@@ -1,4 +1,7 @@
-//! A pattern and a value, split at the first zero byte: nothing panics, sizes hold, and a bad byte is a U+FFFD.
+//! Fuzzes the regular expression engine. The input is a pattern, a zero byte, and a value to match.
+//!
+//! Checks that nothing panics, that a compiled pattern stays within the size limit, and that invalid UTF-8 in the value is
+//! matched as U+FFFD.
 #![no_main]
 
 use covenant::go::regexp::{Budget, MAX_INSTRUCTIONS, Program};
@@ -23,7 +26,7 @@ fuzz_target!(|input: &[u8]| {
     }
 });
 
-/// The value with each byte that belongs to no valid sequence written as U+FFFD.
+/// Converts `value` to a string, replacing each byte of invalid UTF-8 with U+FFFD.
 fn replace_bad_bytes(value: &[u8]) -> String {
     let mut replaced = String::new();
     for chunk in value.utf8_chunks() {

@@ -1,4 +1,4 @@
-//! Valid PEM stays valid with white space around it, and when repeated.
+//! Checks that valid PEM stays valid when it is repeated or surrounded by white space, but not when other text is appended.
 #![no_main]
 
 use covenant::format::pem;

@@ -1,4 +1,4 @@
-//! Quoted text is printable, and as JSON it reads back.
+//! Checks that `quote` escapes all control characters, and that the output of `json_string` parses back to the input.
 #![no_main]
 
 use covenant::go::quote;

@@ -1,4 +1,7 @@
-//! The CEL rules of a `PostgreSQLDatabase` that involve several fields or the stored object.
+//! The CEL validation rules that are specific to `PostgreSQLDatabase`.
+//!
+//! A Database is *bound* when `spec.tenantRef` names a Tenant. It is *observed* when the controller has recorded its
+//! Instance in `status.instanceUID`.
 
 use kube::core::{Reason, Rule};
 
@@ -6,16 +9,16 @@ use crate::api::texts;
 
 use super::{frozen_unless, rule};
 
-/// The stored Database is unbound and has not been observed on its Instance.
+/// CEL that is true if the stored Database has neither `status.instanceUID` nor `spec.tenantRef`.
 const NEITHER_OBSERVED_NOR_BOUND: &str =
     "oldSelf.?status.?instanceUID.orValue('') == '' && !oldSelf.?spec.?tenantRef.hasValue()";
 
-/// `spec.instanceRef` never changes.
+/// Makes `spec.instanceRef` immutable.
 pub fn instance_is_immutable() -> Rule {
     rule("self == oldSelf", texts::INSTANCE_IS_IMMUTABLE).reason(Reason::FieldValueForbidden)
 }
 
-/// An Import names its credential.
+/// Requires `spec.credentialRef` when `spec.source` is Import.
 pub fn import_needs_a_credential() -> Rule {
     rule(
         "self.?source.orValue('') != 'Import' || has(self.credentialRef) \
@@ -28,7 +31,7 @@ pub fn import_needs_a_credential() -> Rule {
     .reason(Reason::FieldValueRequired)
 }
 
-/// A database that Covenant makes gets its credential from Covenant.
+/// Forbids `spec.credentialRef` when `spec.source` is Provision, because Covenant then generates the credential.
 pub fn provision_forbids_a_credential() -> Rule {
     rule(
         "self.?source.orValue('') != 'Provision' || !has(self.credentialRef) \
@@ -41,7 +44,7 @@ pub fn provision_forbids_a_credential() -> Rule {
     .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.tenantRef` can be set or removed, but not modified.
+/// Allows setting or removing `spec.tenantRef`, but not changing it from one value to another.
 pub fn tenant_is_set_or_removed_whole() -> Rule {
     rule(
         "!has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef == oldSelf.tenantRef",
@@ -51,32 +54,32 @@ pub fn tenant_is_set_or_removed_whole() -> Rule {
     .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.database` is fixed once the database was observed or bound.
+/// Makes `spec.database` immutable once the Database has `status.instanceUID` or `spec.tenantRef`.
 pub fn database_is_frozen() -> Rule {
     frozen_unless(NEITHER_OBSERVED_NOR_BOUND, "database", texts::FROZEN_DATABASE)
 }
 
-/// `spec.loginRole` is fixed once the database was observed or bound.
+/// Makes `spec.loginRole` immutable once the Database has `status.instanceUID` or `spec.tenantRef`.
 pub fn login_role_is_frozen() -> Rule {
     frozen_unless(NEITHER_OBSERVED_NOR_BOUND, "loginRole", texts::FROZEN_FIELD)
 }
 
-/// `spec.source` is fixed once the database was observed or bound.
+/// Makes `spec.source` immutable once the Database has `status.instanceUID` or `spec.tenantRef`.
 pub fn source_is_frozen() -> Rule {
     frozen_unless(NEITHER_OBSERVED_NOR_BOUND, "source", texts::FROZEN_FIELD)
 }
 
-/// `spec.credentialRef` is fixed once the database was observed or bound.
+/// Makes `spec.credentialRef` immutable once the Database has `status.instanceUID` or `spec.tenantRef`.
 pub fn credential_is_frozen() -> Rule {
     frozen_unless(NEITHER_OBSERVED_NOR_BOUND, "credentialRef", texts::FROZEN_CREDENTIAL)
 }
 
-/// The field `name` of `spec` is fixed once the database was observed or bound.
+/// Makes `spec.<name>` immutable once the Database has `status.instanceUID` or `spec.tenantRef`.
 pub fn setting_is_frozen(name: &str) -> Rule {
     frozen_unless(NEITHER_OBSERVED_NOR_BOUND, name, texts::FROZEN_FIELD)
 }
 
-/// An import does not have the field `name`.
+/// Forbids `spec.<name>` when `spec.source` is Import.
 pub fn import_forbids(name: &str) -> Rule {
     let breaks = |spec: &str| format!("{spec}.?source.orValue('') == 'Import' && has({spec}.{name})");
     let expression =
@@ -87,23 +90,28 @@ pub fn import_forbids(name: &str) -> Rule {
         .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.reclaimPolicy` is immutable once the release begins. CEL cannot see a deletion, so an admission policy
-/// enforces the same for a terminating Database.
+/// Makes `spec.reclaimPolicy` immutable while `status.release` is set, that is, after the Tenant has begun to give up the
+/// Database.
+///
+/// The field must not change while the Database is being deleted either. An admission policy enforces that, because a CRD's
+/// CEL rules cannot read `deletionTimestamp`.
 pub fn policy_is_frozen() -> Rule {
     frozen_unless("!oldSelf.?status.?release.hasValue()", "reclaimPolicy", texts::FROZEN_POLICY)
 }
 
-/// A mount or path has no empty, `.` or `..` segment.
+/// Forbids empty, `.` and `..` segments in the `mount` or `path` of `spec.credentialRef`.
 pub fn segments_are_plain() -> Rule {
     rule("self.split('/').all(segment, !(segment in ['', '.', '..']))", texts::PLAIN_SEGMENTS)
 }
 
-/// A mount or path has no character that needs escaping in a URL.
+/// Forbids `%`, `?`, `#`, backslashes and control characters in the `mount` or `path` of `spec.credentialRef`, because they
+/// would need escaping in a URL.
 pub fn characters_are_plain() -> Rule {
     rule(r"!self.matches('[%?#\\\\\\x00-\\x1f\\x7f]')", texts::PLAIN_CHARACTERS)
 }
 
-/// `spec.credentialRef.path` does not start with the KV engine's `data/` or `metadata/`.
+/// Forbids `data/` and `metadata/` at the start of `spec.credentialRef.path`. These prefixes belong to the HTTP API of
+/// OpenBao's KV engine, not to the secret's path.
 pub fn path_is_logical() -> Rule {
     rule("!self.matches('^(data|metadata)(/|$)')", texts::LOGICAL_PATH)
 }

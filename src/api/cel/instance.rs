@@ -5,16 +5,16 @@ use kube::core::{Reason, Rule};
 use super::rule;
 use crate::api::texts;
 
-/// The endpoint has the address policy Resolve.
+/// CEL that is true if `spec.endpoint.addressPolicy` is Resolve. It expects `self` to be `spec.endpoint`.
 const RESOLVES: &str = "self.?addressPolicy.orValue('') == 'Resolve'";
 
-/// `spec.endpoint.host` is an address, or a DNS name: lower case, labels of at most 63 characters.
+/// Requires `spec.endpoint.host` to be an IP address, or a lower-case DNS name with labels of at most 63 characters.
 pub fn host_is_a_dns_name() -> Rule {
     const LABEL: &str = "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?";
     rule(format!("self.matches('^{LABEL}([.]{LABEL})*$') || isIP(self)"), texts::HOST_IS_A_DNS_NAME)
 }
 
-/// `spec.endpoint.host` may be an IP address only with the policy Resolve. Goes on `spec.endpoint`.
+/// Allows an IP address in `host` only when `addressPolicy` is Resolve. Attach this rule to `spec.endpoint`.
 pub fn host_is_not_an_address() -> Rule {
     rule(
         format!("!has(self.host) || (isIP(self.host) ? {RESOLVES} : !self.host.matches('(^|[.])[0-9]+$'))"),
@@ -23,27 +23,29 @@ pub fn host_is_not_an_address() -> Rule {
     .field_path(".host")
 }
 
-/// The policy Pinned needs `hostaddr`. A rule for `spec.endpoint`.
+/// Requires `hostaddr` when `addressPolicy` is Pinned, which is the default. Attach this rule to `spec.endpoint`.
 pub fn pinned_needs_hostaddr() -> Rule {
     rule(format!("has(self.hostaddr) || {RESOLVES}"), texts::PINNED_NEEDS_HOSTADDR)
         .field_path(".hostaddr")
         .reason(Reason::FieldValueRequired)
 }
 
-/// The policy Resolve has no `hostaddr`. A rule for `spec.endpoint`.
+/// Forbids `hostaddr` when `addressPolicy` is Resolve. Attach this rule to `spec.endpoint`.
 pub fn resolve_forbids_hostaddr() -> Rule {
     rule(format!("!has(self.hostaddr) || !({RESOLVES})"), texts::RESOLVE_FORBIDS_HOSTADDR)
         .field_path(".hostaddr")
         .reason(Reason::FieldValueForbidden)
 }
 
-/// `spec.endpoint.hostaddr` is an IP address. `isIP` rejects IPv4-mapped IPv6, which is legal here, so that form is
-/// matched loosely and the webhook parses it exactly.
+/// Requires `spec.endpoint.hostaddr` to be an IP address.
+///
+/// Covenant allows IPv4-mapped IPv6 addresses, but CEL's `isIP` rejects them. The rule therefore accepts that form with a
+/// loose pattern, and leaves the exact check to the webhook.
 pub fn hostaddr_is_an_address() -> Rule {
     rule("isIP(self) || self.lowerAscii().matches('^[0:]*:ffff:[0-9a-f:.]+$')", texts::HOSTADDR_IS_AN_ADDRESS)
 }
 
-/// `spec.endpoint.database` has at most 63 bytes and no NUL. PostgreSQL silently truncates longer names.
+/// Limits `spec.endpoint.database` to 63 bytes, because PostgreSQL silently truncates longer names. Also forbids NUL bytes.
 pub fn database_fits_the_server() -> Rule {
     rule("size(bytes(self)) <= 63 && !self.contains('\\u0000')", texts::FITS_THE_SERVER)
 }

@@ -1,17 +1,16 @@
-//! The CEL rules of the database kinds, as they appear in the CRDs.
+//! Builds the CEL validation rules in the CRDs of the three PostgreSQL kinds.
 //!
-//! The API server runs these rules on every write, including writes to labels, status and finalizers, and on objects
-//! that were stored before the rule existed. So every rule must meet three requirements.
+//! The API server runs these rules on every write, including writes to labels, status and finalizers. It also runs them on
+//! objects that were stored before the rule existed. So every rule must meet three requirements:
 //!
-//! It never raises an evaluation error. Ratcheting does not cover those, so an error would block removing the last
-//! finalizer. Fields are read with `.?`, and nothing is converted, indexed or parsed.
+//! 1. It must never raise an evaluation error. Validation ratcheting does not excuse such errors, so they would even block
+//!    removing the last finalizer. Read fields with `.?`, and do not convert, index or parse values.
+//! 2. It must not block updates of an object that was already invalid when stored. So attach the rule to the field that it
+//!    validates, or compare the old and new values, or exempt stored values with `optionalOldSelf`.
+//! 3. Its message must tell the user what to write instead. It must not format a number, because that exceeds the API
+//!    server's CEL cost limit.
 //!
-//! It is attached to the field that it validates, or compares old and new, or exempts stored values
-//! (`optionalOldSelf`).
-//!
-//! Its message says what to write instead, and never formats a number, which exceeds the cost limit.
-//!
-//! `SecretContract` has no CEL rules: the webhook reports everything beyond its schema in one response.
+//! `SecretContract` has no CEL rules, so that the webhook can report all errors that the schema misses in one response.
 
 pub mod database;
 pub mod instance;
@@ -26,28 +25,31 @@ fn rule(expression: impl Into<String>, message: impl Into<String>) -> Rule {
     Rule::new(expression).message(Message::Message(message.into()))
 }
 
-/// A rule whose message is the result of an expression.
+/// A rule whose error message is computed by the CEL expression `message`.
 fn rule_saying(expression: impl Into<String>, message: impl Into<String>) -> Rule {
     Rule::new(expression).message(Message::Expression(message.into()))
 }
 
-/// The words as a CEL list of strings.
+/// Formats `words` as a CEL list of strings.
 fn list(words: &[&str]) -> String {
     format!("['{}']", words.join("', '"))
 }
 
-/// CEL that truncates `name` and replaces `-` and `.` with `_`.
+/// Returns CEL that truncates `name` to 58 characters, applies the method call `fold` (which may be empty), and replaces `-`
+/// and `.` with `_`. Error messages use the result to suggest a valid name.
 ///
-/// The suggestions are spelled out case by case and kept short, because the API server's cost estimate rejects any list of
-/// computed strings, and in Kubernetes 1.34 even one redundant string operation.
+/// Keep this expression and its callers minimal, and write out each candidate name separately. The API server's cost
+/// estimate rejects any list of computed strings, and in Kubernetes 1.34 even one redundant string operation.
 fn cut(name: &str, fold: &str) -> String {
     format!(
         "(size({name}) > 58 ? {name}.substring(0, 58) : {name}){fold}.replace('-', '_').replace('.', '_')"
     )
 }
 
-/// CEL for a message suffix such as `, for example 'orders_db'`: the value rewritten to match [`IDENTIFIER`], with
-/// `prefix` if needed. Empty if no such rewrite matches.
+/// Returns CEL for a message suffix that suggests a valid name, such as `, for example 'orders_db'`.
+///
+/// The suggestion is the field's value rewritten to match [`IDENTIFIER`], with `prefix` added if necessary. If neither form
+/// matches, the suffix is empty.
 fn proposal(prefix: &str) -> String {
     let cut = cut("self", ".lowerAscii()");
     let prefixed = format!("'{prefix}' + {cut}");
@@ -56,8 +58,8 @@ fn proposal(prefix: &str) -> String {
     format!("({} ? {} : {} ? {} : '')", fits(&cut), say(&cut), fits(&prefixed), say(&prefixed))
 }
 
-/// Like [`proposal`], for an object's name. That is a DNS subdomain, so only a leading digit or a reserved word can
-/// make the result invalid, and `prefix` fixes both.
+/// Like [`proposal`], but derives the suggestion from an object's `metadata.name`. That name is a DNS subdomain, so the
+/// suggestion can only be invalid if it starts with a digit or is reserved. Adding `prefix` fixes both cases.
 fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -> String) -> String {
     let cut = cut(name, "");
     format!(
@@ -66,37 +68,37 @@ fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -
     )
 }
 
-/// Whether `name` is reserved for databases.
+/// Returns CEL that is true if the expression `name` is a reserved database name.
 fn reserved_database(name: &str) -> String {
     format!("{name} in {}", list(RESERVED_DATABASES))
 }
 
-/// Whether `name` is reserved for roles.
+/// Returns CEL that is true if the expression `name` is a reserved role name.
 fn reserved_role(name: &str) -> String {
     format!("{name}.startsWith('pg_') || {name} in {}", list(RESERVED_ROLES))
 }
 
-/// The field holds the name of an object of `kind`: a DNS subdomain.
+/// Requires a DNS subdomain, for a field that names an object of `kind`.
 pub fn dns_subdomain(kind: &str) -> Rule {
     rule("!format.dns1123Subdomain().validate(self).hasValue()", texts::dns_subdomain(kind))
 }
 
-/// The field holds the name of a namespace: a DNS label.
+/// Requires a DNS label, for a field that names a namespace.
 pub fn namespace_name() -> Rule {
     rule("!format.dns1123Label().validate(self).hasValue()", texts::NAMESPACE_NAME)
 }
 
-/// The field holds a key of a Secret.
+/// Requires the field to be a valid Secret key.
 pub fn secret_key() -> Rule {
     rule("self.matches('^[-._a-zA-Z0-9]+$') && self != '.' && !self.startsWith('..')", texts::SECRET_KEY)
 }
 
-/// The field holds the name of a locale. Only the server knows whether it has that locale.
+/// Requires the field to look like a locale name. Only the PostgreSQL server can tell whether the locale exists.
 pub fn locale() -> Rule {
     rule("self.matches('^[-._@a-zA-Z0-9]+$')", texts::LOCALE_NAME)
 }
 
-/// The field holds a name on the server that fits [`IDENTIFIER`]; the message proposes one.
+/// Requires a database or role name to match [`IDENTIFIER`]. The error message suggests a valid name.
 pub fn identifier() -> Rule {
     rule_saying(
         format!("self.matches('{IDENTIFIER}')"),
@@ -104,20 +106,21 @@ pub fn identifier() -> Rule {
     )
 }
 
-/// The field does not hold one of [`RESERVED_DATABASES`].
+/// Forbids the database names in [`RESERVED_DATABASES`].
 pub fn database_not_reserved() -> Rule {
     rule(format!("!({})", reserved_database("self")), texts::database_not_reserved())
 }
 
-/// The field does not hold a role name that PostgreSQL reserves.
+/// Forbids the role names that PostgreSQL reserves.
 pub fn role_not_reserved() -> Rule {
     rule(format!("!({})", reserved_role("self")), texts::role_not_reserved())
 }
 
-/// A root-level rule: `spec.<name>` may change only while the CEL expression `free` is true of the stored object.
+/// Builds a rule that lets `spec.<name>` change only while the CEL expression `free` is true. Attach it to the root of the
+/// schema.
 ///
-/// It tests for absent fields with `has`, because the result of `.?` has no known size and comparing it exceeds the
-/// cost limit.
+/// The rule tests for absent fields with `has` instead of `.?`. The API server cannot estimate the size of a `.?` result, so
+/// comparing two of them would exceed the CEL cost limit.
 fn frozen_unless(free: &str, name: &str, message: impl Into<String>) -> Rule {
     let (new, old) = (format!("self.spec.{name}"), format!("oldSelf.spec.{name}"));
     rule(

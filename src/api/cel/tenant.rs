@@ -1,4 +1,7 @@
-//! The CEL rules of a `PostgreSQLTenant` that involve several fields or the stored object.
+//! The CEL validation rules that are specific to `PostgreSQLTenant`.
+//!
+//! *Binding* is the step in which the controller assigns a Database to the Tenant. It has begun when `status.phase` is no
+//! longer Pending.
 
 use kube::core::{Reason, Rule, validate};
 use schemars::Schema;
@@ -7,10 +10,11 @@ use crate::api::texts::{self, IDENTIFIER};
 
 use super::{frozen_unless, proposal_from_object_name, reserved_database, reserved_role, rule, rule_saying};
 
-/// True until binding begins, which makes the target immutable. An unknown phase counts as begun.
+/// CEL that is true while the stored Tenant's phase is empty or Pending, so binding to a Database has not begun. Any other
+/// phase, even an unknown one, means that it has begun.
 const NOT_BEGUN: &str = "oldSelf.?status.?phase.orValue('') in ['', 'Pending']";
 
-/// `provision` and `databaseRef` are mutually exclusive.
+/// Forbids setting both `spec.provision` and `spec.databaseRef`.
 pub fn not_both_sources() -> Rule {
     rule(
         "!has(self.provision) || !has(self.databaseRef) \
@@ -22,7 +26,7 @@ pub fn not_both_sources() -> Rule {
     .reason(Reason::FieldValueForbidden)
 }
 
-/// One of `provision` and `databaseRef` is required.
+/// Requires `spec.provision` or `spec.databaseRef`.
 pub fn one_source() -> Rule {
     rule(
         "has(self.provision) || has(self.databaseRef) \
@@ -62,7 +66,8 @@ fn default_fits(field: &str, prefix: &str, reserved: fn(&str) -> String) -> Rule
     .reason(Reason::FieldValueRequired)
 }
 
-/// The name of the delivered object is short enough for Kubernetes. A stored violation is allowed unless it grows.
+/// Requires the name `<instance>-<tenant>-postgresql`, which is the default for the Tenant's Secret, to fit into 253
+/// characters. A stored Tenant that is already over the limit can still be updated, as long as the name does not get longer.
 pub fn delivery_name_fits() -> Rule {
     let instance = |object: &str| format!("size({object}.?spec.?provision.?instanceRef.?name.orValue(''))");
     rule(
@@ -78,23 +83,25 @@ pub fn delivery_name_fits() -> Rule {
     .field_path(".spec.provision.instanceRef.name")
 }
 
-/// `spec.provision` is fixed once binding has begun.
+/// Makes `spec.provision` immutable once the controller has begun to bind the Tenant to a Database.
 pub fn provision_is_frozen() -> Rule {
     frozen_unless(NOT_BEGUN, "provision", texts::FROZEN_TARGET)
 }
 
-/// `spec.databaseRef` is fixed once binding has begun.
+/// Makes `spec.databaseRef` immutable once the controller has begun to bind the Tenant to a Database.
 pub fn database_ref_is_frozen() -> Rule {
     frozen_unless(NOT_BEGUN, "databaseRef", texts::FROZEN_TARGET)
 }
 
-/// `spec.secretName` is fixed once binding has begun.
+/// Makes `spec.secretName` immutable once the controller has begun to bind the Tenant to a Database.
 pub fn secret_name_is_frozen() -> Rule {
     frozen_unless(NOT_BEGUN, "secretName", texts::FROZEN_SECRET_NAME)
 }
 
-/// An installed extension cannot be removed from `spec.extensions`. Only names in the stored `spec` are checked: an
-/// extension that was removed just before its installation finished appears in `status`, and must not block updates.
+/// Forbids removing an installed extension from `spec.extensions`.
+///
+/// The rule checks only the extensions in the stored `spec`, not all of `status.installedExtensions`. A user can remove an
+/// extension just before its installation finishes. It then appears only in `status`, and must not block later updates.
 pub fn installed_extensions_stay() -> Rule {
     const INSTALLED: &str = "e in oldSelf.status.installedExtensions";
     const WANTED: &str = "has(self.spec) && has(self.spec.extensions) && e in self.spec.extensions";
@@ -118,6 +125,7 @@ pub fn extensions_are_names(list: &mut Schema) {
     let items = list.get_mut("items").and_then(|items| <&mut Schema>::try_from(items).ok());
     let Some(items) = items else { return };
     let is_name = rule("self.matches('^[A-Za-z0-9_]+(-[A-Za-z0-9_]+)*$')", texts::EXTENSION_NAME);
-    // A rule always serializes. If it were dropped, the test that triggers every rule would fail.
+    // The result can be ignored: `validate` fails only if the rule cannot be serialized, which does not happen. A missing
+    // rule would also fail the test that triggers every CEL rule.
     drop(validate(items, is_name));
 }

@@ -4,31 +4,33 @@ use super::health::ready_reasons;
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// The six conditions of a contract. Ready takes its reason from the first failing one, in this order.
+    /// The conditions of a contract: five checks, and Ready, which summarises them. If several checks fail, Ready takes its
+    /// reason from the first in this list.
     pub enum ContractCondition {
-        /// True: the Secret named by `spec.secretRef` was read. False: it does not exist.
-        /// Unknown: it could not be read, or was not evaluated yet. Always counts in Ready.
+        /// True: the Secret named by `spec.secretRef` was read. False: it does not exist. Unknown: it could not be read, or
+        /// was not evaluated yet. Always affects Ready.
         SecretExists,
-        /// True: every key rule holds, or there are none. False: the Secret has the wrong type, a required key is missing, or
-        /// a present key breaks a rule. Unknown: there is no Secret, or its content could not be evaluated. Always counts in Ready.
+        /// True: the Secret satisfies every key rule, or there are no rules. False: the Secret has the wrong type, a
+        /// required key is missing, or a value breaks a rule. Unknown: there is no Secret, or its content could not be
+        /// evaluated. Always affects Ready.
         KeysValid,
-        /// True: the ExternalSecret is ready and produces this Secret, or none is declared (NotConfigured).
-        /// False: it is missing, being deleted, not ready, or produces another Secret, or the Secret is missing or not owned by it.
-        /// Unknown: it or the Secret cannot be read, or its status is missing or out of date. Counts in Ready only
-        /// with `policy.requireExternalSecretReady`.
+        /// True: the ExternalSecret is ready and produces this Secret, or the contract names no ExternalSecret
+        /// (NotConfigured). False: the ExternalSecret is missing, being deleted, not ready, or produces another Secret; or
+        /// the Secret is missing or not owned by the ExternalSecret. Unknown: one of the two objects cannot be read, or the
+        /// ExternalSecret's status is missing or out of date. Affects Ready only with `policy.requireExternalSecretReady`.
         ExternalSecretReady,
-        /// True: the pod template of every declared workload references each required key in every selected container,
-        /// or no workload is declared (NotConfigured). It does not say that pods run. False: a workload is missing,
-        /// being deleted, lacks a reference, or cannot start its containers with this Secret. Unknown: a workload cannot be read. Counts in Ready only with
-        /// `policy.requireWorkloadReference`.
+        /// True: in every workload of `spec.workloadRefs`, each selected container references all required keys, or the
+        /// contract names no workload (NotConfigured). This does not mean that the Pods are running. False: a workload is
+        /// missing, is being deleted, lacks a reference, or cannot start its containers with this Secret. Unknown: a
+        /// workload cannot be read. Affects Ready only with `policy.requireWorkloadReference`.
         WorkloadsConfigured,
-        /// True: the rotation time declared on the Secret is within `rotation.maxAge`, or there is no limit
-        /// (NotConfigured). False: it is older, missing, malformed, or in the future. Unknown: there is no
-        /// Secret. Counts in Ready only with `policy.requireRotationPolicy`.
+        /// True: the time in the Secret's rotation annotation is no older than `rotation.maxAge`, or the contract sets no
+        /// limit (NotConfigured). False: that time is too old, missing, malformed, or in the future. Unknown: there is no
+        /// Secret. Affects Ready only with `policy.requireRotationPolicy`.
         RotationPolicySatisfied,
-        /// True: every condition that counts is True for the current generation. False: at least one that counts is
-        /// False, or the spec is invalid. Unknown: none is False, but at least one that counts is Unknown or belongs
-        /// to an older generation.
+        /// Summarises SecretExists, KeysValid and the conditions that `spec.policy` requires. True: all of them are True for
+        /// the current generation. False: at least one is False, or the spec is invalid. Unknown: none is False, but at
+        /// least one is Unknown or belongs to an older generation.
         Ready,
     }
 }
@@ -45,15 +47,15 @@ impl ContractCondition {
 }
 
 ready_reasons! {
-    /// The reasons of a contract's conditions: a closed list.
+    /// All reasons that a contract's conditions can have, except those of PodsCurrent.
     pub enum ContractReason {
         /// Unknown: the check has not been evaluated for this generation yet, or the ExternalSecret has not reported
         /// whether it is ready.
         Pending: Progressing => "wait a moment; if this stays, check that the controller is running",
         /// True: the contract does not configure this optional check, so it cannot fail.
         NotConfigured: Healthy,
-        /// Ready False, the others Unknown: the stored spec breaks a rule that admission would refuse today. Nothing is
-        /// checked until the spec is fixed.
+        /// Ready False, the other conditions Unknown: the stored spec is invalid, and admission would refuse it today.
+        /// Nothing is checked until the spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// Unknown: the spec uses a value that this version of Covenant does not support, for example a newer format.
@@ -64,12 +66,13 @@ ready_reasons! {
             => "an administrator can bind the ClusterRole covenant-controller-secrets in this namespace",
         /// Unknown: the API server could not be reached, or returned an error. The request is retried.
         APIError: Progressing => "it is retried; if this persists, see the controller's log",
-        /// Unknown, reported only by `covenant check`: an object that the contract names is not in the input files, or
-        /// lacks fields that only a cluster sets.
+        /// Unknown, reported only by `covenant check`: an object that the contract names is not in the input files, or lacks
+        /// fields that are only set in a cluster.
         NotInInput: Progressing => "give it to covenant check too, or let --server look it up in your cluster",
         /// SecretExists True: the Secret was read.
         SecretFound: Healthy,
-        /// SecretExists True: the Secret was read but is being deleted. Its content is evaluated until it is gone.
+        /// SecretExists True: the Secret was read but is being deleted. Covenant keeps evaluating it until the deletion is
+        /// complete.
         SecretTerminating: Healthy => "create it again when it is gone",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
@@ -78,14 +81,14 @@ ready_reasons! {
         RulesSatisfied: Healthy,
         /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
         NoRules: Healthy,
-        /// KeysValid False: required keys are missing, or present keys break a rule. `status.missingKeys` and
-        /// `status.violations` name them.
+        /// KeysValid False: required keys are missing, or values break a rule. `status.missingKeys` and `status.violations`
+        /// list the keys.
         KeysInvalid: Degraded => "correct the Secret where it is made, or the rules",
         /// KeysValid Unknown: a value is too large or a pattern too expensive to evaluate, and no other rule fails.
         /// WorkloadsConfigured Unknown: a pod template has so many entries that evaluating it would delay other contracts.
         EvaluationLimitExceeded: Degraded => "simplify the patterns or shorten the values",
-        /// KeysValid Unknown: the Secret has a type that this installation does not evaluate, for example a service
-        /// account token.
+        /// KeysValid Unknown: Covenant is configured not to evaluate Secrets of this type, for example service account
+        /// tokens.
         TypeNotPermitted: Degraded => "name a Secret of another type",
         /// KeysValid False: the Secret does not have the type in `spec.secretRef.type`. Kubernetes does not let the type
         /// of an existing Secret change.
@@ -102,15 +105,15 @@ ready_reasons! {
             => "create it again when it is gone, or correct spec.externalSecretRef.name",
         /// ExternalSecretReady Unknown: its status is for an older generation, is overdue, or cannot be parsed.
         ExternalSecretStale: Progressing => "check that the External Secrets Operator is running and supported",
-        /// ExternalSecretReady False: the ExternalSecret is set to produce another Secret, or none.
+        /// ExternalSecretReady False: the ExternalSecret is configured to produce a different Secret, or no Secret at all.
         TargetMismatch: Degraded
             => "correct its spec.target, or the names in spec.secretRef and spec.externalSecretRef of the contract",
-        /// ExternalSecretReady False: the ExternalSecret reports success, but the Secret is not there.
+        /// ExternalSecretReady False: the ExternalSecret reports success, but the Secret does not exist.
         TargetMissing: Progressing => "its own conditions and Events say why",
         /// ExternalSecretReady False: the ExternalSecret has creationPolicy Owner, but is not an owner of the Secret.
         NotOwned: Degraded => "let the ExternalSecret produce it, or set its creationPolicy to Merge or Orphan",
-        /// ExternalSecretReady Unknown: the API server does not serve the ExternalSecret kind. It is found without a
-        /// restart once it does.
+        /// ExternalSecretReady Unknown: the API server does not serve the ExternalSecret kind. When the kind is installed,
+        /// Covenant detects it without a restart.
         APINotServed: Progressing => "install the External Secrets Operator, or remove spec.externalSecretRef",
         /// WorkloadsConfigured True: every selected container of every declared workload references the required keys.
         WorkloadsReferenceSecret: Healthy,
@@ -123,9 +126,9 @@ ready_reasons! {
         ReferenceMissing: Degraded
             => "reference the keys in the pod template, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",
-        /// RotationPolicySatisfied True: the declared rotation time is no older than `rotation.maxAge`.
+        /// RotationPolicySatisfied True: the time in the Secret's rotation annotation is no older than `rotation.maxAge`.
         WithinMaxAge: Healthy,
-        /// RotationPolicySatisfied False: the declared rotation time is older than `rotation.maxAge`.
+        /// RotationPolicySatisfied False: the time in the Secret's rotation annotation is older than `rotation.maxAge`.
         MaxAgeExceeded: Degraded => "rotate it and declare the new time",
         /// RotationPolicySatisfied False: the Secret does not carry the rotation annotation.
         RotationTimeMissing: Degraded
@@ -133,42 +136,44 @@ ready_reasons! {
         /// RotationPolicySatisfied False: the rotation annotation is not an RFC 3339 time.
         RotationTimeInvalid: Degraded
             => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
-        /// RotationPolicySatisfied False: the declared rotation time lies in the future, beyond the clock skew that the
-        /// installation allows.
+        /// RotationPolicySatisfied False: the time in the Secret's rotation annotation is in the future, by more than the
+        /// allowed clock skew.
         RotationTimeInFuture: Degraded
             => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
-        /// Ready True: every condition that counts in Ready is True.
+        /// Ready True: SecretExists, KeysValid and every condition that `spec.policy` requires are True.
         ContractSatisfied: Healthy,
     }
 }
 
 closed_words! {
-    /// The rule that a key's value violates: a field of `requiredKeys`, `representation` or `plausibility`.
+    /// The rule that a Secret value violates. Each rule is a field of `spec.requiredKeys`, except `representation` and
+    /// `plausibility`.
     pub enum ViolationRule {
-        /// The rule `forbiddenPattern`: the value matches.
+        /// The rule `forbiddenPattern`: the value matches a regular expression that it must not match.
         ForbiddenPattern = "forbiddenPattern",
-        /// The rule `format`: the value is not valid in that format.
+        /// The rule `format`: the value is not valid in the required format (JSON, URI or PEM).
         Format = "format",
         /// The rule `maxLength`: the decoded value is too long.
         MaxLength = "maxLength",
         /// The rule `minLength`: the decoded value is too short.
         MinLength = "minLength",
-        /// The rule `minValidity`: a certificate in the value expires sooner, or the value has no readable certificate.
+        /// The rule `minValidity`: a certificate in the value expires within that time, or the value has no readable
+        /// certificate.
         MinValidity = "minValidity",
         /// The rule `nonEmpty`: the decoded value is empty. The key's other rules are then skipped.
         NonEmpty = "nonEmpty",
-        /// The rule `pattern`: the value does not match.
+        /// The rule `pattern`: the value does not match the required regular expression.
         Pattern = "pattern",
         /// `policy.requirePlausibleValues`: the value is almost certainly a mistake, such as a placeholder.
         Plausibility = "plausibility",
-        /// A declared workload uses the key as an environment variable, but the value contains a zero byte or exceeds
-        /// 128 KiB together with the variable's name. This check is always on.
+        /// A workload in `spec.workloadRefs` uses the key as an environment variable, but the value cannot be stored in one:
+        /// it contains a zero byte, or name and value together exceed 128 KiB. This check is always on.
         Representation = "representation",
     }
 }
 
 closed_words! {
-    /// The reason of an entry of `status.violations`. Each rule has one.
+    /// The reason in an entry of `status.violations`. Each [`ViolationRule`] has exactly one reason.
     pub enum ViolationReason {
         /// The value is not valid in the declared format.
         FormatInvalid,
@@ -176,7 +181,7 @@ closed_words! {
         TooLong,
         /// The value is shorter than `minLength`.
         TooShort,
-        /// The value is empty although `nonEmpty` is in force.
+        /// The value is empty, and `nonEmpty` is true or omitted.
         Empty => "give it a value, or set nonEmpty to false",
         /// The value does not match `pattern`.
         PatternMismatch,
@@ -186,14 +191,15 @@ closed_words! {
         PatternForbidden,
         /// A certificate in the value expires within `minValidity`, or the value has no readable certificate.
         ValidityTooShort => "renew the certificate",
-        /// The value is SOPS ciphertext, a placeholder, a single line that ends in a line break, a URL whose password is
-        /// not percent-encoded, or an expired or mismatched certificate, and `policy.requirePlausibleValues` is true.
+        /// The value is almost certainly a mistake: SOPS ciphertext, a placeholder, a single line that ends in a line break,
+        /// a URL whose password is not percent-encoded, or an expired or mismatched certificate. This is a violation only if
+        /// `policy.requirePlausibleValues` is true.
         Implausible => "correct the value where the Secret is made",
     }
 }
 
 impl ViolationRule {
-    /// The reason that an entry for this rule carries.
+    /// The reason that `status.violations` reports when this rule is violated.
     pub const fn reason(self) -> ViolationReason {
         match self {
             Self::ForbiddenPattern => ViolationReason::PatternForbidden,
@@ -217,8 +223,8 @@ closed_words! {
         /// The contract names an init container, but `includeInitContainers` is not true.
         InitContainerNotIncluded
             => "set includeInitContainers to true, or remove it from spec.workloadRefs[].containers",
-        /// A container needs a key that the Secret does not have, by `secretKeyRef` or by the `items` of a volume, and cannot
-        /// start without it.
+        /// A container cannot start, because a `secretKeyRef` or the `items` of a volume name a key that the Secret does not
+        /// have.
         KeyNotInSecret => "add the key to the Secret, correct the reference, or mark it as optional",
         /// The contract marks a key as optional, but the pod template requires it, so the Pod cannot start without the
         /// key.
@@ -228,10 +234,11 @@ closed_words! {
         MountFails => "correct the volumes and volumeMounts of the pod template",
         /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
         NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson; an ExternalSecret sets that in spec.target.template.type",
-        /// The workload's Pods do not get the variables of a contract with `injection.mode: EnvVars`: the webhook rejects
-        /// them, or is not called for them. The message says why, and what to change.
+        /// The contract has `injection.mode: EnvVars`, but the workload's Pods do not get its variables: the webhook rejects
+        /// the Pods, or is not called for them. The message says why, and what to change.
         NotInjected,
-        /// A required key is referenced only in ways that are marked optional, so the container would start without it.
+        /// The contract requires a key, but all of the container's references to it are marked optional, so the container
+        /// would start without the key.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",

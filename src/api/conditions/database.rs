@@ -6,44 +6,45 @@ use crate::api::words::closed_words;
 closed_words! {
     /// The conditions of `PostgreSQLInstance`, `PostgreSQLDatabase` and `PostgreSQLTenant`.
     pub enum DatabaseCondition {
-        /// Instance: True when the server was reached, identified, and grants the required privileges. Database: True when
-        /// the database was verified and is free to be bound, or is bound and verified. Tenant: True when the credential
-        /// was verified and delivered. False: the reason names the blocker. Unknown: it could not be determined.
+        /// On an Instance: True when Covenant has reached and identified the server, and has the required privileges there.
+        /// On a Database: True when the database was verified, and is either available or bound to a Tenant. On a Tenant:
+        /// True when the credential was verified and delivered in a Secret. False: the reason names the problem. Unknown:
+        /// the state could not be determined.
         Ready,
-        /// Tenant: False while the server of the database is unreachable. Ready then keeps its last verified value.
+        /// On a Tenant: False while the PostgreSQL server is unreachable. During that time, Ready keeps its last verified
+        /// value.
         ServerReachable,
-        /// Tenant with `spec.rotation`: True when only the delivered login is enabled and no rotation is due. False: the
-        /// reason says what the rotation is waiting for. Does not affect Ready.
+        /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the login in the Tenant's Secret is
+        /// enabled. False: the reason says what the rotation is waiting for. Does not affect Ready.
         RotationComplete,
     }
 }
 
 closed_words! {
-    /// The reasons of a Tenant's RotationComplete: a closed list.
+    /// All reasons that a Tenant's RotationComplete condition can have.
     pub enum RotationReason {
-        /// True: only the delivered login is enabled, and no rotation is due.
+        /// True: no rotation is due, and only the login in the Tenant's Secret is enabled.
         Complete,
-        /// False: the rotation cannot start or continue. The delivered login is not affected.
+        /// False: the rotation cannot start or continue. The login in the Tenant's Secret is not affected.
         RotationBlocked => "do what the message says; the controller tries again by itself",
         /// False: the new login is not in the Secret yet. The old login keeps working, even past `maxOverlap`.
         DeliveryPending => "wait a moment; if this stays, the Tenant's Ready says why",
-        /// False: Pods that use the Secret were created before the new login was delivered. The old login keeps
-        /// working.
+        /// False: some Pods that use the Secret were created before it had the new login. The old login keeps working.
         PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
-        /// False: the new login is delivered, and the old login keeps working at least until `minOverlap` has passed.
+        /// False: the new login is in the Secret, and the old login keeps working at least until `minOverlap` has passed.
         OverlapRunning => "wait for the end of minOverlap",
-        /// False: the old login still has sessions on the server, so it keeps working.
+        /// False: clients are still connected with the old login, so Covenant has not disabled it yet.
         SessionsOpen
             => "give the new login to the clients at the addresses in the message, or set spec.rotation.maxOverlap",
     }
 }
 
 ready_reasons! {
-    /// The reasons of an Instance's Ready: a closed list.
+    /// All reasons that an Instance's Ready condition can have.
     pub enum InstanceReason {
         /// False: the controller has not inspected the server yet.
         ServerNotObserved: Progressing => "wait a moment; if this stays, check that the controller is running",
-        /// True: the server was reached, identified, and grants the required privileges.
+        /// True: Covenant has reached and identified the server, and has the required privileges there.
         Ready: Healthy,
         /// False: the Secret with the administrator's credential does not exist, or lacks a key that the Instance names.
         CredentialNotFound: Progressing
@@ -64,67 +65,71 @@ ready_reasons! {
         ServerReadOnly: Degraded => "point spec.endpoint at the primary server",
         /// False: the server is older than PostgreSQL 14.
         VersionNotSupported: Degraded => "use a server of PostgreSQL 14 or newer",
-        /// False: a different server than the recorded one answers at the endpoint. Nothing on it is trusted until an
-        /// administrator confirms it; the message prints the command.
+        /// False: the server at the endpoint is not the server that Covenant recorded earlier. Covenant does not trust the
+        /// new server until an administrator confirms it; the message prints the command.
         InstanceIdentityChanged: Degraded
             => "find out which server answers at the endpoint; if it is the right one, run the command in the message",
         /// False: the Instance is being deleted but is still in use; the message lists what uses it.
         DeletionBlocked: Degraded => "delete what the message lists first",
-        /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
-        /// fixed.
+        /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
+        /// spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
     }
 }
 
 ready_reasons! {
-    /// The reasons of a Database's Ready: a closed list.
+    /// All reasons that a Database's Ready condition can have.
     pub enum DatabaseReason {
         /// False: the controller has not verified the database on the server yet.
         ServerNotObserved: Progressing => "wait a moment; if this stays, check its Instance",
-        /// True: the database was verified and is free to be bound by a tenant.
+        /// True: the database was verified and is not bound to a Tenant, so a Tenant can request it.
         Available: Healthy,
         /// True: the database is bound to the tenant in `spec.tenantRef` and was verified.
         Bound: Healthy,
         /// False: the database, its role and its credential are being created or verified.
         Provisioning: Progressing => "wait a moment; provisioning continues automatically",
-        /// False: the server cannot be used now; the Instance says why. The controller retries automatically.
+        /// False: the server cannot be used now; the Instance's status says why. The controller retries automatically.
         ServerUnreachable: Progressing => "check its Instance, which says what is wrong with the server",
         /// False: the database or its role has disappeared from the server, or the database has a different owner now.
         /// Covenant does not recreate it or change the owner back.
         DatabaseLost: Degraded => "restore the database on the server, or give it up as the message says",
-        /// False: the stored credential of the role is gone. It is never replaced automatically; the message prints the
-        /// command.
+        /// False: the role's stored credential is missing. Covenant never replaces it automatically; the message prints the
+        /// command that requests a new password.
         CredentialLost: Degraded
             => "restore the credential, or ask for a new password with the command in the message",
-        /// False: the role does not accept the stored password: it was changed on the server, or the role may not log in.
-        /// The password is never reset automatically; the message prints the command.
+        /// False: logging in with the stored password fails: the password was changed on the server, or the role may not log
+        /// in. Covenant never resets the password automatically; the message prints the command that requests a new one.
         CredentialRefused: Degraded
             => "restore the credential, or ask for a new password with the command in the message",
-        /// False: the credential cannot be read or written in its store: OpenBao is sealed or down, or a permission is
-        /// missing. A Secret that was delivered keeps working.
+        /// False: Covenant cannot read or write the stored credential: OpenBao is sealed or down, or a permission is
+        /// missing. If the Tenant already has its Secret, that Secret keeps working.
         CredentialStoreFailed: Degraded => "correct what the message names; the controller retries automatically",
         /// False: the database, role or credential to import does not meet the requirements; the message lists every
         /// problem.
         ImportRefused: Degraded => "correct what the message lists; the controller checks again automatically",
-        /// False: its tenant is being deleted; the release is recorded but not complete.
+        /// False: the Database's Tenant is being deleted. Covenant has begun to release the database from the Tenant, but
+        /// has not finished.
         Releasing: Progressing => "wait until its Tenant is gone",
-        /// False: the tenant is gone and the database was retained. It is not bound again until an administrator hands it
-        /// back to a new tenant of the same name, or re-opens it; the message prints the command.
+        /// False: the Tenant was deleted and the database was retained. It is not bound again until an administrator either
+        /// hands it back to a new Tenant of the same name, or re-opens it so that any Tenant can request it. The message
+        /// prints the command.
         Released: Degraded
             => "hand it back or re-open it with the command in the message (needs the verb reopen), or delete it; with \
                 reclaimPolicy Retain, its data and names stay on the server",
-        /// False: another owner has the same database or role, or the binding was changed while admission checks were
-        /// bypassed. An administrator must resolve this; the message has the details.
+        /// False: the database or role also belongs to another owner, or the binding to the Tenant was changed while
+        /// admission checks were bypassed. An administrator must resolve this; the message has the details.
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
-        /// False: the Database is being deleted, but the server does not match the recorded identity. Nothing more is dropped.
+        /// False: the Database is being deleted, but what Covenant finds on the server does not match the identity that it
+        /// recorded earlier. Covenant has stopped the drop.
         ConflictOnDelete: Degraded
             => "compare what the message says with the server; nothing more is dropped until they match",
-        /// False: the drop has begun, and the server refuses its next step, for example because the role has privileges in another
-        /// database. The message says what is done and what is left.
+        /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example
+        /// because the role has privileges in another database. The message lists the completed and the remaining steps.
         DropBlocked: Degraded => "run the statement in the message; the drop then continues automatically",
-        /// False: the drop waits for sessions of other roles in the database, which Covenant may not end.
+        /// False: the database cannot be dropped yet, because other roles are connected to it and Covenant is not allowed to
+        /// end their sessions.
         DropBlockedBySessions: Degraded
             => "disconnect the sessions that the message names, or run its statement; the drop then continues automatically",
         /// False: the Database is being deleted but is still in use; the message says what uses it.
@@ -135,15 +140,15 @@ ready_reasons! {
         /// until an administrator confirms it.
         InstanceIdentityChanged: Degraded
             => "find out which server this is; the message, or that of the Instance, says how to confirm it",
-        /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
-        /// fixed.
+        /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
+        /// spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
     }
 }
 
 ready_reasons! {
-    /// The reasons of a Tenant's Ready: a closed list.
+    /// All reasons that a Tenant's Ready condition can have.
     pub enum TenantReason {
         /// True: the credential was verified and is delivered in the Secret that `status.secretName` names.
         Ready: Healthy,
@@ -151,40 +156,41 @@ ready_reasons! {
         /// delivered yet.
         BindingComplete: Progressing
             => "wait a moment; if this stays, ask the platform team to check the Database",
-        /// False: binding has started, but the Tenant and the Database have not both recorded it yet.
+        /// False: Covenant has begun to bind the Tenant to a Database, but the two objects do not both refer to each other
+        /// yet.
         Binding: Progressing => "wait a moment; binding continues automatically",
         /// False: the Instance that the tenant asks for does not exist.
         InstanceNotFound: Progressing
             => "correct the name of the Instance in spec, or ask the platform team to create it",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
-        /// False: the requested Database is bound to another Tenant, or the requested database or role name is taken
-        /// (possibly by a Database retained from a deleted Tenant), or the Tenant and the Database disagree about their
-        /// binding.
+        /// False: the requested Database is bound to another Tenant; or the requested database or role name is taken,
+        /// possibly by a Database retained from a deleted Tenant; or the Tenant and the Database disagree about whether they
+        /// are bound to each other.
         Conflict: Degraded
             => "choose another database, or ask the platform team to settle it; the message says what is known",
-        /// False: the Database that the tenant asks for cannot be bound now: it does not exist, is not verified, or is
+        /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
         /// not free.
         NotAvailable: Progressing => "choose another Database, or ask the platform team to make this one available",
         /// False: the Database that the tenant is bound to is being deleted.
         DatabaseDeleting: Degraded
             => "save what you need: the Database is being deleted; then delete this Tenant",
-        /// False: the database that the tenant was bound to is gone, or has another owner now. A new one of the same name is not
-        /// adopted.
+        /// False: the Tenant's database no longer exists, or has a different owner now. Covenant does not adopt a new
+        /// database of the same name.
         DatabaseLost: Degraded
             => "ask the platform team to restore the database, or give it up as the message says",
         /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",
-        /// False: the database no longer accepts the delivered login: its password was changed or the login was
+        /// False: the database no longer accepts the login in the Tenant's Secret: the password was changed or the login was
         /// disabled on the server.
         CredentialRefused: Degraded
             => "do what the message says; a new value of the annotation database.ayatori.ddupan.top/revoke on the Tenant sets a \
                 new password",
-        /// False: the server's certificate cannot be verified with the delivered host and CA, for example because one of them
-        /// has expired.
+        /// False: the server's certificate cannot be verified with the host and CA in the Tenant's Secret, for example
+        /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",
-        /// False: the Secret is delivered, and the controller has yet to install an extension of `spec.extensions`.
+        /// False: the Secret is delivered, but an extension in `spec.extensions` is not installed yet.
         ExtensionPending: Progressing => "wait a moment; if this stays, ask the platform team to check the Database",
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable: Degraded
@@ -199,13 +205,14 @@ ready_reasons! {
             => "correct what the message names, such as a quota; the controller retries automatically",
         /// False: the Instance of the bound Database was recreated, or points to a different server than before.
         InstanceIdentityChanged: Degraded => "ask the platform team to confirm the Instance",
-        /// False: a quota, a policy or the webhook denied the binding. The Tenant's spec can be edited again.
+        /// False: a quota, an admission policy or the webhook denied a write that was needed to bind the Tenant to a
+        /// Database. The Tenant's spec can be edited again.
         AdmissionDenied: Degraded => "change what the message names; the spec can be edited again",
         /// False: binding is delayed because an admission webhook did not respond. The controller retries.
         AdmissionUnavailable: Progressing
             => "the controller retries automatically; if this stays, ask the platform team to check the webhook",
-        /// False: the stored spec breaks a rule that admission would refuse today. The object is not reconciled until it is
-        /// fixed.
+        /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
+        /// spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// False: the Tenant is being deleted. Covenant first removes its Secret and releases its database.

@@ -1,18 +1,21 @@
-//! What each reason of Ready means to a deployment tool. The health checks in `manifests/recipes` are generated from it.
+//! Maps each reason of the Ready condition to a health status for deployment tools such as Argo CD. The health checks in
+//! `manifests/recipes` are generated from this mapping.
 
-/// Whether a tool that waits for an object should go on, keep waiting, or fail. The names are Argo CD's.
+/// Tells a deployment tool that waits for an object whether to continue, keep waiting, or fail. The variants are named as in
+/// Argo CD.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Health {
     /// The condition is True.
     Healthy,
-    /// May resolve without intervention: a controller is working on it, a server may come back, or a missing object may be
-    /// applied later.
+    /// The problem may resolve without intervention: a controller is working on it, a server may come back, or a missing
+    /// object may be applied later.
     Progressing,
-    /// Needs a person to change something.
+    /// The problem will not resolve until a person changes something.
     Degraded,
 }
 
-/// Like `closed_words!`, for the reasons that Ready can have. Each one declares its [`Health`] after a colon.
+/// Defines an enum of reasons for a Ready condition. The syntax is that of `closed_words!`, except that each variant also
+/// declares its [`Health`] after a colon.
 macro_rules! ready_reasons {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[doc = $doc:literal])+ $variant:ident: $health:ident $(=> $next_step:literal)?,)+
@@ -25,7 +28,7 @@ macro_rules! ready_reasons {
         }
 
         impl $name {
-            /// Whether a deployment tool should go on, keep waiting, or fail.
+            /// Whether a deployment tool that sees this reason should continue, keep waiting, or fail.
             pub const fn health(self) -> $crate::api::conditions::Health {
                 match self {
                     $(Self::$variant => $crate::api::conditions::Health::$health,)+

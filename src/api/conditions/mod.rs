@@ -1,7 +1,7 @@
-//! The condition type shared by all four kinds, and the closed lists of condition types and reasons.
+//! The `Condition` struct that all four kinds share, and enums of all condition types and reasons.
 //!
-//! The doc comment of each type and reason says what True, False and Unknown mean. `explain` returns it at run time,
-//! for `covenant explain`. Merging and comparing conditions is in `rules::conditions`.
+//! The doc comments on the enums' variants are shown to users: `covenant explain` prints them. The code that merges and
+//! compares conditions is in `rules::conditions`.
 
 mod contract;
 mod database;
@@ -20,11 +20,11 @@ pub use database::{DatabaseCondition, DatabaseReason, InstanceReason, RotationRe
 pub use health::Health;
 pub use pods::{PodsCondition, PodsReason};
 
-/// The type of the aggregate condition that every kind has.
+/// The name of the summary condition that every kind has.
 pub const READY: &str = "Ready";
-/// Longest message of a condition or a finding in `status`, in bytes.
+/// The maximum length of a message in `status`, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 1024;
-/// Most conditions that the schema lets one object hold.
+/// The maximum number of conditions that the schema allows in one object.
 pub const MAX_CONDITIONS: usize = 16;
 
 /// The status of a condition. Any value other than True and False is read as Unknown.
@@ -32,11 +32,11 @@ pub const MAX_CONDITIONS: usize = 16;
     Clone, Copy, Debug, Default, Deserialize, Eq, Hash, JsonSchema, Ord, PartialEq, PartialOrd, Serialize,
 )]
 pub enum ConditionStatus {
-    /// It holds.
+    /// The condition is met.
     True,
-    /// It does not hold.
+    /// The condition is not met.
     False,
-    /// It could not be decided.
+    /// Covenant could not determine whether the condition is met.
     #[default]
     #[serde(other)]
     Unknown,
@@ -59,7 +59,7 @@ impl fmt::Display for ConditionStatus {
     }
 }
 
-/// One observation about the object, in the form that all Kubernetes tools read.
+/// A standard Kubernetes status condition: one observation about the object.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("required" = ["lastTransitionTime", "message", "reason", "status", "type"]))]
@@ -68,18 +68,19 @@ pub struct Condition {
     #[serde(rename = "type", default)]
     #[schemars(length(min = 1, max = 63))]
     pub type_: String,
-    /// True, False, or Unknown when it could not be decided. Only a condition of the current generation counts.
+    /// True, False, or Unknown if it could not be determined. Rely on it only if observedGeneration equals the object's
+    /// metadata.generation.
     #[serde(default)]
     pub status: ConditionStatus,
     /// The generation of the object that this condition was evaluated for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
-    /// When the status last changed. A new reason or message does not move it.
+    /// When the condition's status last changed. A change of only the reason or message does not update this time.
     #[serde(default)]
     #[schemars(extend("format" = "date-time"))]
     pub last_transition_time: String,
-    /// Machine-readable reason, from a closed list. `covenant explain` describes each.
+    /// Machine-readable reason, from a fixed list. `covenant explain` describes each reason.
     #[serde(default)]
     #[schemars(length(min = 1, max = 64))]
     pub reason: String,

@@ -1,10 +1,12 @@
-//! The condition `PodsCurrent` of a `SecretContract`. Only the controller reports it: it depends on what the Secret held before.
+//! The `PodsCurrent` condition of a `SecretContract`, which says whether Pods still run with outdated Secret content.
+//!
+//! Only the controller reports this condition, because evaluating it requires knowing when the Secret changed.
 
 use super::ConditionStatus;
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// The condition that a contract has if it names a workload that can be restarted.
+    /// A contract has this condition only if it names at least one workload that can be restarted.
     pub enum PodsCondition {
         /// True: no Pod of the declared workloads runs with outdated Secret content. False: some do, or a restart has
         /// not finished. Unknown: Covenant cannot tell. Does not affect Ready.
@@ -13,25 +15,26 @@ closed_words! {
 }
 
 closed_words! {
-    /// The reasons of `PodsCurrent` and of `status.workloads`. The condition takes the first in this list that any
-    /// workload has.
+    /// The reasons for the `PodsCurrent` condition and for the entries of `status.workloads`, in order of precedence. If the
+    /// workloads have different reasons, the condition gets the earliest in this list.
     pub enum PodsReason {
-        /// False: the rollout that Covenant started makes no progress. The contract's other workloads are not restarted
-        /// until it finishes or the Secret changes again.
+        /// False: the rollout that Covenant started is not making progress. The contract's other workloads are not restarted
+        /// until this rollout finishes or the Secret changes again.
         RolloutStuck => "find out why Pods are not available; if the new content is the cause, correct the Secret",
-        /// False: Covenant's annotation was removed from the pod template before all Pods were replaced. Covenant
-        /// does not try again for this change.
+        /// False: the annotation that Covenant set to restart the workload was removed from the pod template before all Pods
+        /// were replaced. Covenant does not try again until the Secret changes again.
         RestartReverted => "restart the workload yourself",
         /// False: Pods are outdated, and a restart is not possible or would do harm. The message says why, and what to do.
         RestartBlocked,
-        /// False: Pods started before the Secret changed, or lack variables that the contract injects, and Covenant will not
-        /// restart them.
+        /// False: some Pods started before the Secret changed, or lack variables that the contract injects. Covenant will
+        /// not restart them.
         PodsOutdated => "restart the workload",
         /// False: the outdated Pods are being replaced.
         RestartRunning => "wait for the rollout",
         /// False: Covenant will restart the workload. The message says what it waits for.
         RestartPending => "wait: Covenant restarts it",
-        /// Unknown: an immutable Secret was replaced under the same name. Nodes can give the old content even to new Pods.
+        /// Unknown: an immutable Secret was replaced under the same name. Nodes cache immutable Secrets, so even new Pods
+        /// may get the old content.
         ImmutableSecretReplaced => "give the new Secret a new name, in the workloads and in spec.secretRef",
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
@@ -39,7 +42,8 @@ closed_words! {
         /// Unknown: the controller cannot read or store the HMAC key that it uses to detect changes to Secrets.
         FingerprintKeyUnavailable
             => "an administrator can apply Covenant's manifests again, which have the Secret covenant-fingerprint",
-        /// Unknown: Pods are older than the last write to the Secret, and Covenant has no record of what it held before.
+        /// Unknown: some Pods started before the last write to the Secret, and Covenant does not know whether that write
+        /// changed the content.
         NoRecord => "the next rollout settles this; to be sure now, restart the workload",
         /// Unknown: the spec is invalid, or the Secret or a workload is missing or cannot be evaluated.
         NotEvaluated => "see the other conditions",

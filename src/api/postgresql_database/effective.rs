@@ -1,4 +1,4 @@
-//! A borrowed view of a raw `PostgreSQLDatabase` with defaults applied.
+//! Reads a `PostgreSQLDatabase` from raw JSON and applies defaults. Values of the wrong type are treated as absent.
 
 use serde_json::Value;
 
@@ -10,15 +10,15 @@ use crate::api::words::open_words;
 pub struct EffectiveDatabase<'a> {
     /// `metadata.name`, if the object has one.
     pub name: Option<&'a str>,
-    /// `instanceRef.name`; absent only in an invalid Database.
+    /// `spec.instanceRef.name`. `None` only if the Database is invalid.
     pub instance: Option<&'a str>,
-    /// `database`: the name on the server; absent only in an invalid Database.
+    /// `spec.database`: the database's name in PostgreSQL. `None` only if the Database is invalid.
     pub database: Option<&'a str>,
-    /// `loginRole`: the owner's name on the server; absent only in an invalid Database.
+    /// `spec.loginRole`: the PostgreSQL role that owns the database. `None` only if the Database is invalid.
     pub login_role: Option<&'a str>,
-    /// `source`; absent only in an invalid Database.
+    /// `spec.source`: whether the database is provisioned or imported. `None` only if the Database is invalid.
     pub source: Option<Source<'a>>,
-    /// `credentialRef`, if declared.
+    /// `spec.credentialRef`: where the credential of an imported database is stored.
     pub credential: Option<EffectiveCredential<'a>>,
     /// `reclaimPolicy`, by default Retain.
     pub reclaim_policy: ReclaimPolicy<'a>,
@@ -28,16 +28,16 @@ pub struct EffectiveDatabase<'a> {
     pub encoding: Option<&'a str>,
     /// `connectionLimit`, if set.
     pub connection_limit: Option<i64>,
-    /// `tenantRef`, if there is one.
+    /// `spec.tenantRef`: the Tenant that the Database is bound to, if any.
     pub tenant: Option<EffectiveTenantRef<'a>>,
 }
 
-/// `credentialRef`.
+/// A Database's `spec.credentialRef`: where the credential of an imported database is stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EffectiveCredential<'a> {
-    /// The mount of the KV store; absent only in an invalid Database.
+    /// The mount of an OpenBao KV engine, or `kubernetes` for a Secret. `None` only if the Database is invalid.
     pub mount: Option<&'a str>,
-    /// The logical path inside the mount; absent only in an invalid Database.
+    /// The credential's path inside the mount. `None` only if the Database is invalid.
     pub path: Option<&'a str>,
 }
 
@@ -48,12 +48,12 @@ pub struct EffectiveTenantRef<'a> {
     pub namespace: Option<&'a str>,
     /// The tenant's name.
     pub name: Option<&'a str>,
-    /// The tenant's UID, which alone identifies it.
+    /// The Tenant's UID. This identifies the Tenant, because its namespace and name can be reused.
     pub uid: Option<&'a str>,
 }
 
 impl EffectiveTenantRef<'_> {
-    /// Whether all three parts are there, which a valid binding needs.
+    /// Whether the namespace, name and UID are all set, as a valid `tenantRef` requires.
     pub const fn is_full(&self) -> bool {
         self.namespace.is_some() && self.name.is_some() && self.uid.is_some()
     }
@@ -72,21 +72,21 @@ open_words! {
 open_words! {
     /// What happens to the database when its Tenant is deleted.
     pub enum ReclaimPolicy {
-        /// It is kept.
+        /// The database and its data are kept.
         Retain = "Retain",
-        /// It is dropped.
+        /// The database and its data are dropped.
         Delete = "Delete",
     }
 }
 
 impl<'a> EffectiveDatabase<'a> {
-    /// Reads a whole object.
+    /// Reads the name and `spec` from the JSON of a whole Database.
     pub fn of_object(object: &'a Value) -> Self {
         let name = raw::text(raw::object(Some(object), "metadata"), "name");
         Self::of_spec(name, raw::field(Some(object), "spec"))
     }
 
-    /// Reads a `spec` of the Database with this name; an absent one reads as empty.
+    /// Reads the `spec` of the Database called `name`. A missing `spec` is treated as empty.
     pub fn of_spec(name: Option<&'a str>, spec: Option<&'a Value>) -> Self {
         Self {
             name,
@@ -112,8 +112,8 @@ impl<'a> EffectiveDatabase<'a> {
     }
 }
 
-/// Whether a requested password has not been set yet. `requested` is the annotation's value, `answered` the last completed
-/// request.
+/// Whether a request for a new password is still pending. `requested` is the current value of the `rotate` or `revoke`
+/// annotation. `answered` is the value that the annotation had for the last completed request.
 pub fn is_rotation_pending(requested: Option<&str>, answered: Option<&str>) -> bool {
     requested.is_some_and(|request| !request.is_empty()) && requested != answered
 }

@@ -1,4 +1,7 @@
-//! `PostgreSQLDatabase`: one database with its one login role, managed by the platform and bound to at most one tenant.
+//! `PostgreSQLDatabase`: a database and its login role, managed by the platform team.
+//!
+//! As with a PersistentVolume and its claim, a Database is *bound* to at most one Tenant, and is *released* when that Tenant
+//! is deleted. An administrator can *re-open* a released Database, which makes it available to other Tenants.
 
 pub mod effective;
 
@@ -15,7 +18,7 @@ use super::conditions::Condition;
 use super::postgresql_tenant::rotation::Requests;
 use super::refs::{InstanceRef, TenantIdentity, TenantRef};
 
-/// The encodings that a database can have and that a UTF-8 client can connect to.
+/// The server encodings that Covenant allows: those that PostgreSQL can convert for a UTF-8 client.
 pub const ENCODINGS: &[&str] = &[
     "UTF8",
     "SQL_ASCII",
@@ -53,7 +56,7 @@ pub const ENCODINGS: &[&str] = &[
     "WIN1258",
 ];
 
-/// The database on the server, its source, its Tenant and its reclaim policy.
+/// The desired database: its name and server, whether it is created or imported, its Tenant, and its reclaim policy.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -105,39 +108,41 @@ pub struct PostgreSQLDatabaseSpec {
     #[x_kube(validation = rules::instance_is_immutable())]
     pub instance_ref: InstanceRef,
     /// Name of the database on the server. Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
-    /// not postgres, template0 or template1. Immutable once the database was observed or bound.
+    /// not postgres, template0 or template1. Immutable once Covenant has observed the database on its server or bound it to
+    /// a Tenant.
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::database_not_reserved())]
     pub database: String,
-    /// Name on the server of the one role that owns the database and logs in to it. Required; a lower-case letter, then up
-    /// to 62 lower-case letters, digits and `_`; not reserved by PostgreSQL. Immutable once the database was observed or
-    /// bound.
+    /// Name of the PostgreSQL role that owns the database and logs in to it. Required; a lower-case letter, then up to 62
+    /// lower-case letters, digits and `_`; not reserved by PostgreSQL. Immutable once Covenant has observed the database on
+    /// its server or bound it to a Tenant.
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::role_not_reserved())]
     pub login_role: String,
-    /// Provision: Covenant creates the database, the role and the credential. Import: all three exist, and Covenant only
-    /// verifies them. Required: an existing database of the same name is never adopted implicitly. Immutable once the
-    /// database was observed or bound.
+    /// Where the database comes from. Provision: Covenant creates the database, the role and the credential. Import: all
+    /// three already exist, and Covenant only verifies them. Required, so that an existing database of the same name is
+    /// never adopted by accident. Immutable once Covenant has observed the database on its server or bound it to a Tenant.
     #[schemars(extend("enum" = Source::VALUES))]
     pub source: String,
     /// Where the credential of an imported database is stored. Required with source Import, forbidden with Provision.
-    /// Immutable once the database was observed or bound.
+    /// Immutable once Covenant has observed the database on its server or bound it to a Tenant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub credential_ref: Option<CredentialRef>,
-    /// What happens to the database when its Tenant is deleted. Retain: the database stays and becomes Released. Delete:
-    /// Covenant drops the database and its data. Default: Retain. Can be changed until the release begins.
+    /// What happens to the database when its Tenant is deleted. Retain: the database is kept, and its phase becomes
+    /// Released. Delete: Covenant drops the database and its data. Default: Retain. Can be changed until Covenant begins to
+    /// release the database from its Tenant.
     #[serde(default = "default_reclaim_policy")]
     #[schemars(extend("enum" = ReclaimPolicy::VALUES))]
     pub reclaim_policy: String,
-    /// Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the server must have it. With locale
-    /// or encoding, the database is copied from template0 instead of template1. Omitted: the server's default.
-    /// Forbidden with source Import. Immutable once the database was observed or bound.
+    /// Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the server must have it. If locale or
+    /// encoding is set, the database is copied from template0 instead of template1. Omitted: the server's default. Forbidden
+    /// with source Import. Immutable once Covenant has observed the database on its server or bound it to a Tenant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::locale())]
     pub locale: Option<String>,
-    /// Encoding of the database, such as UTF8; it must match the locale. Omitted: the server's default.
-    /// Forbidden with source Import. Immutable once the database was observed or bound.
+    /// Encoding of the database, such as UTF8; it must match the locale. Omitted: the server's default. Forbidden with
+    /// source Import. Immutable once Covenant has observed the database on its server or bound it to a Tenant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = ENCODINGS))]
     pub encoding: Option<String>,
@@ -147,7 +152,8 @@ pub struct PostgreSQLDatabaseSpec {
     #[schemars(range(min = 1, max = 262_143))]
     pub connection_limit: Option<i32>,
     /// The Tenant that the database is bound to, written by Covenant. It can be set or removed, but not modified. Removing
-    /// it re-opens a Released database and requires the verb `reopen`. Omitted: not bound.
+    /// it from a Released database makes the database available to other Tenants, and requires the RBAC verb `reopen`.
+    /// Omitted: not bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant_ref: Option<TenantRef>,
 }
@@ -157,14 +163,14 @@ pub struct PostgreSQLDatabaseSpec {
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CredentialRef {
-    /// The store: `kubernetes` for Secrets in the namespace covenant-credentials, else the mount of a KV version 2 engine
-    /// in OpenBao. No leading or trailing slash. Required; at most 128 characters. The installation may allow only some
-    /// mounts and paths.
+    /// The credential store: `kubernetes` for Secrets in the namespace covenant-credentials, or the mount of a KV version 2
+    /// engine in OpenBao. No leading or trailing slash. Required; at most 128 characters. Covenant may be configured to
+    /// allow only some mounts and paths.
     #[schemars(length(min = 1, max = 128))]
     #[x_kube(validation = rules::segments_are_plain(), validation = rules::characters_are_plain())]
     pub mount: String,
-    /// The path in the store: with mount `kubernetes`, the name of the Secret. No leading or trailing slash, and no `data/`
-    /// prefix. Required; at most 512 characters.
+    /// The credential's path in the store, or the name of the Secret if mount is `kubernetes`. No leading or trailing slash,
+    /// and no `data/` prefix. Required; at most 512 characters.
     #[schemars(length(min = 1, max = 512))]
     #[x_kube(
         validation = rules::segments_are_plain(),
@@ -201,14 +207,15 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 317))]
     pub tenant: Option<String>,
-    /// Set before Covenant first writes to the server or the credential store. Without it, Covenant removes nothing there.
+    /// Marks that provisioning has started. Covenant sets it before its first write to the server or the credential store.
+    /// With source Provision, Covenant removes nothing from either unless this is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<Attempt>,
-    /// The identity of the database on its server, recorded when it was first verified. A database with the same name and
-    /// another identity is not trusted.
+    /// The system identifier and OIDs that identify the database on its server, recorded when it was first verified.
+    /// Covenant does not trust a database that has the same name but different identifiers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identity: Option<ServerIdentity>,
-    /// The value of the annotation `database.ayatori.ddupan.top/rotate` for which the current password was set.
+    /// The last value of the annotation `database.ayatori.ddupan.top/rotate` for which Covenant has set a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
@@ -220,32 +227,36 @@ pub struct PostgreSQLDatabaseStatus {
     /// removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
-    /// True if a revocation disabled a working login while the credential store was failing, until the new password is
-    /// verified. Covenant re-enables the owner's login only if this is set.
+    /// True if Covenant disabled a working login to carry out a revocation while the credential store was failing. It is
+    /// cleared when the new password is verified. Covenant re-enables the owner's login only if this is true, so that a
+    /// login that an administrator disabled stays disabled.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub login_was_open: bool,
-    /// The second login role, once a rotation with overlap has created it.
+    /// Name of the second login role, which alternates with the owner when the Tenant has `spec.rotation`. Absent until a
+    /// rotation has created it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub twin_role: Option<String>,
     /// The connection limit that Covenant has set on the login role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connection_limit: Option<i32>,
-    /// The entry in OpenBao that holds the credential; absent if it is stored in the cluster. It contains no password and
-    /// no token.
+    /// The URL of the credential in OpenBao; absent if the credential is stored in the cluster. The URL contains no password
+    /// and no token.
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
-    /// The release that is in progress or complete. Present until the database is re-opened.
+    /// Set when Covenant begins to release the database from its Tenant. It stays until an administrator re-opens the
+    /// database for other Tenants.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<Release>,
-    /// The previous release, saved when the database was re-opened.
+    /// The previous value of `status.release`, saved when an administrator re-opened the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_release: Option<Release>,
-    /// True from an accepted hand-back annotation until the database is verified for its new Tenant.
+    /// True while the database is being handed back to a recreated Tenant. Covenant sets it when it accepts the hand-back
+    /// annotation, and clears it when it has verified the database for that Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hand_back_pending: Option<bool>,
-    /// Ready says whether the database was verified, and is free or bound.
+    /// The Ready condition says whether the database was verified, and is either available or bound to a Tenant.
     #[schemars(
         length(max = 16),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])
@@ -263,11 +274,12 @@ pub struct Attempt {
     pub started_at: Option<String>,
 }
 
-/// What identifies a database on its server: a name can be reused, these numbers cannot.
+/// The numbers that identify a database and its role on a server. Unlike the names, they change if the database or role is
+/// recreated.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ServerIdentity {
-    /// The system identifier of the server; empty where the server does not report it.
+    /// The system identifier of the server; empty if the server does not report it.
     #[schemars(length(max = 64))]
     pub system_identifier: String,
     /// The OID of the database.
@@ -280,22 +292,24 @@ pub struct ServerIdentity {
     pub role_oid: i64,
 }
 
-/// A release: the Tenant that had the database, and the reclaim policy that applied.
+/// Records the release of a database from its Tenant: which Tenant it was, and which reclaim policy applied.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Release {
-    /// The reclaim policy in force when the release began. A later change of the spec has no effect on the release.
+    /// The reclaim policy at the time the release began. A later change of the spec has no effect on the release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub policy: Option<String>,
-    /// The Tenant that had the database.
+    /// The Tenant that the database was bound to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant_ref: Option<TenantIdentity>,
     /// When the release began.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub released_at: Option<String>,
-    /// Whether both the Tenant and the Database had recorded the binding. An incomplete binding leaves nothing behind.
+    /// Whether the binding was complete when the release began, that is, the Tenant and the Database both referred to each
+    /// other. Absent if that is not known. A Database that was created for an incomplete binding and never provisioned is
+    /// removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
 }

@@ -1,19 +1,19 @@
-//! A borrowed view of a raw `PostgreSQLInstance` with defaults applied.
+//! Reads a `PostgreSQLInstance` from raw JSON and applies defaults. Values of the wrong type are treated as absent.
 
 use serde_json::Value;
 
 use crate::api::raw;
 use crate::api::words::open_words;
 
-/// `spec.endpoint.port` when it is omitted.
+/// The default for `spec.endpoint.port`.
 pub const DEFAULT_PORT: i32 = 5432;
-/// `spec.endpoint.database` when it is omitted.
+/// The default for `spec.endpoint.database`.
 pub const DEFAULT_DATABASE: &str = "postgres";
-/// `spec.adminCredentialRef.usernameKey` when it is omitted.
+/// The default for `spec.adminCredentialRef.usernameKey`.
 pub const DEFAULT_USERNAME_KEY: &str = "username";
-/// `spec.adminCredentialRef.passwordKey` when it is omitted.
+/// The default for `spec.adminCredentialRef.passwordKey`.
 pub const DEFAULT_PASSWORD_KEY: &str = "password";
-/// `spec.adminCredentialRef.caKey` when it is omitted; the key itself may then be absent.
+/// The default for `spec.adminCredentialRef.caKey`. When the default applies, the Secret does not have to contain this key.
 pub const DEFAULT_CA_KEY: &str = "ca.crt";
 
 /// An Instance's `spec` with every default filled in.
@@ -21,11 +21,11 @@ pub const DEFAULT_CA_KEY: &str = "ca.crt";
 pub struct EffectiveInstance<'a> {
     /// `metadata.name`, if the object has one.
     pub name: Option<&'a str>,
-    /// `endpoint.host`; absent only in an invalid Instance.
+    /// `endpoint.host`. `None` only if the Instance is invalid.
     pub host: Option<&'a str>,
     /// `endpoint.addressPolicy`, by default Pinned.
     pub address_policy: AddressPolicy<'a>,
-    /// `endpoint.hostaddr`; absent with the policy Resolve.
+    /// `endpoint.hostaddr`: the server's IP address. `None` if `addressPolicy` is Resolve.
     pub hostaddr: Option<&'a str>,
     /// `endpoint.port`, by default 5432.
     pub port: i64,
@@ -33,11 +33,11 @@ pub struct EffectiveInstance<'a> {
     pub database: &'a str,
     /// `endpoint.sslMode`, by default verify-full.
     pub ssl_mode: SslMode<'a>,
-    /// `adminCredentialRef.name`; absent only in an invalid Instance.
+    /// `adminCredentialRef.name`: the Secret with the administrator's login. `None` only if the Instance is invalid.
     pub credential_name: Option<&'a str>,
-    /// `adminCredentialRef.usernameKey`, by default username.
+    /// `adminCredentialRef.usernameKey`, by default `username`.
     pub username_key: &'a str,
-    /// `adminCredentialRef.passwordKey`, by default password.
+    /// `adminCredentialRef.passwordKey`, by default `password`.
     pub password_key: &'a str,
     /// `adminCredentialRef.caKey` as written; [`EffectiveInstance::ca_key`] fills in the default.
     pub declared_ca_key: Option<&'a str>,
@@ -46,9 +46,9 @@ pub struct EffectiveInstance<'a> {
 open_words! {
     /// How the server's address is found.
     pub enum AddressPolicy {
-        /// Connect to `hostaddr`.
+        /// Connect to the IP address in `hostaddr`, without a DNS lookup.
         Pinned = "Pinned",
-        /// `host` is resolved at each connection.
+        /// Look up `host` in DNS for each connection.
         Resolve = "Resolve",
     }
 }
@@ -62,19 +62,19 @@ open_words! {
         Require = "require",
         /// TLS; the certificate must be signed by a trusted CA.
         VerifyCa = "verify-ca",
-        /// TLS; the certificate must be signed by a trusted CA and cover host and address.
+        /// TLS; the certificate must be signed by a trusted CA, and be valid for both `host` and `hostaddr`.
         VerifyFull = "verify-full",
     }
 }
 
 impl<'a> EffectiveInstance<'a> {
-    /// Reads a whole object.
+    /// Reads the name and `spec` from the JSON of a whole Instance.
     pub fn of_object(object: &'a Value) -> Self {
         let name = raw::text(raw::object(Some(object), "metadata"), "name");
         Self::of_spec(name, raw::field(Some(object), "spec"))
     }
 
-    /// Reads a `spec` of the Instance with this name; an absent one reads as empty.
+    /// Reads the `spec` of the Instance called `name`. A missing `spec` is treated as empty.
     pub fn of_spec(name: Option<&'a str>, spec: Option<&'a Value>) -> Self {
         let endpoint = raw::object(spec, "endpoint");
         let credential = raw::object(spec, "adminCredentialRef");

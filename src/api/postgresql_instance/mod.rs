@@ -14,7 +14,7 @@ use super::cel::instance as rules;
 use super::conditions::Condition;
 use super::postgresql_database::effective::ReclaimPolicy;
 
-/// How to reach the server and with which credential to manage it.
+/// How to reach the PostgreSQL server, and which credential Covenant uses to manage it.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -44,14 +44,14 @@ use super::postgresql_database::effective::ReclaimPolicy;
     )
 )]
 pub struct PostgreSQLInstanceSpec {
-    /// Where the server listens and how its identity is verified. Required. After a change the server is inspected again;
-    /// no data is moved.
+    /// Where the server listens and how its identity is verified. Required. After a change, Covenant inspects the server
+    /// again, but does not move any data.
     pub endpoint: Endpoint,
-    /// The Secret with the administrator's credential, in the namespace of the Covenant controller. Required. The
-    /// controller reconnects when it changes; without it Ready is False.
+    /// The Secret with the administrator's credential, in the namespace of the Covenant controller. Required. The controller
+    /// reconnects when the Secret changes. While the Secret is missing, Ready is False.
     pub admin_credential_ref: AdminCredentialRef,
     /// Values that are copied into each PostgreSQLDatabase that Covenant creates for a Tenant. A change does not affect
-    /// Databases that exist.
+    /// existing Databases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defaults: Option<DatabaseDefaults>,
 }
@@ -60,7 +60,8 @@ pub struct PostgreSQLInstanceSpec {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DatabaseDefaults {
-    /// Retain, or Delete: Covenant drops the database and its data when the Tenant is deleted. Omitted: Retain.
+    /// What happens to a database when its Tenant is deleted. Retain: the database is kept. Delete: Covenant drops the
+    /// database and its data. Omitted: Retain.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = ReclaimPolicy::VALUES))]
     pub reclaim_policy: Option<String>,
@@ -79,18 +80,19 @@ pub struct DatabaseDefaults {
     validation = rules::resolve_forbids_hostaddr()
 )]
 pub struct Endpoint {
-    /// DNS name of the server, in lower case and without a trailing dot; with addressPolicy Resolve also an IP address.
-    /// Required; at most 253 characters. With verify-full the server's certificate must cover it.
+    /// DNS name of the server, in lower case and without a trailing dot. With addressPolicy Resolve, it may also be an IP
+    /// address. Required; at most 253 characters. With sslMode verify-full, the server's certificate must be valid for this
+    /// name.
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = rules::host_is_a_dns_name())]
     pub host: String,
-    /// Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host at each connection, as libpq does; use
-    /// it for a server whose address can change. Omitted: Pinned.
+    /// How Covenant finds the server's address. Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host
+    /// at each connection, as libpq does; use it for a server whose address can change. Omitted: Pinned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = AddressPolicy::VALUES))]
     pub address_policy: Option<String>,
-    /// The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned, forbidden with Resolve. With
-    /// verify-full the server's certificate must cover it as an IP address.
+    /// The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned, forbidden with Resolve. With sslMode
+    /// verify-full, the server's certificate must list this IP address.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(min = 1, max = 64))]
     #[x_kube(validation = rules::hostaddr_is_an_address())]
@@ -99,14 +101,15 @@ pub struct Endpoint {
     #[serde(default = "default_port")]
     #[schemars(range(min = 1, max = 65535))]
     pub port: i32,
-    /// The database to connect to for management. Default: postgres. At most 63 bytes. No Tenant may ask for it.
+    /// The database that Covenant connects to in order to manage the server. Default: postgres. At most 63 bytes. Tenants
+    /// cannot request this database.
     #[serde(default = "default_database")]
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = rules::database_fits_the_server())]
     pub database: String,
     /// How the connection is protected: disable (no TLS), require (TLS, but any certificate is accepted), verify-ca (the
-    /// certificate must be signed by a trusted CA), or verify-full (it must also cover both host and hostaddr). A warning
-    /// is given for disable and require. Default: verify-full.
+    /// certificate must be signed by a trusted CA), or verify-full (it must also be valid for both host and hostaddr). Using
+    /// disable or require causes a warning. Default: verify-full.
     #[serde(default = "default_ssl_mode")]
     #[schemars(extend("enum" = SslMode::VALUES))]
     pub ssl_mode: String,
@@ -175,7 +178,8 @@ pub struct PostgreSQLInstanceStatus {
     #[serde(rename = "postgresqlVersion", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 128))]
     pub postgresql_version: Option<String>,
-    /// The system identifier of the server, compared at each connection: another server at the same address is not trusted.
+    /// The system identifier of the PostgreSQL server. Covenant checks it at each connection, and does not trust a different
+    /// server at the same address.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 64))]
     pub system_identifier: Option<String>,
@@ -183,7 +187,8 @@ pub struct PostgreSQLInstanceStatus {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 512), extend("x-kubernetes-list-type" = "atomic"))]
     pub available_extensions: Vec<AvailableExtension>,
-    /// Ready says whether the server was reached, identified, and grants the required privileges.
+    /// The Ready condition says whether Covenant has reached and identified the server, and has the required privileges
+    /// there.
     #[schemars(
         length(max = 16),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])

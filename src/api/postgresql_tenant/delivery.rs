@@ -1,12 +1,14 @@
-//! `spec.delivery` of a Tenant: the keys of the delivered Secret, and the placeholders in the keys that a team adds.
+//! A Tenant's `spec.delivery`, which customises the *delivered Secret*: the Secret with the database login that Covenant
+//! writes into the Tenant's namespace. Also defines that Secret's standard keys, and the `${name}` placeholders for
+//! additional keys.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The keys that Covenant writes itself. A Secret has `hostaddr` only if the Instance has one, and the last three only if the
-/// Instance has a CA.
+/// The standard keys of a Tenant's Secret. `hostaddr` is written only if the Instance sets it. `ca.crt`, `root.crt` and
+/// `sslrootcert` are written only if the Instance has a CA certificate.
 pub const STANDARD_KEYS: [&str; 14] = [
     "type",
     "provider",
@@ -31,7 +33,7 @@ pub const ENCODED_PASSWORD: &str = "password-encoded";
 /// The placeholder for the role that owns the database. Unlike `username`, it does not change in a rotation.
 pub const OWNER: &str = "owner";
 
-/// Customises the delivered Secret.
+/// Customises the Secret that Covenant creates for the Tenant.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DeliverySpec {
@@ -40,28 +42,29 @@ pub struct DeliverySpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub ca_path: Option<String>,
-    /// Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are replaced by the standard key of
-    /// that name, `${username-encoded}` and `${password-encoded}` by the percent-encoded forms, and `${owner}` by the
-    /// role that owns the database. All other text is copied. A value has at most 4096 characters.
+    /// Additional keys for the Secret, at most 32. Values can contain placeholders: `${uri}`, `${password}` and so on become
+    /// the value of that standard key, `${username-encoded}` and `${password-encoded}` become the percent-encoded user name
+    /// and password, and `${owner}` becomes the role that owns the database. All other text is copied. A value has at most
+    /// 4096 characters.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 32, "additionalProperties" = {"type": "string", "maxLength": 4096}))]
     pub keys: BTreeMap<String, String>,
-    /// Labels for the Secret, at most 32. Setting them needs the permissions get and patch on the Secret. The prefixes
-    /// of Kubernetes and Covenant are reserved.
+    /// Labels for the Secret, at most 32. To set them, you need the permissions get and patch on the Secret. Keys with a
+    /// Kubernetes or Covenant prefix are reserved.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 32, "additionalProperties" = {"type": "string", "maxLength": 63}))]
     pub labels: BTreeMap<String, String>,
-    /// Annotations for the Secret, at most 32, each of at most 4096 characters. Setting them needs the permissions get
-    /// and patch on the Secret. The prefixes of Kubernetes and Covenant are reserved.
+    /// Annotations for the Secret, at most 32, each of at most 4096 characters. To set them, you need the permissions get
+    /// and patch on the Secret. Keys with a Kubernetes or Covenant prefix are reserved.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 32, "additionalProperties" = {"type": "string", "maxLength": 4096}))]
     pub annotations: BTreeMap<String, String>,
 }
 
-/// A part of a value in `delivery.keys`.
+/// A piece of a value in `spec.delivery.keys`: either literal text or a `${name}` placeholder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Segment<'a> {
-    /// Text that is copied.
+    /// Literal text, which is copied to the Secret unchanged.
     Text(&'a str),
     /// The name in `${name}`.
     Placeholder(&'a str),
@@ -85,7 +88,7 @@ pub fn segments(mut value: &str) -> Vec<Segment<'_>> {
     segments
 }
 
-/// Every name that a placeholder may have.
+/// All names that are valid in a `${name}` placeholder.
 pub fn placeholders() -> impl Iterator<Item = &'static str> {
     STANDARD_KEYS.into_iter().chain([ENCODED_USERNAME, ENCODED_PASSWORD, OWNER])
 }

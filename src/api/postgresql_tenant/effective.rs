@@ -1,4 +1,4 @@
-//! A borrowed view of a raw `PostgreSQLTenant` with defaults applied.
+//! Reads a `PostgreSQLTenant` from raw JSON and applies defaults. Values of the wrong type are treated as absent.
 
 use serde_json::Value;
 
@@ -16,36 +16,36 @@ pub struct EffectiveTenant<'a> {
     pub namespace: Option<&'a str>,
     /// Where the database comes from.
     pub source: TenantSource<'a>,
-    /// `extensions` in order, up to the schema's limit.
+    /// `spec.extensions`, in order. Items beyond the schema's limit are left out.
     pub extensions: Vec<Indexed<&'a str>>,
     /// `secretName` as written; [`EffectiveTenant::secret_name`] fills in the default.
     pub declared_secret_name: Option<&'a str>,
-    /// `delivery` as written.
+    /// The raw JSON of `spec.delivery`, which customises the Tenant's Secret.
     pub delivery: Option<&'a Value>,
 }
 
 /// Where a Tenant's database comes from. A valid Tenant has exactly one source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TenantSource<'a> {
-    /// `provision`: a database is made.
+    /// `spec.provision` is set: Covenant creates a new database.
     Provision(EffectiveProvision<'a>),
-    /// `databaseRef`: an existing database, by name; the name is absent only in an invalid Tenant.
+    /// `spec.databaseRef` is set: the name of an existing Database. The name is `None` only if the Tenant is invalid.
     DatabaseRef(Option<&'a str>),
-    /// Both are declared: invalid.
+    /// Both `spec.provision` and `spec.databaseRef` are set, which is invalid.
     Both {
-        /// `provision`.
+        /// The value of `spec.provision`.
         provision: EffectiveProvision<'a>,
-        /// `databaseRef.name`.
+        /// The value of `spec.databaseRef.name`.
         database_ref: Option<&'a str>,
     },
-    /// Neither is declared: invalid.
+    /// Neither `spec.provision` nor `spec.databaseRef` is set, which is invalid.
     Neither,
 }
 
-/// `provision` as written.
+/// A Tenant's `spec.provision`, which describes the database to create. Defaults are not applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EffectiveProvision<'a> {
-    /// `instanceRef.name`; absent only in an invalid Tenant.
+    /// `instanceRef.name`. `None` only if the Tenant is invalid.
     pub instance: Option<&'a str>,
     /// `database` as written; [`EffectiveTenant::database`] fills in the default.
     pub database: Option<&'a str>,
@@ -58,7 +58,7 @@ pub struct EffectiveProvision<'a> {
 }
 
 impl<'a> TenantSource<'a> {
-    /// `provision`, if declared.
+    /// Returns `spec.provision`, if it is set.
     pub const fn provision(&self) -> Option<EffectiveProvision<'a>> {
         match self {
             Self::Provision(provision) | Self::Both { provision, .. } => Some(*provision),
@@ -66,7 +66,7 @@ impl<'a> TenantSource<'a> {
         }
     }
 
-    /// `databaseRef.name`, if declared.
+    /// Returns `spec.databaseRef.name`, if it is set.
     pub const fn database_ref(&self) -> Option<&'a str> {
         match self {
             Self::DatabaseRef(name) | Self::Both { database_ref: name, .. } => *name,
@@ -75,13 +75,13 @@ impl<'a> TenantSource<'a> {
     }
 }
 
-/// The default name of the Secret that `tenant` gets from `instance`.
+/// The default name of a Tenant's Secret, built from the names of the Instance and the Tenant.
 pub fn delivery_name(instance: &str, tenant: &str) -> String {
     format!("{instance}-{tenant}-{DELIVERY_SUFFIX}")
 }
 
 impl<'a> EffectiveTenant<'a> {
-    /// Reads a whole object.
+    /// Reads the name, namespace and `spec` from the JSON of a whole Tenant.
     pub fn of_object(object: &'a Value) -> Self {
         let metadata = raw::object(Some(object), "metadata");
         Self {
@@ -90,7 +90,7 @@ impl<'a> EffectiveTenant<'a> {
         }
     }
 
-    /// Reads a `spec` of the Tenant with this name; an absent one reads as empty.
+    /// Reads the `spec` of the Tenant called `name`. A missing `spec` is treated as empty.
     pub fn of_spec(name: Option<&'a str>, spec: Option<&'a Value>) -> Self {
         let provision = raw::object(spec, "provision").map(|provision| EffectiveProvision {
             instance: raw::text(raw::object(Some(provision), "instanceRef"), "name"),
@@ -119,28 +119,31 @@ impl<'a> EffectiveTenant<'a> {
         }
     }
 
-    /// The name of the database to create, by default the Tenant's name. `None` with `databaseRef`, or without any
-    /// name.
+    /// The name of the database to create, by default the Tenant's name. `None` if `spec.provision` is not set, or if
+    /// neither name is set.
     pub fn database(&self) -> Option<&'a str> {
         self.source.provision()?.database.or(self.name)
     }
 
-    /// The name of the role to create, by default the Tenant's name. `None` with `databaseRef`, or without any name.
+    /// The name of the role to create, by default the Tenant's name. `None` if `spec.provision` is not set, or if neither
+    /// name is set.
     pub fn login_role(&self) -> Option<&'a str> {
         self.source.provision()?.login_role.or(self.name)
     }
 
-    /// `provision.instanceRef.name`. With `databaseRef`, the Instance comes from the Database instead.
+    /// Returns `spec.provision.instanceRef.name`. `None` for a Tenant that uses `databaseRef`: its Instance is named in the
+    /// Database.
     pub fn instance(&self) -> Option<&'a str> {
         self.source.provision()?.instance
     }
 
-    /// The name of the ExternalSecret that is delivered from `instance`: `<instance>-<tenant>-postgresql`.
+    /// Returns `<instance>-<tenant>-postgresql`: the name of the Tenant's ExternalSecret, and the default name of its
+    /// Secret.
     pub fn delivery_name(&self, instance: &str) -> Option<String> {
         self.name.map(|name| delivery_name(instance, name))
     }
 
-    /// The name of the delivered Secret: `secretName`, or by default the ExternalSecret's name.
+    /// The name of the Tenant's Secret: `spec.secretName`, by default `<instance>-<tenant>-postgresql`.
     pub fn secret_name(&self, instance: &str) -> Option<String> {
         self.declared_secret_name.map(str::to_owned).or_else(|| self.delivery_name(instance))
     }

@@ -1,4 +1,7 @@
-//! `PostgreSQLTenant`: a team's claim for a database, delivered as a Secret in its namespace.
+//! `PostgreSQLTenant`: a team's request for a database.
+//!
+//! The controller *binds* the Tenant to a `PostgreSQLDatabase`, as Kubernetes binds a claim to a PersistentVolume. It then
+//! *delivers* the login: it writes a Secret into the Tenant's namespace.
 
 pub mod delivery;
 pub mod effective;
@@ -19,10 +22,10 @@ use super::conditions::Condition;
 use super::postgresql_database::ENCODINGS;
 use super::refs::{DatabaseIdentity, DatabaseRef, InstanceRef};
 
-/// Most entries in `spec.extensions`.
+/// The maximum number of entries in `spec.extensions`.
 const EXTENSIONS: usize = 64;
 
-/// Which database the team asks for and how it is delivered.
+/// The database that the team requests, and the Secret in which it receives the login.
 #[derive(Clone, CustomResource, Debug, Default, Deserialize, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -62,15 +65,16 @@ const EXTENSIONS: usize = 64;
 )]
 #[x_kube(validation = rules::not_both_sources(), validation = rules::one_source())]
 pub struct PostgreSQLTenantSpec {
-    /// Asks for a new database. Exactly one of provision and databaseRef must be set; immutable once binding has begun.
+    /// Requests a new database. Exactly one of provision and databaseRef must be set. Immutable once Covenant has begun to
+    /// bind the Tenant to a Database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provision: Option<Provision>,
-    /// Asks for an existing PostgreSQLDatabase that is Available; the Instance is that of the Database. Exactly one of
-    /// provision and databaseRef must be set; immutable once binding has begun.
+    /// Requests an existing PostgreSQLDatabase, which must be Available. That Database determines the Instance. Exactly one
+    /// of provision and databaseRef must be set. Immutable once Covenant has begun to bind the Tenant to the Database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub database_ref: Option<DatabaseRef>,
-    /// The extensions to install in the database, as PostgreSQL names them; at most 64, each once. Omitted: none. More
-    /// may be added at any time; one that was installed cannot be removed.
+    /// The PostgreSQL extensions to install in the database; at most 64, without duplicates. Omitted: none. You can add
+    /// extensions at any time, but cannot remove an installed extension.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = EXTENSIONS),
@@ -79,17 +83,20 @@ pub struct PostgreSQLTenantSpec {
         transform = rules::extensions_are_names
     )]
     pub extensions: Vec<String>,
-    /// Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at most 253 characters, unique among the
-    /// Tenants of the namespace. Omitted: `<instance>-<tenant>-postgresql`. Immutable once binding has begun.
+    /// Name of the Secret that Covenant creates in the Tenant's namespace; a DNS subdomain of at most 253 characters, unique
+    /// among the Tenants of the namespace. Omitted: `<instance>-<tenant>-postgresql`. Immutable once Covenant has begun to
+    /// bind the Tenant to a Database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     #[x_kube(validation = cel::dns_subdomain("Secret"))]
     pub secret_name: Option<String>,
-    /// Adapts the delivered Secret to the application. Can be changed at any time; the standard keys stay.
+    /// Customises the Tenant's Secret, for example with additional keys or labels. Can be changed at any time. The Secret
+    /// always keeps its standard keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delivery: Option<DeliverySpec>,
-    /// Rotates the password without failed logins: two logins take turns, so the user name in the Secret changes too. `{}`
-    /// is valid. Can be added, changed and removed at any time. Omitted: there is one login.
+    /// Enables password rotation without failed logins. Covenant alternates between two login roles, so the user name in the
+    /// Secret changes too. `{}` enables it with the defaults. Can be added, changed and removed at any time. Omitted: there
+    /// is only one login role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotation: Option<RotationSpec>,
 }
@@ -98,7 +105,8 @@ pub struct PostgreSQLTenantSpec {
 #[derive(Clone, Debug, Default, Deserialize, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Provision {
-    /// The Instance to create the database on. Required. Its name and the Tenant's may have 241 characters together.
+    /// The Instance to create the database on. Required. The names of the Instance and the Tenant may have at most 241
+    /// characters together.
     pub instance_ref: InstanceRef,
     /// Name of the database on the server; a lower-case letter, then up to 62 lower-case letters, digits and `_`; not
     /// postgres, template0 or template1. Omitted: the Tenant's name, unchanged, which must then meet these rules.
@@ -106,9 +114,9 @@ pub struct Provision {
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::database_not_reserved())]
     pub database: Option<String>,
-    /// Name on the server of the role that owns the database and logs in to it; a lower-case letter, then up to 62
-    /// lower-case letters, digits and `_`; not reserved by PostgreSQL. Omitted: the Tenant's name, unchanged, which must
-    /// then meet these rules.
+    /// Name of the PostgreSQL role that owns the database and logs in to it; a lower-case letter, then up to 62 lower-case
+    /// letters, digits and `_`; not reserved by PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet
+    /// these rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::role_not_reserved())]
@@ -133,8 +141,8 @@ pub struct PostgreSQLTenantStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
-    /// Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost. From Binding on, only
-    /// spec.extensions, spec.delivery and spec.rotation can be changed.
+    /// Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost. After Pending, only spec.extensions,
+    /// spec.delivery and spec.rotation can be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,
@@ -146,40 +154,44 @@ pub struct PostgreSQLTenantStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub login_role: Option<String>,
-    /// The PostgreSQLDatabase that the Tenant is bound to, written once that Database has recorded the Tenant.
+    /// The PostgreSQLDatabase that the Tenant is bound to. Covenant sets it after that Database refers to the Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub database_ref: Option<DatabaseIdentity>,
     /// Name of the delivered Secret in the Tenant's namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]
     pub secret_name: Option<String>,
-    /// The delivered Secret in the form of the Service Binding specification, so that a ServiceBinding can name the Tenant.
+    /// Names the Tenant's Secret as the Service Binding specification requires, so that a ServiceBinding can refer to the
+    /// Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub binding: Option<DeliveredSecret>,
     /// The URL of the credential in the credential store. It contains no password and no token.
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
-    /// The `status.rotation` of the PostgreSQLDatabase that the password in the delivered Secret belongs to.
+    /// A copy of the PostgreSQLDatabase's `status.rotation`, updated when the password from that rotation is in the Tenant's
+    /// Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
-    /// The `status.revocation` of the PostgreSQLDatabase that the password in the delivered Secret belongs to.
+    /// A copy of the PostgreSQLDatabase's `status.revocation`, updated when the password from that revocation is in the
+    /// Tenant's Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revocation: Option<String>,
-    /// The delivered login and its rotation. Present with `spec.rotation`, and after the Tenant has asked for a new password.
+    /// The login in the Tenant's Secret, and the progress of its rotation. Present if `spec.rotation` is set, or after the
+    /// Tenant has requested a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginStatus>,
-    /// Requests from the Tenant's annotations whose new password is not in the Secret yet. Covenant completes them even
-    /// if the annotation is changed or removed.
+    /// Values of the Tenant's `rotate` and `revoke` annotations whose new password is not in the Secret yet. Covenant
+    /// completes these requests even if the annotation is changed or removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
-    /// The extensions that were installed for the Tenant; at most 256, each once.
+    /// The extensions that were installed for the Tenant; at most 256, without duplicates.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub installed_extensions: Vec<String>,
-    /// Ready says whether the credential was verified and delivered.
+    /// The Ready condition says whether the credential was verified and written to the Tenant's Secret.
     #[schemars(
         length(max = 16),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])
@@ -187,7 +199,7 @@ pub struct PostgreSQLTenantStatus {
     pub conditions: Vec<Condition>,
 }
 
-/// The Secret to bind a workload to.
+/// Names the Tenant's Secret for the Service Binding specification.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DeliveredSecret {

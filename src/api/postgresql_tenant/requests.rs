@@ -1,5 +1,8 @@
-//! Tracks requests for a new password, from the annotation to the status field that acknowledges them. Shared by Tenants
-//! and Databases.
+//! Tracks requests for a new password on Tenants and Databases.
+//!
+//! A user makes a *request* by setting the `rotate` or `revoke` annotation to a new value. The controller *records* that
+//! value in `status.pendingRequests`. The request is *answered* when the new password is set and the status reports the
+//! value as completed.
 
 use serde_json::Value;
 
@@ -7,10 +10,11 @@ use super::rotation::Requests;
 use crate::api::names;
 use crate::format::shell::quote;
 
-/// Flux removes what a field manager named `kubectl…` has added, so suggested commands use a name of their own.
+/// The field manager in the `kubectl annotate` commands that Covenant suggests. With kubectl's default field manager, Flux
+/// would remove the annotation.
 const FIELD_MANAGER: &str = "covenant-request";
 
-/// One of the two annotations.
+/// The kind of request for a new password: the `rotate` or the `revoke` annotation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Request {
     Rotate,
@@ -34,7 +38,7 @@ impl Request {
         self.command(&format!("pgt {} --namespace {}", quote(name), quote(namespace)), answer)
     }
 
-    /// The same on a Database.
+    /// The shell command that makes this request on a Database and waits until it is complete.
     pub(crate) fn on_database(self, name: &str) -> String {
         let answer = match self {
             Self::Rotate => "rotation",
@@ -53,12 +57,12 @@ impl Request {
 }
 
 impl Requests {
-    /// Whether there is no value.
+    /// Whether neither `rotate` nor `revoke` is set.
     pub(crate) const fn is_empty(&self) -> bool {
         self.rotate.is_none() && self.revoke.is_none()
     }
 
-    /// The values that differ from the completed requests in `answered`.
+    /// Returns the requests that are still pending, that is, differ from the last completed requests in `answered`.
     pub(crate) fn unanswered(&self, answered: &Self) -> Self {
         Self {
             rotate: self.rotate.clone().filter(|_| self.wants_rotation(answered)),
@@ -66,8 +70,11 @@ impl Requests {
         }
     }
 
-    /// The object's effective requests. A new annotation value replaces the recorded one, because one new password
-    /// satisfies both. A recorded request survives if its annotation is removed or reset to the completed value.
+    /// Returns the `rotate` and `revoke` values that the controller should act on. It combines the object's annotations, the
+    /// pending requests from its status (`recorded`), and the last completed requests (`answered`).
+    ///
+    /// A new annotation value replaces a pending request, because one new password satisfies both. Removing the annotation,
+    /// or resetting it to the completed value, does not cancel a pending request.
     pub(crate) fn in_force(object: &Value, recorded: &Self, answered: &Self) -> Self {
         let annotated = Self::of_object(object);
         annotated.unanswered(answered).or(&recorded.unanswered(answered)).or(&annotated)
@@ -75,7 +82,8 @@ impl Requests {
 }
 
 impl super::PostgreSQLTenantStatus {
-    /// The Tenant's effective requests. A recorded `rotate` is dropped if `spec.rotation` is removed.
+    /// Returns the Tenant's `rotate` and `revoke` values to act on, from its annotations and `status.pendingRequests`.
+    /// Removing `spec.rotation` cancels a `rotate` in `status.pendingRequests`.
     pub(crate) fn requests(&self, tenant: &Value) -> Requests {
         let mut recorded = self.pending_requests.clone();
         recorded.rotate.take_if(|_| tenant.pointer("/spec/rotation").is_none());
@@ -84,7 +92,7 @@ impl super::PostgreSQLTenantStatus {
 }
 
 impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
-    /// The Database's effective requests.
+    /// Returns the Database's `rotate` and `revoke` values to act on, from its annotations and `status.pendingRequests`.
     pub(crate) fn requests(&self, database: &Value) -> Requests {
         Requests::in_force(database, &self.pending_requests, &self.answered())
     }

@@ -1,4 +1,7 @@
-//! `spec.rotation` and `status.login` of a Tenant, and the annotations that ask for a new password.
+//! The types for password rotation: a Tenant's `spec.rotation` and `status.login`, and the `rotate` and `revoke`
+//! annotations.
+//!
+//! A rotation switches the Tenant's Secret from one login role to a second one. During the *overlap*, both logins work.
 
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
@@ -13,25 +16,27 @@ use crate::go::duration;
 pub const SHORTEST_PERIOD: SignedDuration = SignedDuration::from_hours(1);
 /// The default of `minOverlap`.
 pub const DEFAULT_MIN_OVERLAP: SignedDuration = SignedDuration::from_hours(1);
-/// Requests are truncated to this length, the limit of the status fields.
+/// Values of the `rotate` and `revoke` annotations are truncated to this many characters, so that they fit into the status
+/// fields.
 const REQUEST_CHARACTERS: usize = 256;
 
-/// Rotation with two logins that take turns. The old login works until no Pod and no session needs it.
+/// Password rotation that alternates between two login roles. The old login keeps working until no Pod and no session needs
+/// it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RotationSpec {
     /// How long a password is used before the next rotation begins: a Go duration such as `720h`, from 1h to 87600h.
-    /// Omitted: it is rotated only on request, by the annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
+    /// Omitted: the password is rotated only when you set the annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub every: Option<String>,
-    /// Minimum time that the old login keeps working after the new one is delivered, for clients that Covenant cannot
-    /// see: a Go duration from 0s to 87600h. Omitted: 1h.
+    /// Minimum time that the old login keeps working after the new one is written to the Secret. This protects clients that
+    /// Covenant cannot detect. A Go duration from 0s to 87600h. Omitted: 1h.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub min_overlap: Option<String>,
-    /// Maximum time that the old login keeps working after the new one is delivered. After that it is disabled and its
-    /// sessions are ended, even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
+    /// Maximum time that the old login keeps working after the new one is written to the Secret. Covenant then disables the
+    /// old login and ends its sessions, even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub max_overlap: Option<String>,
@@ -48,12 +53,12 @@ pub struct LoginStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub previous_username: Option<String>,
-    /// When the current login was written to the Secret. Present while the previous login still works; older Pods are
-    /// assumed to use that one.
+    /// When the current login was written to the Secret. Covenant assumes that Pods created before this time use the
+    /// previous login. Present only while the previous login still works.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub delivered_time: Option<String>,
-    /// When `spec.rotation.every` makes the next rotation due.
+    /// When the next rotation is due, according to `spec.rotation.every`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub next_rotation_time: Option<String>,
@@ -69,12 +74,12 @@ pub struct LoginStatus {
     pub revoked: Option<String>,
 }
 
-/// How long two logins work side by side.
+/// Limits on how long the old login keeps working after a rotation has put the new login into the Secret.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct OverlapLimits {
-    /// `minOverlap`.
+    /// The old login works for at least this long (`spec.rotation.minOverlap`).
     pub min: SignedDuration,
-    /// `maxOverlap`.
+    /// The old login is disabled after this time, even if it is in use (`spec.rotation.maxOverlap`). `None` means no limit.
     pub max: Option<SignedDuration>,
 }
 
@@ -84,17 +89,18 @@ impl Default for OverlapLimits {
     }
 }
 
-/// `spec.rotation` with defaults applied. An invalid value is treated as omitted, which never ends a login sooner.
+/// A Tenant's `spec.rotation`, parsed and with defaults applied. An invalid duration is treated as omitted, so a value that
+/// is too small cannot disable a login early.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RotationPolicy {
-    /// `every`.
+    /// The interval between rotations (`spec.rotation.every`). `None` means that the password is rotated only on request.
     pub every: Option<SignedDuration>,
-    /// `minOverlap` and `maxOverlap`.
+    /// How long the old login keeps working after a rotation (`minOverlap` and `maxOverlap`).
     pub overlap: OverlapLimits,
 }
 
 impl RotationPolicy {
-    /// The policy of a Tenant; none without `spec.rotation`.
+    /// Reads the policy from a Tenant's JSON. Returns `None` if the Tenant has no `spec.rotation`.
     pub fn of_object(tenant: &Value) -> Option<Self> {
         let spec = raw::object(tenant.get("spec"), "rotation")?;
         let at_least = |name, least| duration_in(spec, name).filter(|duration| *duration >= least);
@@ -111,28 +117,29 @@ impl RotationPolicy {
     }
 }
 
-/// The field `name` of `spec.rotation`, if it is a Go duration.
+/// Parses the field `name` of `spec.rotation` as a Go duration. Returns `None` if the field is missing or malformed.
 pub fn duration_in(spec: &Value, name: &str) -> Option<SignedDuration> {
     let parsed = duration::parse(raw::text(Some(spec), name)?).ok()?;
     Some(SignedDuration::from_nanos(parsed.nanoseconds()))
 }
 
-/// Values of the annotations `rotate` and `revoke` on a Database or Tenant. Each new value is a request.
+/// Values of the `rotate` and `revoke` annotations on a Database or Tenant. Setting an annotation to a new value requests a
+/// new password.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default)]
 pub struct Requests {
-    /// Asks for a new password.
+    /// The value of the `rotate` annotation, which requests a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotate: Option<String>,
-    /// Asks for a new password and ends all sessions.
+    /// The value of the `revoke` annotation, which requests a new password and ends all sessions.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revoke: Option<String>,
 }
 
 impl Requests {
-    /// The annotations of an object.
+    /// Reads the `rotate` and `revoke` annotations from an object's JSON. An empty value is treated as absent.
     pub fn of_object(object: &Value) -> Self {
         let value = |name| {
             let value = raw::text(object.pointer("/metadata/annotations"), name)?;
@@ -141,12 +148,12 @@ impl Requests {
         Self { rotate: value(names::ROTATE_ANNOTATION), revoke: value(names::REVOKE_ANNOTATION) }
     }
 
-    /// Whether `rotate` differs from the last completed request.
+    /// Whether `rotate` is set and differs from the last completed request, which is in `answered`.
     pub fn wants_rotation(&self, answered: &Self) -> bool {
         is_rotation_pending(self.rotate.as_deref(), answered.rotate.as_deref())
     }
 
-    /// Whether `revoke` differs from the last completed request.
+    /// Whether `revoke` is set and differs from the last completed request, which is in `answered`.
     pub fn wants_revocation(&self, answered: &Self) -> bool {
         is_rotation_pending(self.revoke.as_deref(), answered.revoke.as_deref())
     }
@@ -156,8 +163,10 @@ impl Requests {
         self.wants_rotation(answered) || self.wants_revocation(answered)
     }
 
-    /// Fills absent values from `earlier`, so that removing and restoring an annotation, as a Git revert does, is not a new
-    /// request.
+    /// Returns a copy in which absent values are taken from `earlier`.
+    ///
+    /// The controller uses this to remember a completed request after its annotation is removed. Otherwise, restoring the
+    /// annotation with a Git revert would look like a new request.
     #[must_use]
     pub fn or(&self, earlier: &Self) -> Self {
         Self {
@@ -168,20 +177,23 @@ impl Requests {
 }
 
 impl super::PostgreSQLTenantStatus {
-    /// The Tenant's last requests whose password is in its Secret.
+    /// The last completed values of the Tenant's `rotate` and `revoke` annotations. A request is complete when its new
+    /// password is in the Tenant's Secret.
     pub fn answered(&self) -> Requests {
         let login = self.login.clone().unwrap_or_default();
         Requests { rotate: login.request, revoke: login.revoked }
     }
 
-    /// The Database's last requests whose password is in the Tenant's Secret.
+    /// The last values of the Database's `rotate` and `revoke` annotations whose new password has reached the Tenant's
+    /// Secret.
     pub fn answered_of_database(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }
 }
 
 impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
-    /// The Database's last requests whose password was verified.
+    /// The last completed values of the Database's `rotate` and `revoke` annotations. A request is complete when its new
+    /// password has been verified.
     pub fn answered(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }

@@ -1,7 +1,7 @@
-//! A borrowed view of a raw `SecretContract` with defaults applied.
+//! Reads a `SecretContract` from raw JSON and applies defaults.
 //!
-//! The webhook, controller and CLI all read contracts through this view, so they agree on defaults. Values of the wrong
-//! type and list items beyond the limit are treated as absent; the rules report them.
+//! The webhook, controller and CLI all read contracts through these types, so they agree on defaults. Values of the wrong
+//! type, and list items beyond the maximum length, are treated as absent. The validation in `rules` reports them as errors.
 
 use serde_json::Value;
 
@@ -16,27 +16,27 @@ pub const WORKLOAD_API_VERSIONS: &[&str] = &["apps/v1", "batch/v1"];
 /// A contract's `spec` with every default filled in.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveContract<'a> {
-    /// `metadata.name`; none where only a `spec` was read.
+    /// `metadata.name`. `None` if this was built from a `spec` alone.
     pub name: Option<&'a str>,
-    /// `secretRef.name`; absent only in an invalid contract.
+    /// `secretRef.name`. `None` only if the contract is invalid.
     pub secret_name: Option<&'a str>,
-    /// `secretRef.type`; none = any type.
+    /// `secretRef.type`. `None` allows a Secret of any type.
     pub secret_type: Option<&'a str>,
-    /// `requiredKeys` in written order.
+    /// The entries of `requiredKeys`, in their original order.
     pub keys: Vec<EffectiveKey<'a>>,
     /// `externalSecretRef`, if declared.
     pub external_secret: Option<EffectiveExternalSecret<'a>>,
-    /// `workloadRefs` in written order.
+    /// The entries of `workloadRefs`, in their original order.
     pub workloads: Vec<EffectiveWorkload<'a>>,
     /// `injection.mode`, by default Disabled.
     pub injection_mode: InjectionMode<'a>,
     /// `rotation.restartOnChange`, by default false.
     pub restart_on_change: bool,
-    /// `rotation.maxAge` as written; without it the contract has no rotation policy.
+    /// `rotation.maxAge`, not yet parsed. `None` means that the Secret's age is not checked.
     pub max_age: Option<&'a str>,
     /// `rotation.rotatedAtAnnotation` as written; [`EffectiveContract::rotated_at`] fills in the default.
     pub rotated_at_annotation: Option<&'a str>,
-    /// `policy`, each part by default false.
+    /// `spec.policy`. Each of its flags defaults to false.
     pub policy: EffectivePolicy,
 }
 
@@ -45,34 +45,34 @@ pub struct EffectiveContract<'a> {
 pub struct EffectiveKey<'a> {
     /// Index in `requiredKeys`.
     pub index: usize,
-    /// The Secret key; absent only in an invalid contract.
+    /// The name of the key in the Secret. `None` only if the contract is invalid.
     pub name: Option<&'a str>,
     /// Whether the key must be present. By default true.
     pub required: bool,
-    /// Whether a present key must have at least one byte. By default true.
+    /// Whether the key's value must have at least one byte. By default true.
     pub non_empty: bool,
-    /// Fewest decoded bytes; none = no bound.
+    /// The minimum length of the decoded value in bytes, if any.
     pub min_length: Option<i64>,
-    /// Most decoded bytes; none = no bound.
+    /// The maximum length of the decoded value in bytes, if any.
     pub max_length: Option<i64>,
-    /// Go regular expression that must match somewhere in the value; none = no rule.
+    /// If set, a Go regular expression that must match somewhere in the value.
     pub pattern: Option<&'a str>,
-    /// Go regular expression that must match nowhere in the value; none = no rule.
+    /// If set, a Go regular expression that must not match anywhere in the value.
     pub forbidden_pattern: Option<&'a str>,
-    /// The value's format, by default None.
+    /// The format that the value must have. The default, [`Format::None`], allows any bytes.
     pub format: Format<'a>,
-    /// Go duration for which every certificate in the value must still be valid, as written; none = no rule.
+    /// If set, how long every certificate in the value must remain valid. This is a Go duration, not yet parsed.
     pub min_validity: Option<&'a str>,
-    /// The environment variable the key must arrive in; none = no mapping.
+    /// If set, the name of the environment variable in which containers must receive the key.
     pub env_name: Option<&'a str>,
 }
 
-/// `externalSecretRef`.
+/// A contract's `externalSecretRef`: the ExternalSecret that is expected to produce the Secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EffectiveExternalSecret<'a> {
-    /// Name of the ExternalSecret; absent only in an invalid contract.
+    /// The ExternalSecret's name. `None` only if the contract is invalid.
     pub name: Option<&'a str>,
-    /// Group and version it is read through; absent only in an invalid contract.
+    /// The `apiVersion` with which to read the ExternalSecret. `None` only if the contract is invalid.
     pub api_version: Option<&'a str>,
 }
 
@@ -81,31 +81,32 @@ pub struct EffectiveExternalSecret<'a> {
 pub struct EffectiveWorkload<'a> {
     /// Index in `workloadRefs`.
     pub index: usize,
-    /// `apps/v1` or `batch/v1`; absent only in an invalid contract.
+    /// `apps/v1` or `batch/v1`. `None` only if the contract is invalid.
     pub api_version: Option<&'a str>,
-    /// The workload's kind; absent only in an invalid contract.
+    /// The workload's kind. `None` only if the contract is invalid.
     pub kind: Option<WorkloadKind<'a>>,
-    /// The workload's name; absent only in an invalid contract.
+    /// The workload's name. `None` only if the contract is invalid.
     pub name: Option<&'a str>,
-    /// The selected containers; empty = every regular container.
+    /// The names of the containers to check. If the list is empty, all regular containers are checked.
     pub containers: Vec<Indexed<&'a str>>,
-    /// Whether init containers are selected too. By default false.
+    /// Whether init containers are checked too. By default false.
     pub include_init_containers: bool,
     /// How the Secret must be consumed, by default Any.
     pub consumption: Consumption<'a>,
 }
 
-/// Which optional checks count in Ready.
+/// A contract's `spec.policy`: which optional checks affect the Ready condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the API")]
 pub struct EffectivePolicy {
-    /// ExternalSecretReady counts.
+    /// Whether Ready requires the ExternalSecretReady condition to be True.
     pub require_external_secret_ready: bool,
-    /// WorkloadsConfigured counts.
+    /// Whether Ready requires the WorkloadsConfigured condition to be True.
     pub require_workload_reference: bool,
-    /// RotationPolicySatisfied counts.
+    /// Whether Ready requires the RotationPolicySatisfied condition to be True.
     pub require_rotation_policy: bool,
-    /// An implausible value makes KeysValid False, instead of a note.
+    /// Whether a value that looks like a mistake, such as `CHANGE_ME`, makes KeysValid False. Otherwise it only causes a
+    /// note.
     pub require_plausible_values: bool,
 }
 
@@ -130,9 +131,9 @@ open_words! {
         EnvVars = "EnvVars",
         /// As files of a volume.
         Volume = "Volume",
-        /// Either way, key by key.
+        /// Each key may be consumed either as an environment variable or as a file.
         Any = "Any",
-        /// The kubelet pulls the Pod's images with it; no container needs it.
+        /// As an image pull Secret. Only the kubelet reads the Secret, so no container has to reference it.
         ImagePull = "ImagePull",
     }
 }
@@ -154,17 +155,17 @@ open_words! {
 }
 
 impl WorkloadKind<'_> {
-    /// Whether its Pods run to completion. Each run reads the Secret again, so it is never restarted.
+    /// Whether this is a Job or CronJob. Covenant never restarts these, because each run reads the Secret again.
     pub const fn is_batch(self) -> bool {
         matches!(self, Self::CronJob | Self::Job)
     }
 
-    /// The group and version that serve a known kind.
+    /// The kind's `apiVersion`. The result is meaningless for an unknown kind.
     pub const fn api_version(self) -> &'static str {
         if self.is_batch() { "batch/v1" } else { "apps/v1" }
     }
 
-    /// The resource of a known kind: `deployments`.
+    /// The kind's resource name, such as `deployments`. `None` for an unknown kind.
     pub const fn plural(self) -> Option<&'static str> {
         match self {
             Self::Deployment => Some("deployments"),
@@ -178,23 +179,23 @@ impl WorkloadKind<'_> {
 }
 
 open_words! {
-    /// Whether Pods are changed to consume the Secret.
+    /// Whether the webhook injects the Secret's keys into new Pods.
     pub enum InjectionMode {
-        /// Nothing is changed.
+        /// Pods are not modified.
         Disabled = "Disabled",
-        /// The listed containers of new Pods get a variable for each key.
+        /// The webhook adds an environment variable for each key to the containers that `workloadRefs` lists.
         EnvVars = "EnvVars",
     }
 }
 
 impl<'a> EffectiveContract<'a> {
-    /// Reads a whole object.
+    /// Reads the name and `spec` from the JSON of a whole contract.
     pub fn of_object(object: &'a Value) -> Self {
         let name = raw::text(raw::object(Some(object), "metadata"), "name");
         Self { name, ..Self::of_spec(raw::field(Some(object), "spec")) }
     }
 
-    /// Reads a `spec`; an absent one reads as empty.
+    /// Reads a contract's `spec`. A missing `spec` is treated as empty.
     pub fn of_spec(spec: Option<&'a Value>) -> Self {
         let rotation = raw::object(spec, "rotation");
         let policy = raw::object(spec, "policy");
@@ -236,7 +237,7 @@ impl<'a> EffectiveContract<'a> {
         self.injection_mode == InjectionMode::EnvVars
     }
 
-    /// The annotation on the Secret that declares its rotation time.
+    /// The name of the Secret's annotation that holds the time of its last rotation.
     pub fn rotated_at(&self) -> &'a str {
         self.rotated_at_annotation.unwrap_or(ROTATED_AT_ANNOTATION)
     }
@@ -262,8 +263,8 @@ impl<'a> EffectiveKey<'a> {
 }
 
 impl<'a> EffectiveWorkload<'a> {
-    /// Whether its Pods can keep running with outdated content. Only such workloads count in PodsCurrent and are
-    /// restarted.
+    /// Whether the workload's Pods can keep running with outdated Secret content. Covenant restarts only such workloads, and
+    /// considers only them for the PodsCurrent condition.
     pub fn is_restartable(&self) -> bool {
         !self.kind.is_some_and(WorkloadKind::is_batch) && self.consumption != Consumption::ImagePull
     }

@@ -1,8 +1,8 @@
-//! `SecretContract`: what a Secret must hold, who must consume it, and how old it may be.
+//! `SecretContract`: what a Secret must contain, which workloads must use it, and how old it may be.
 //!
-//! The schema is generated from these types. Enum fields are plain strings, so that objects from a later version still
-//! parse. The schema has types, required fields, enums, bounds and list keys, but no CEL, patterns or defaults, so that
-//! the webhook can report all other errors in one response. [`effective`] applies the defaults.
+//! The CRD's schema is generated from these types. Enum fields are plain strings, so that objects from a later version still
+//! parse. The schema checks only types, required fields, enums, bounds and list keys. It has no CEL rules or patterns, so
+//! that the webhook can report all other errors in one response. It has no defaults either: [`effective`] applies them.
 
 pub mod effective;
 mod pods;
@@ -20,23 +20,25 @@ use self::effective::{Consumption, Format, WorkloadKind};
 
 /// Validation and evaluation limits. They are fixed for the API version and shared by the webhook, controller and CLI.
 pub mod limits {
-    /// Most rules in `spec.requiredKeys`.
+    /// The maximum number of entries in `spec.requiredKeys`.
     pub const KEYS: usize = 256;
-    /// Longest name of a Secret key, in bytes.
+    /// The maximum length of a Secret key's name, in bytes.
     pub const KEY_NAME_BYTES: usize = 253;
-    /// Longest `envName`, in bytes.
+    /// The maximum length of `envName`, in bytes.
     pub const ENV_NAME_BYTES: usize = 253;
-    /// Longest `pattern`, in bytes.
+    /// The maximum length of `pattern` and `forbiddenPattern`, in bytes.
     pub const PATTERN_BYTES: usize = 1024;
-    /// Largest value that a pattern or a format reads, and the highest bound a length rule may set, in bytes.
+    /// The maximum size of a value that is checked against a pattern or format, in bytes. Also the upper limit for
+    /// `minLength` and `maxLength`.
     pub const VALUE_BYTES: usize = 1 << 20;
-    /// Most entries in `spec.workloadRefs`.
+    /// The maximum number of entries in `spec.workloadRefs`.
     pub const WORKLOADS: usize = 16;
-    /// Most entries in `spec.workloadRefs[].containers`.
+    /// The maximum number of entries in `spec.workloadRefs[].containers`.
     pub const CONTAINERS: usize = 32;
-    /// Most contracts that one Pod may name for injection.
+    /// The maximum number of contracts whose variables can be injected into one Pod.
     pub const CONTRACTS_PER_POD: usize = 16;
-    /// Most entries in each list of findings in `status`. The count fields still give the totals.
+    /// The maximum number of entries in `status.missingKeys`, `status.violations` and `status.workloadFindings`. The
+    /// matching count fields report the full totals.
     pub const STATUS_FINDINGS: usize = 64;
 }
 
@@ -85,24 +87,24 @@ pub mod limits {
     )
 )]
 pub struct SecretContractSpec {
-    /// The Secret that the contract is about, in the contract's own namespace. Required. Counts in Ready through
-    /// SecretExists. Mutable. Several contracts may name one Secret; each is evaluated independently.
+    /// The Secret that the contract is about, in the contract's own namespace. Required, and can be changed. The
+    /// SecretExists condition reports whether the Secret exists, and affects Ready. Several contracts may name one Secret;
+    /// each is evaluated independently.
     pub secret_ref: SecretRef,
-    /// The rules of the Secret's keys, at most 256, each `name` once. Omitted or empty: the Secret only has to exist.
-    /// Counts in Ready through KeysValid. Keys of the Secret that no rule names are not checked.
+    /// Rules for the Secret's keys: at most 256, each with a different `name`. Omitted or empty: the Secret only has to
+    /// exist. The KeysValid condition reports the result, and affects Ready. Keys that are not listed here are not checked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = limits::KEYS),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub required_keys: Vec<RequiredKey>,
-    /// The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is True with reason NotConfigured.
-    /// Counts in Ready only with `policy.requireExternalSecretReady`.
+    /// The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is True with reason NotConfigured. Affects
+    /// Ready only with `policy.requireExternalSecretReady`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_secret_ref: Option<ExternalSecretRef>,
-    /// The workloads that must consume the Secret, at most 16, each `apiVersion`, `kind` and `name` once. Omitted or
-    /// empty: WorkloadsConfigured is True with reason NotConfigured. Counts in Ready only with
-    /// `policy.requireWorkloadReference`.
+    /// The workloads that must consume the Secret: at most 16, without duplicates. Omitted or empty: WorkloadsConfigured is
+    /// True with reason NotConfigured. Affects Ready only with `policy.requireWorkloadReference`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = limits::WORKLOADS),
@@ -113,14 +115,15 @@ pub struct SecretContractSpec {
     )]
     pub workload_refs: Vec<WorkloadRef>,
     /// Whether the Pods of `workloadRefs` get the keys as environment variables when they are created. Omitted: they do not.
-    /// Counts in WorkloadsConfigured.
+    /// The WorkloadsConfigured condition reports problems with injection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub injection: Option<Injection>,
     /// How old the Secret's content may be, and whether a change restarts workloads. Omitted: RotationPolicySatisfied is
-    /// True with reason NotConfigured. Counts in Ready only with `policy.requireRotationPolicy`.
+    /// True with reason NotConfigured. Affects Ready only with `policy.requireRotationPolicy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotation: Option<Rotation>,
-    /// Which of the optional checks count in Ready. Omitted: none. Their conditions are reported either way.
+    /// Which of the optional checks affect Ready. Omitted: none. Each check reports its own condition even if it does not
+    /// affect Ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<Policy>,
 }
@@ -133,8 +136,8 @@ pub struct SecretRef {
     /// SecretExists and Ready are False.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
-    /// The type that the Secret must have, for example `kubernetes.io/dockerconfigjson`. A Secret without a type has
-    /// `Opaque`. Omitted: any type. Another type makes KeysValid False.
+    /// The type that the Secret must have, for example `kubernetes.io/dockerconfigjson`. A Secret without a type is treated
+    /// as `Opaque`. Omitted: any type. If the Secret has a different type, KeysValid is False.
     #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub type_: Option<String>,
@@ -148,12 +151,13 @@ pub struct RequiredKey {
     /// characters, neither `.` nor beginning with `..`.
     #[schemars(length(min = 1, max = limits::KEY_NAME_BYTES))]
     pub name: String,
-    /// Whether the key must be present. Omitted: true. An absent key then makes KeysValid False; with false an absent
-    /// key is skipped, but a present one must still satisfy all its rules.
+    /// Whether the key must be present. Omitted: true. If true, a missing key makes KeysValid False. If false, the key may
+    /// be missing, but must satisfy all its rules when it is present.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub required: Option<bool>,
-    /// Whether a present key must hold at least one byte. Omitted: true. Nothing is trimmed: a space counts. May not
-    /// be true together with `maxLength: 0`. An empty value makes KeysValid False, and its other rules are skipped.
+    /// Whether the value must have at least one byte. Omitted: true. White space is not trimmed, so a single space is
+    /// enough. Cannot be true together with `maxLength: 0`. An empty value makes KeysValid False, and the key's other rules
+    /// are skipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub non_empty: Option<bool>,
     /// Minimum length of the decoded value in bytes, 0 to 1048576 and no more than `maxLength`. Omitted: no lower bound. A shorter
@@ -166,15 +170,15 @@ pub struct RequiredKey {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = limits::VALUE_BYTES))]
     pub max_length: Option<i64>,
-    /// Regular expression in Go syntax that must match somewhere in the decoded value; write `^` and `$` to match all
-    /// of it. 1 to 1024 bytes. Omitted: no rule. A value that does not match makes KeysValid False; one larger than
-    /// 1 MiB is not read and makes it Unknown.
+    /// Regular expression in Go syntax that must match somewhere in the decoded value; use `^` and `$` to match the whole
+    /// value. 1 to 1024 bytes. Omitted: no rule. A value that does not match makes KeysValid False. A value larger than 1
+    /// MiB is not checked, and makes KeysValid Unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::PATTERN_BYTES))]
     pub pattern: Option<String>,
-    /// Regular expression in Go syntax that must match nowhere in the decoded value, for example `^sk_test_`. 1 to 1024
-    /// bytes. Omitted: no rule. A value that matches makes KeysValid False; one larger than 1 MiB is not read and makes
-    /// it Unknown.
+    /// Regular expression in Go syntax that must not match anywhere in the decoded value, for example `^sk_test_`. 1 to 1024
+    /// bytes. Omitted: no rule. A value that matches makes KeysValid False. A value larger than 1 MiB is not checked, and
+    /// makes KeysValid Unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::PATTERN_BYTES))]
     pub forbidden_pattern: Option<String>,
@@ -184,15 +188,17 @@ pub struct RequiredKey {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = Format::VALUES))]
     pub format: Option<String>,
-    /// How long every PEM certificate in the value must still be valid: a Go duration such as `720h`, from `0s` (not
-    /// expired) to 87600h, ten years. Not with the formats JSON and URI. Omitted: no rule. KeysValid turns False when a
-    /// certificate has less time left, even if the Secret does not change, and if the value has no readable certificate.
+    /// How long every PEM certificate in the value must remain valid: a Go duration such as `720h`, from `0s` (not expired)
+    /// to 87600h (ten years). Cannot be combined with the formats JSON and URI. Omitted: no rule. KeysValid turns False as
+    /// soon as a certificate has less time left, even if the Secret does not change. It is also False if the value has no
+    /// readable certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub min_validity: Option<String>,
-    /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`;
-    /// at most 253 characters; unique in the list, also against keys whose own name is used as the variable. Omitted: any
-    /// variable is accepted, and injection uses the key's name. Counts only in WorkloadsConfigured, and not where a mounted file satisfies the contract.
+    /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`; at
+    /// most 253 characters. It must differ from the variables of all other keys, including keys that use their own name as
+    /// the variable. Omitted: any variable is accepted, and injection uses the key's name. Affects only WorkloadsConfigured,
+    /// and is ignored for a container that satisfies the contract with a mounted file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::ENV_NAME_BYTES))]
     pub env_name: Option<String>,
@@ -206,8 +212,8 @@ pub struct ExternalSecretRef {
     /// must produce the Secret that `secretRef` names, or ExternalSecretReady is False.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
-    /// Group and version of the ExternalSecret, for example `external-secrets.io/v1`. Required; one of the versions
-    /// that the installation allows.
+    /// Group and version of the ExternalSecret, for example `external-secrets.io/v1`. Required; one of the versions that
+    /// Covenant is configured to allow.
     #[schemars(length(min = 1, max = 317))]
     pub api_version: String,
 }
@@ -219,16 +225,17 @@ pub struct WorkloadRef {
     /// Group and version of the workload. Required; `batch/v1` for a CronJob or Job, else `apps/v1`.
     #[schemars(extend("enum" = effective::WORKLOAD_API_VERSIONS))]
     pub api_version: String,
-    /// Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or Job. CronJobs and Jobs are checked
-    /// and never restarted.
+    /// Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or Job. Covenant checks CronJobs and
+    /// Jobs, but never restarts them.
     #[schemars(extend("enum" = WorkloadKind::VALUES))]
     pub kind: String,
-    /// Name of the workload in the contract's namespace. Required; a DNS subdomain of at most 253 characters. While it
-    /// does not exist WorkloadsConfigured is False, except for a Job: finished Jobs are usually deleted.
+    /// Name of the workload in the contract's namespace. Required; a DNS subdomain of at most 253 characters. If the
+    /// workload does not exist, WorkloadsConfigured is False. A Job may be missing, because finished Jobs are usually
+    /// deleted.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
-    /// The containers that must receive every required key, 1 to 32 names, each once. Omitted: every regular container.
-    /// A name that the pod template does not have makes WorkloadsConfigured False.
+    /// The containers that must receive every required key: 1 to 32 names, without duplicates. Omitted: every regular
+    /// container. If the pod template has no container with a listed name, WorkloadsConfigured is False.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(min = 1, max = limits::CONTAINERS),
@@ -236,12 +243,13 @@ pub struct WorkloadRef {
         extend("x-kubernetes-list-type" = "set")
     )]
     pub containers: Vec<String>,
-    /// Whether init containers, including native sidecars, are checked too: all of them, or those that `containers`
-    /// lists. Omitted: false; listing an init container then makes WorkloadsConfigured False.
+    /// Whether init containers, including native sidecars, are checked too. If `containers` is set, only the listed ones are
+    /// checked. Omitted: false. If this is false and `containers` lists an init container, WorkloadsConfigured is False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_init_containers: Option<bool>,
-    /// How the workload must consume the Secret: EnvVars (environment variables), Volume (mounted files), Any (either
-    /// of these, key by key), or ImagePull (listed in `imagePullSecrets`; never restarted). Omitted: Any. Decides WorkloadsConfigured.
+    /// How the workload must consume the Secret: EnvVars (environment variables), Volume (mounted files), Any (a variable or
+    /// a file for each key), or ImagePull (listed in `imagePullSecrets`; such a workload is never restarted). Omitted: Any.
+    /// The WorkloadsConfigured condition reports the result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = Consumption::VALUES))]
     pub consumption: Option<String>,
@@ -251,10 +259,11 @@ pub struct WorkloadRef {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Injection {
-    /// Disabled or EnvVars. Omitted: Disabled. With EnvVars, the listed containers get a `secretKeyRef` for each key, if their
-    /// pod template has the label `secrets.codepop.tech/inject: "true"` and names this contract in the annotation
-    /// `secrets.codepop.tech/contracts`. It needs `containers` in every entry of `workloadRefs`, permission to patch these
-    /// workloads, and the component for injection in the cluster. Counts in WorkloadsConfigured.
+    /// Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in `workloadRefs` get a `secretKeyRef`
+    /// for each key. Their pod template must have the label `secrets.codepop.tech/inject: "true"`, and must name this
+    /// contract in the annotation `secrets.codepop.tech/contracts`. EnvVars also requires that every entry of `workloadRefs`
+    /// sets `containers`, that you have permission to patch these workloads, and that Covenant's injection component is
+    /// installed. The WorkloadsConfigured condition reports problems with injection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub mode: Option<String>,
@@ -264,41 +273,44 @@ pub struct Injection {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Rotation {
-    /// Whether the workloads of `workloadRefs` are restarted when a key of `requiredKeys` changes, or any key if there are
-    /// none. Omitted: false. True needs `workloadRefs`, and permission to patch them. No effect on Ready: see PodsCurrent.
+    /// Whether Covenant restarts the workloads in `workloadRefs` when the value of a key in `requiredKeys` changes. If
+    /// `requiredKeys` is empty, a change to any key restarts them. Omitted: false. To set it to true, you need
+    /// `workloadRefs` and permission to patch those workloads. Does not affect Ready; the PodsCurrent condition reports the
+    /// progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart_on_change: Option<bool>,
-    /// How long after its declared rotation time the content may be used: a Go duration such as `720h` or `24h30m`
-    /// (it has no unit for days or weeks), longer than zero and at most 87600h, ten years. Omitted: no limit. An older
-    /// Secret makes RotationPolicySatisfied False.
+    /// Maximum time since the Secret was last rotated, according to its rotation annotation. A Go duration such as `720h` or
+    /// `24h30m` (there is no unit for days or weeks), longer than zero and at most 87600h (ten years). Omitted: no limit. An
+    /// older Secret makes RotationPolicySatisfied False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub max_age: Option<String>,
-    /// The annotation on the Secret that declares when it was last rotated, as an RFC 3339 time. An annotation key with
-    /// a prefix, outside kubernetes.io and k8s.io; only together with `maxAge`. Omitted:
+    /// The annotation on the Secret that holds the time of its last rotation, in RFC 3339 format. The annotation's key must
+    /// have a prefix, which may not be under kubernetes.io or k8s.io. Allowed only together with `maxAge`. Omitted:
     /// `secrets.codepop.tech/rotated-at`. A missing, malformed or future time makes RotationPolicySatisfied False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 317))]
     pub rotated_at_annotation: Option<String>,
 }
 
-/// Which of the optional checks count in Ready.
+/// Which of the optional checks affect Ready.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Policy {
-    /// Whether ExternalSecretReady counts in Ready. Omitted: false. True needs `externalSecretRef`.
+    /// Whether Ready requires ExternalSecretReady to be True. Omitted: false. If true, `externalSecretRef` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_external_secret_ready: Option<bool>,
-    /// Whether WorkloadsConfigured counts in Ready. Omitted: false. True needs at least one entry of `workloadRefs`.
+    /// Whether Ready requires WorkloadsConfigured to be True. Omitted: false. If true, `workloadRefs` must have at least one
+    /// entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_workload_reference: Option<bool>,
-    /// Whether RotationPolicySatisfied counts in Ready. Omitted: false. True needs `rotation.maxAge`.
+    /// Whether Ready requires RotationPolicySatisfied to be True. Omitted: false. If true, `rotation.maxAge` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_rotation_policy: Option<bool>,
-    /// Whether an implausible value makes KeysValid False, which also blocks restarts: SOPS ciphertext, a placeholder
-    /// such as `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose password is not
-    /// percent-encoded, and an expired or mismatched certificate in a TLS Secret. Applies to the keys of `requiredKeys`,
-    /// or to all keys if there are none. Omitted: false; such values get a note.
+    /// Whether a value that is almost certainly a mistake makes KeysValid False, which also blocks restarts. Such values are
+    /// SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose
+    /// password is not percent-encoded, and an expired or mismatched certificate in a TLS Secret. Applies to the keys in
+    /// `requiredKeys`, or to all keys if that list is empty. Omitted: false, and such values only cause a note.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_plausible_values: Option<bool>,
 }

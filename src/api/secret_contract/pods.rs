@@ -1,5 +1,5 @@
-//! The status fields that track a Secret change until it reaches the Pods. The controller resumes from them after a
-//! crash.
+//! The fields of a contract's status that record when the Secret changed, and which workloads have been restarted since.
+//! They let the controller continue a restart after a crash.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::limits;
 
-/// What the controller knows of the Secret's content.
+/// The controller's record of the Secret's content, which it uses to detect changes.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored status")]
@@ -18,36 +18,38 @@ pub struct Content {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub keys: Vec<String>,
-    /// An HMAC of the content, with a key that the controller holds. Without that key it reveals nothing about the
-    /// values, not even whether they are equal across contracts or changes.
+    /// An HMAC of the Secret's content, computed with the controller's fingerprint key. Without that key it reveals nothing
+    /// about the values, not even whether two contracts or two versions of the Secret have the same values.
     #[schemars(length(max = 128))]
     pub fingerprint: String,
-    /// The time since which the content is known to be unchanged.
+    /// The Secret's content is known to be unchanged since this time.
     #[schemars(with = "String", extend("format" = "date-time"))]
     pub known_since: Timestamp,
     /// When the content last changed. Absent until the controller sees a change.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub changed_time: Option<Timestamp>,
-    /// Whether the last change triggers restarts: `rotation.restartOnChange` has been true since that change.
+    /// Whether Covenant restarts workloads for the last change of the Secret. True only if `rotation.restartOnChange` has
+    /// been true ever since that change.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
     /// Whether the Secret is immutable.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub immutable: bool,
-    /// Whether that change replaced an immutable Secret.
+    /// Whether the Secret was immutable before its last change, which means that it was deleted and recreated.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_immutable: bool,
-    /// Whether that change replaced a revoked credential: it came with a new `revokedTime`. Its restart is not delayed.
+    /// Whether the Secret's last change replaced a revoked password, as shown by a new `revokedTime`. If so, Covenant
+    /// restarts workloads without the usual delay.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_revoked: bool,
-    /// The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.
+    /// The last value that the controller saw in the Secret's annotation `secrets.codepop.tech/revoked-at`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub revoked_time: Option<Timestamp>,
 }
 
-/// Whether the Pods of one workload have the Secret's content.
+/// Reports whether the Pods of one workload run with the Secret's current content.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct WorkloadStatus {
@@ -57,7 +59,7 @@ pub struct WorkloadStatus {
     /// Name of the workload.
     #[schemars(length(max = 253))]
     pub name: String,
-    /// How many Pods started before the content changed and still run. Absent if they were not counted.
+    /// The number of running Pods that started before the Secret changed. Absent if the Pods were not counted.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub outdated_pods: Option<i64>,
@@ -78,17 +80,17 @@ impl fmt::Display for WorkloadStatus {
     }
 }
 
-/// One restart of a workload. It is recorded before the workload is patched.
+/// A restart of a workload. The controller writes this entry before it patches the workload.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Restart {
-    /// Running, Done, Stuck or Reverted.
+    /// The state of the restart: Running, Done, Stuck or Reverted.
     #[schemars(with = "String", length(max = 64))]
     pub state: RestartState,
-    /// The `content.changedTime` that it is for.
+    /// The time of the Secret change that caused this restart, copied from `status.content.changedTime`.
     #[schemars(with = "String", extend("format" = "date-time"))]
     pub for_change: Timestamp,
-    /// The generation of the workload before the patch.
+    /// The workload's generation before Covenant patched it to start the restart.
     #[schemars(range(min = 0))]
     pub generation: i64,
     /// When the controller started the restart.
@@ -109,7 +111,7 @@ pub enum RestartState {
     Running,
     /// The rollout has missed its progress deadline. It can still finish.
     Stuck,
-    /// The annotation was removed before the rollout finished.
+    /// Covenant's restart annotation was removed from the pod template before the rollout finished.
     Reverted,
     /// All Pods are new and available. Unknown states are also read as Done, which triggers no action.
     #[default]
@@ -123,7 +125,7 @@ impl RestartState {
         matches!(self, Self::Running | Self::Stuck)
     }
 
-    /// The word in the status.
+    /// The state as it is written in the status.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Running => "Running",

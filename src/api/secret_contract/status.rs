@@ -10,15 +10,15 @@ use crate::api::conditions::Condition;
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SecretContractStatus {
-    /// The generation of the contract that was evaluated. When it is older than the contract's own, the rest of the
-    /// status is about an earlier spec.
+    /// The generation of the contract that was evaluated. If it is lower than metadata.generation, the rest of the status
+    /// describes an earlier spec.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
-    /// The Secret exactly as it was read for this evaluation. Absent while there is none.
+    /// The name, UID and resource version of the Secret that was evaluated. Absent if there is no Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_secret: Option<ObservedSecret>,
-    /// When the result last changed, or the last periodic check ran.
+    /// The time of the last periodic check or the last change of the result, whichever is later.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub last_checked_time: Option<String>,
@@ -28,30 +28,32 @@ pub struct SecretContractStatus {
     /// How many required keys are missing, including those not listed.
     #[schemars(range(min = 0))]
     pub missing_key_count: i64,
-    /// The present keys that break a rule, one entry for each key and rule, sorted; at most 64 of them.
+    /// The values that break a rule, with one entry for each key and rule. Sorted; at most 64 entries.
     #[schemars(length(max = limits::STATUS_FINDINGS), extend("x-kubernetes-list-type" = "atomic"))]
     pub violations: Vec<Violation>,
     /// How many violations there are, including those not listed.
     #[schemars(range(min = 0))]
     pub violation_count: i64,
-    /// The containers that do not consume the Secret as the contract asks or cannot start, sorted; at most 64 entries.
+    /// The containers that cannot start, or do not consume the Secret as the contract requires. Sorted; at most 64 entries.
     #[schemars(length(max = limits::STATUS_FINDINGS), extend("x-kubernetes-list-type" = "atomic"))]
     pub workload_findings: Vec<WorkloadFinding>,
     /// How many workload findings there are, including those not listed.
     #[schemars(range(min = 0))]
     pub workload_finding_count: i64,
-    /// Whether one of the lists above was truncated to 64 entries.
+    /// Whether missingKeys, violations or workloadFindings was truncated to 64 entries.
     pub truncated: bool,
-    /// What the controller knows of the Secret's content. Only for a contract that names workloads.
+    /// The controller's record of the Secret's content, which it uses to detect changes. Present only if the contract names
+    /// workloads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content: Option<Content>,
-    /// For each entry of `spec.workloadRefs`, whether its Pods have that content. CronJobs, Jobs and workloads with
-    /// `consumption: ImagePull` are left out.
+    /// For each entry of `spec.workloadRefs`, whether its Pods run with the Secret's current content. CronJobs, Jobs and
+    /// workloads with `consumption: ImagePull` are left out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::WORKLOADS), extend("x-kubernetes-list-type" = "atomic"))]
     pub workloads: Vec<WorkloadStatus>,
-    /// SecretExists, KeysValid, ExternalSecretReady, WorkloadsConfigured, RotationPolicySatisfied, and Ready, which sums
-    /// them up; with workloads also PodsCurrent. Each holds for the generation in its observedGeneration only.
+    /// The conditions SecretExists, KeysValid, ExternalSecretReady, WorkloadsConfigured and RotationPolicySatisfied, and
+    /// Ready, which summarises them. A contract with workloads also has PodsCurrent. Each condition applies only to the
+    /// generation in its observedGeneration.
     #[schemars(
         length(max = 16),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])
@@ -59,7 +61,7 @@ pub struct SecretContractStatus {
     pub conditions: Vec<Condition>,
 }
 
-/// The Secret as it was read for the evaluation.
+/// Identifies the version of the Secret that was evaluated.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ObservedSecret {
@@ -74,16 +76,16 @@ pub struct ObservedSecret {
     pub resource_version: String,
 }
 
-/// A present key that breaks one rule.
+/// A key whose value breaks one rule of the contract.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Violation {
     /// The key in the Secret's data.
     #[schemars(length(max = 253))]
     pub key: String,
-    /// The rule that is broken: nonEmpty, minLength, maxLength, pattern, forbiddenPattern, format or minValidity;
-    /// representation for a value that cannot be an environment variable; plausibility for
-    /// `policy.requirePlausibleValues`.
+    /// The rule that the value breaks: nonEmpty, minLength, maxLength, pattern, forbiddenPattern, format, minValidity,
+    /// representation or plausibility. The rule representation means that the value cannot be an environment variable. The
+    /// rule plausibility comes from `policy.requirePlausibleValues`.
     #[schemars(length(max = 63))]
     pub rule: String,
     /// Machine-readable reason; `covenant explain` describes it.
@@ -94,7 +96,7 @@ pub struct Violation {
     pub message: String,
 }
 
-/// A container that does not consume the Secret as the contract asks.
+/// A container that does not consume the Secret as the contract requires.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct WorkloadFinding {
