@@ -27,9 +27,9 @@ const CONTRACTS: usize = 10_000;
 const ROUNDS: usize = 5;
 /// The number of output bytes to leave unread while sampling the child process's memory. They do not fit into the pipe and
 /// the child's buffer, so the child blocks on writing and cannot exit yet.
-const HELD_BACK: u64 = 256 << 10;
+const UNREAD_BYTES: u64 = 256 << 10;
 /// The benchmark fails if peak memory exceeds this multiple of the input size.
-const MEMORY: f64 = 40.0;
+const MAX_MEMORY_RATIO: f64 = 40.0;
 
 fn main() -> ExitCode {
     // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
@@ -37,37 +37,37 @@ fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     }
     let input = input(&SAMPLE);
-    let (mut floor, mut whole) = (Duration::MAX, Duration::MAX);
+    let (mut baseline, mut full) = (Duration::MAX, Duration::MAX);
     for _ in 0..ROUNDS {
-        let begun = Instant::now();
+        let started = Instant::now();
         parse_and_validate_schema(&input);
-        floor = floor.min(begun.elapsed());
-        let begun = Instant::now();
+        baseline = baseline.min(started.elapsed());
+        let started = Instant::now();
         run(&input, None);
-        whole = whole.min(begun.elapsed());
+        full = full.min(started.elapsed());
     }
     #[expect(clippy::cast_precision_loss, reason = "figures for people")]
     let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
     let size = |text: &str| mib(text.len() as u64);
-    let ratio = floor.as_secs_f64() / whole.as_secs_f64();
+    let ratio = baseline.as_secs_f64() / full.as_secs_f64();
     println!(
         "speed\t{:.1} MiB/s, {:.1} MiB/s for reading and schema alone: {ratio:.2} of it",
-        size(&input) / whole.as_secs_f64(),
-        size(&input) / floor.as_secs_f64(),
+        size(&input) / full.as_secs_f64(),
+        size(&input) / baseline.as_secs_f64(),
     );
-    let mut all_hold = true;
+    let mut within_limit = true;
     for (what, text) in
         [("like the sample", &input), ("small", &self::input(&SMALL)), ("in one list", &list(&input))]
     {
         let (size, peak) = (size(text), mib(peak(text)));
         println!(
             "memory\t{CONTRACTS} contracts with Secrets, {what}, {size:.1} MiB: {peak:.1} MiB, {:.2} times the input\tat most \
-             {MEMORY} times",
+             {MAX_MEMORY_RATIO} times",
             peak / size
         );
-        all_hold &= peak / size <= MEMORY;
+        within_limit &= peak / size <= MAX_MEMORY_RATIO;
     }
-    if all_hold { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if within_limit { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 /// YAML fragments for the generated input: `rules` is each contract's `requiredKeys`, and `values` is its Secret's
@@ -165,7 +165,7 @@ fn run(input: &str, output: Option<u64>) -> (u64, u64) {
     let mut peak = 0;
     let mut written = 0_u64;
     if let Some(output) = output {
-        let mut held_back = (&mut stdout).take(output.saturating_sub(HELD_BACK));
+        let mut held_back = (&mut stdout).take(output.saturating_sub(UNREAD_BYTES));
         written += std::io::copy(&mut held_back, &mut std::io::sink()).expect("it writes");
         peak = peak_of(&child);
     }

@@ -21,7 +21,7 @@ use std::time::Duration;
 const APPLICATIONS: usize = 106;
 const ENVIRONMENTS: [&str; 6] = ["dev", "test", "stage", "prod-eu", "prod-us", "prod-asia"];
 /// The number of times each scan is repeated. The fastest run is reported.
-const TURNS: usize = 3;
+const ROUNDS: usize = 3;
 
 fn main() -> ExitCode {
     // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
@@ -147,7 +147,7 @@ fn run(folder: &Path, program: &str, arguments: &[&str]) {
 /// memory in MiB.
 fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
     let (mut least, mut peak) = (f64::MAX, 0.0_f64);
-    for _ in 0..TURNS {
+    for _ in 0..ROUNDS {
         let before = seconds_of_children();
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.args(["scan", ".", "--complete"]).args(flags).current_dir(folder).stdout(Stdio::null());

@@ -2,7 +2,7 @@
 //! with `cargo bench --profile bar --bench review`.
 //!
 //! Timings are unreliable on a busy machine. For a repeatable result, count instructions instead: `valgrind --tool=callgrind
-//! --toggle-collect='*answered*' PROGRAM --bench 1000 admitted`. In place of `admitted`, you can pass `refused` or the path
+//! --toggle-collect='*handle_review*' PROGRAM --bench 1000 admitted`. In place of `admitted`, you can pass `refused` or the path
 //! of a file that contains an AdmissionReview.
 
 #![allow(
@@ -52,16 +52,16 @@ fn main() {
         }
     };
     for (what, body) in bodies {
-        let begun = Instant::now();
+        let started = Instant::now();
         for _ in 0..count {
-            answered(body.as_bytes(), &installation, &stores);
+            handle_review(body.as_bytes(), &installation, &stores);
         }
-        println!("{what}\t{:.1} µs a review", begun.elapsed().as_secs_f64() * 1e6 / f64::from(count));
+        println!("{what}\t{:.1} µs a review", started.elapsed().as_secs_f64() * 1e6 / f64::from(count));
     }
 }
 
 #[inline(never)]
-fn answered(body: &[u8], installation: &Installation, stores: &View) -> Vec<u8> {
+fn handle_review(body: &[u8], installation: &Installation, stores: &View) -> Vec<u8> {
     let review = Review::read(body).expect("a review");
     answer(&review, &validate(&review, installation, stores))
 }

@@ -21,7 +21,7 @@ use std::time::Instant;
 /// manifests.
 const APPLICATIONS: usize = 500;
 /// The number of times each command is timed. The fastest run is reported.
-const TURNS: usize = 3;
+const ROUNDS: usize = 3;
 
 fn main() -> ExitCode {
     // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
     let applications = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(APPLICATIONS);
     let (small, large) = (folder(applications), folder(10 * applications));
     let mut least = [f64::MAX; 3];
-    for _ in 0..TURNS {
+    for _ in 0..ROUNDS {
         let mut kustomize = Command::new("kubectl");
         kustomize.arg("kustomize").arg(&small);
         for (least, command) in least.iter_mut().zip([kustomize, scan(&small), scan(&large)]) {
@@ -99,9 +99,9 @@ fn scan(folder: &Path) -> Command {
 }
 
 fn seconds(mut command: Command) -> f64 {
-    let begun = Instant::now();
+    let started = Instant::now();
     assert!(command.stdout(Stdio::null()).status().expect("it starts").success(), "{command:?}");
-    begun.elapsed().as_secs_f64()
+    started.elapsed().as_secs_f64()
 }
 
 /// Returns the peak memory of a scan in MiB. Memory is sampled after the first byte of output: by then the scan has built

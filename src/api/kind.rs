@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_definitions_agree_with_the_constants() {
+    fn the_crds_match_the_names_and_scope_of_each_kind() {
         for kind in Kind::ALL {
             let crd = kind.crd();
             assert_eq!(crd.spec.group, kind.group());

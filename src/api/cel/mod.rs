@@ -40,7 +40,7 @@ fn list(words: &[&str]) -> String {
 ///
 /// Keep this expression and its callers minimal, and write out each candidate name separately. The API server's cost
 /// estimate rejects any list of computed strings, and in Kubernetes 1.34 even one redundant string operation.
-fn cut(name: &str, fold: &str) -> String {
+fn sanitize(name: &str, fold: &str) -> String {
     format!(
         "(size({name}) > 58 ? {name}.substring(0, 58) : {name}){fold}.replace('-', '_').replace('.', '_')"
     )
@@ -50,21 +50,27 @@ fn cut(name: &str, fold: &str) -> String {
 ///
 /// The suggestion is the field's value rewritten to match [`IDENTIFIER`], with `prefix` added if necessary. If neither form
 /// matches, the suffix is empty.
-fn proposal(prefix: &str) -> String {
-    let cut = cut("self", ".lowerAscii()");
-    let prefixed = format!("'{prefix}' + {cut}");
+fn suggestion(prefix: &str) -> String {
+    let sanitized = sanitize("self", ".lowerAscii()");
+    let prefixed = format!("'{prefix}' + {sanitized}");
     let fits = |candidate: &str| format!("({candidate}).matches('{IDENTIFIER}')");
-    let say = |candidate: &str| format!("', for example \\'' + {candidate} + '\\''");
-    format!("({} ? {} : {} ? {} : '')", fits(&cut), say(&cut), fits(&prefixed), say(&prefixed))
+    let suggest = |candidate: &str| format!("', for example \\'' + {candidate} + '\\''");
+    format!(
+        "({} ? {} : {} ? {} : '')",
+        fits(&sanitized),
+        suggest(&sanitized),
+        fits(&prefixed),
+        suggest(&prefixed)
+    )
 }
 
-/// Like [`proposal`], but derives the suggestion from an object's `metadata.name`. That name is a DNS subdomain, so the
+/// Like [`suggestion`], but derives the suggestion from an object's `metadata.name`. That name is a DNS subdomain, so the
 /// suggestion can only be invalid if it starts with a digit or is reserved. Adding `prefix` fixes both cases.
 fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -> String) -> String {
-    let cut = cut(name, "");
+    let sanitized = sanitize(name, "");
     format!(
-        "', for example \\'' + ({name}.matches('^[a-z]') && !({}) ? '' : '{prefix}') + {cut} + '\\''",
-        reserved(&cut)
+        "', for example \\'' + ({name}.matches('^[a-z]') && !({}) ? '' : '{prefix}') + {sanitized} + '\\''",
+        reserved(&sanitized)
     )
 }
 
@@ -102,7 +108,7 @@ pub fn locale() -> Rule {
 pub fn identifier() -> Rule {
     rule_saying(
         format!("self.matches('{IDENTIFIER}')"),
-        format!("'{}' + {}", texts::identifier(), proposal("db_")),
+        format!("'{}' + {}", texts::identifier(), suggestion("db_")),
     )
 }
 

@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_default_to_the_tenants_own() {
+    fn omitted_names_derive_from_the_tenant_name() {
         let object = json!({"metadata": {"name": "orders", "namespace": "shop"}, "spec": {
             "provision": {"instanceRef": {"name": "main"}, "loginRole": "orders_app"},
         }});
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn an_existing_database_gives_the_names() {
+    fn a_tenant_with_database_ref_has_no_default_database_or_instance() {
         let object = json!({"metadata": {"name": "orders"}, "spec": {
             "databaseRef": {"name": "legacy"}, "secretName": "db", "extensions": ["hstore", 3, "citext"],
         }});

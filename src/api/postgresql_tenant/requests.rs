@@ -31,26 +31,26 @@ impl Request {
 
     /// The shell command that makes this request on a Tenant and waits until it is complete.
     pub(crate) fn on_tenant(self, namespace: &str, name: &str) -> String {
-        let answer = match self {
+        let status_field = match self {
             Self::Rotate => "login.request",
             Self::Revoke => "login.revoked",
         };
-        self.command(&format!("pgt {} --namespace {}", quote(name), quote(namespace)), answer)
+        self.command(&format!("pgt {} --namespace {}", quote(name), quote(namespace)), status_field)
     }
 
     /// The shell command that makes this request on a Database and waits until it is complete.
     pub(crate) fn on_database(self, name: &str) -> String {
-        let answer = match self {
+        let status_field = match self {
             Self::Rotate => "rotation",
             Self::Revoke => "revocation",
         };
-        self.command(&format!("pgdb {}", quote(name)), answer)
+        self.command(&format!("pgdb {}", quote(name)), status_field)
     }
 
-    fn command(self, object: &str, answer: &str) -> String {
+    fn command(self, object: &str, status_field: &str) -> String {
         format!(
             "request=$(date +%s) && kubectl annotate --overwrite {object} {}=$request --field-manager={FIELD_MANAGER} && \
-             kubectl wait {object} --for=jsonpath='{{.status.{answer}}}'=$request --timeout=2m",
+             kubectl wait {object} --for=jsonpath='{{.status.{status_field}}}'=$request --timeout=2m",
             self.annotation()
         )
     }
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_recorded_request_outlives_its_annotation() {
+    fn a_pending_request_survives_removing_its_annotation() {
         let revoke = |value: Option<&str>| Requests { rotate: None, revoke: value.map(str::to_owned) };
         for (annotated, recorded, answered, in_force) in [
             (None, Some("leak"), None, Some("leak")),

@@ -206,7 +206,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_invalid_value_never_shortens_a_password_or_an_overlap() {
+    fn invalid_durations_fall_back_to_the_defaults() {
         let policy = |rotation| RotationPolicy::of_object(&json!({"spec": {"rotation": rotation}}));
         assert_eq!(policy(json!(null)), None);
         let invalid = json!({"every": "1s", "minOverlap": "-1h", "maxOverlap": "5m"});
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_fits_into_a_status() {
+    fn long_annotation_values_are_truncated_and_empty_ones_ignored() {
         let annotations = json!({names::ROTATE_ANNOTATION: "ü".repeat(300), names::REVOKE_ANNOTATION: ""});
         let requests = Requests::of_object(&json!({"metadata": {"annotations": annotations}}));
         assert_eq!(requests, Requests { rotate: Some("ü".repeat(256)), revoke: None });
