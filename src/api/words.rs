@@ -1,6 +1,10 @@
-//! Macros for the API's string enums: closed ones for values that Covenant writes, open ones for values that it reads.
+//! Macros that define the API's string enums, such as the reasons of a condition. A *word* is one value of such an enum.
+//!
+//! A *closed* enum has a fixed set of values, and is for values that Covenant writes. An *open* enum also accepts unknown
+//! values, and is for values that Covenant reads.
 
-/// Defines a closed string enum whose doc comments are available at run time. The text after `=>` is the remedy.
+/// Defines a string enum with a fixed set of values, whose doc comments are available at run time. A variant may be followed
+/// by `= "spelling"`, and by `=> "remedy"`, which tells the user what to do.
 macro_rules! closed_words {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[doc = $doc:literal])+ $variant:ident $(= $word:literal)? $(=> $next_step:literal)?,)+
@@ -12,7 +16,7 @@ macro_rules! closed_words {
         }
 
         impl $name {
-            /// Every word of the list, in the order of the documentation.
+            /// All variants, in the order in which they are declared and documented.
             pub const ALL: &'static [Self] = &[$(Self::$variant),+];
 
             /// The serialized value.
@@ -29,14 +33,14 @@ macro_rules! closed_words {
                 }
             }
 
-            /// The remedy, without a full stop; empty if no action is needed.
+            /// What the user should do about this value, without a full stop. Empty if no action is needed.
             pub const fn next_step(self) -> &'static str {
                 match self {
                     $(Self::$variant => concat!($($next_step)?),)+
                 }
             }
 
-            /// The word with this spelling, if the list has it.
+            /// Parses a serialized value. Returns `None` if no variant has this spelling.
             pub fn from_word(word: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|known| known.as_str() == word)
             }
@@ -50,7 +54,7 @@ macro_rules! closed_words {
     };
 }
 
-/// The spelling of a word: its own if it has one, else the variant's name.
+/// Expands to a variant's serialized value: the given literal, or else the variant's name.
 macro_rules! spelling {
     ($variant:ident) => {
         stringify!($variant)
@@ -60,7 +64,7 @@ macro_rules! spelling {
     };
 }
 
-/// Defines an open string enum: unknown values, as from a later version, are kept instead of rejected.
+/// Defines a string enum that keeps unknown values instead of rejecting them. A later version of Covenant may add values.
 macro_rules! open_words {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[$doc:meta])+ $variant:ident = $word:literal,)+
@@ -69,15 +73,15 @@ macro_rules! open_words {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         $vis enum $name<'a> {
             $($(#[$doc])+ $variant,)+
-            /// A word that this version does not know.
+            /// A value that this version of Covenant does not know.
             Unknown(&'a str),
         }
 
         impl<'a> $name<'a> {
-            /// The words that this version knows, in the order that messages list them in.
+            /// The serialized values of all known variants, in the order in which messages list them.
             pub const VALUES: &'static [&'static str] = &[$($word),+];
 
-            /// Reads a word; one that is not known is kept.
+            /// Parses a serialized value. An unknown value becomes `Unknown`.
             pub fn from_word(word: &'a str) -> Self {
                 match word {
                     $($word => Self::$variant,)+
@@ -85,7 +89,7 @@ macro_rules! open_words {
                 }
             }
 
-            /// The word as it is written.
+            /// The serialized value.
             pub const fn as_str(self) -> &'a str {
                 match self {
                     $(Self::$variant => $word,)+
@@ -93,7 +97,7 @@ macro_rules! open_words {
                 }
             }
 
-            /// Whether this version knows the word.
+            /// Whether this is any variant other than `Unknown`.
             pub const fn is_known(self) -> bool {
                 !matches!(self, Self::Unknown(_))
             }

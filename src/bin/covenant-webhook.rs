@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use covenant::process::{exit, flags};
 use covenant::webhook::{Arguments, run};
 
-/// Configured in `.cargo/config.toml`.
+/// jemalloc's settings are in `.cargo/config.toml`.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

@@ -1,4 +1,4 @@
-//! The `covenant` process: hands its arguments to the library and ends with the exit code that comes back.
+//! The `covenant` command-line tool: passes its arguments to the library, and exits with the code that it returns.
 
 use std::process::ExitCode;
 
@@ -10,7 +10,8 @@ fn main() -> ExitCode {
     covenant::cli::main(std::env::args_os())
 }
 
-/// The demo runs the webhook and the controller from this binary, so that it needs no others installed.
+/// Runs the webhook or the controller if the first argument is its name. `covenant demo` starts both this way, so that their
+/// own binaries need not be installed.
 #[cfg(feature = "demo")]
 fn process_of_the_demo() -> Option<ExitCode> {
     use covenant::api::names;

@@ -1,4 +1,4 @@
-//! How long to wait after a failure.
+//! Exponential backoff for retries.
 
 use std::time::{Duration, Instant};
 
@@ -7,13 +7,13 @@ pub(crate) fn doubled(first: Duration, longest: Duration, failures: u32) -> Dura
     first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1))).min(longest)
 }
 
-/// A watch's delay after its first failure.
+/// The delay before a watch is retried after its first failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
-/// A watch's longest delay, which bounds how long it takes to notice a newly installed CRD.
+/// The maximum delay between retries of a watch. It bounds how long it takes to notice a newly installed CRD.
 const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 
-/// The retry delays of a watch. They reset only after a period without failures, because the list
-/// may succeed every time while the watch keeps failing.
+/// The retry delays of a watch. They reset after a period without failures, not after a success, because the list request
+/// may succeed every time while the watch request keeps failing.
 pub(super) struct Backoff {
     pub(super) first: Duration,
     failures: u32,

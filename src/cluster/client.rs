@@ -1,4 +1,4 @@
-//! How a process reaches the API server.
+//! Creates the Kubernetes client, from a kubeconfig or the in-cluster configuration.
 
 use std::path::Path;
 use std::time::Duration;
@@ -19,7 +19,7 @@ const CONNECT: Duration = Duration::from_secs(5);
 /// How long a request may take to be sent.
 const WRITE: Duration = Duration::from_secs(10);
 
-/// Read timeout. It outlasts a watch, which the API server ends after 290 s; other requests have their own
+/// The read timeout. It must be longer than a watch, which the API server ends after 290 s. Other requests have a shorter
 /// timeout.
 const READ: Duration = Duration::from_secs(330);
 
@@ -32,7 +32,7 @@ pub async fn connect(kubeconfig: Option<&Path>, process: &str) -> Result<Client,
     fenced(kubeconfig, process, &Fence::open()).await
 }
 
-/// Like [`connect`], but the client rejects writes while `fence` is closed.
+/// Like [`connect`], but the client rejects writes while `fence` is closed, that is, while this process is not the leader.
 pub async fn fenced(kubeconfig: Option<&Path>, process: &str, fence: &Fence) -> Result<Client, StartError> {
     let config =
         if kubeconfig.is_none() && is_in_pod() { of_pod() } else { of_kubeconfig(kubeconfig, None).await };
@@ -51,7 +51,7 @@ pub async fn of_person(
     client(config?, process, &Fence::closed())
 }
 
-/// In a pod that gets no answer from the API server, logs the address and the usual cause.
+/// Logs a warning with the address and the usual cause if the API server is unreachable. Does nothing outside a Pod.
 pub async fn warn_if_unreachable(client: Client) {
     if let Ok(Config { cluster_url, .. }) = Config::incluster()
         && let Err(error) = request::get(&client, "/version").await

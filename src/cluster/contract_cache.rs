@@ -1,5 +1,5 @@
-//! The webhook's cache of the contracts that inject. The API server filters them, so other contracts cost
-//! nothing.
+//! The webhook's cache of the SecretContracts that inject environment variables into Pods. The watch has a field selector,
+//! so other contracts use no memory.
 
 use std::collections::HashMap;
 use std::mem::take;
@@ -13,17 +13,17 @@ use crate::api::raw;
 use crate::rules::Installation;
 use crate::rules::injection::{Contract, Contracts};
 
-/// The field selector for contracts that inject.
+/// The field selector for SecretContracts that have injection enabled.
 pub(super) const SELECTOR: &str = "spec.injection.mode=EnvVars";
 
-/// The contracts by namespace; none until they have been listed.
+/// The SecretContracts that have injection enabled, by namespace. Holds `None` until the first list is complete.
 #[derive(Debug, Default)]
 pub struct ContractCache(RwLock<Option<Namespaces>>);
 
 type Namespaces = HashMap<String, Contracts>;
 
 impl ContractCache {
-    /// Applies the events of a watch. A list replaces the cache only once it is complete.
+    /// Updates the cache from the events of a watch. During a relist, the old contents stay until the new list is complete.
     pub async fn follow(&self, events: impl Stream<Item = Event<Value>>, installation: &Installation) {
         let mut events = std::pin::pin!(events);
         let mut list = Namespaces::new();
@@ -40,7 +40,7 @@ impl ContractCache {
         }
     }
 
-    /// Calls `read` with the contracts of a namespace; none if they have not been listed yet.
+    /// Calls `read` with the cached contracts of a namespace. Returns `None` if the first list is not complete yet.
     pub fn in_namespace<T>(&self, namespace: &str, read: impl FnOnce(&Contracts) -> T) -> Option<T> {
         Some(read(self.0.read().as_ref()?.get(namespace).unwrap_or(&Contracts::new())))
     }

@@ -1,4 +1,5 @@
-//! Reads everything that a contract refers to, for the rules to evaluate.
+//! Reads the objects that a SecretContract refers to, and reduces them to *facts*: the data that the rules need to evaluate
+//! the contract.
 
 use futures::future::join;
 use futures::stream::{self, StreamExt as _};
@@ -13,7 +14,8 @@ use crate::api::secret_contract::effective::{EffectiveExternalSecret, EffectiveW
 use crate::rules::Installation;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, ReadFailure, WorkloadFacts};
 
-/// How many workloads are read at the same time: each may be as large as an object can be, and only its facts are kept.
+/// The maximum number of concurrent workload reads. This bounds memory: a workload can be large, and only a summary of it is
+/// kept.
 const WORKLOADS: usize = 4;
 
 /// Reads the Secret, the ExternalSecret and the workloads of a contract, each once.
@@ -23,8 +25,8 @@ pub async fn read(
     contract: &EffectiveContract<'_>,
     installation: &Installation,
 ) -> ContractFacts {
-    // The operator writes the Secret before its own status. Reading them in the opposite order means that an ExternalSecret that
-    // has synced is never seen together with the Secret from before the sync.
+    // Read the ExternalSecret before the Secret. The External Secrets Operator writes them in the opposite order, so we
+    // never see a synced status together with the Secret from before the sync.
     let secrets = async {
         let producer = match &contract.external_secret {
             Some(reference) => Some(external_secret(client, namespace, reference, installation).await),
@@ -41,8 +43,8 @@ pub async fn read(
     ContractFacts { secret_written, external_secret, workloads, ..ContractFacts::of_secret(secret) }
 }
 
-/// Reads the ExternalSecret in the contract's API version. If that is not served, tries the other versions
-/// that the installation lists.
+/// Reads the ExternalSecret in the API version that the contract names. If that version is not served, tries the other
+/// versions that Covenant is configured to accept.
 async fn external_secret(
     client: &Client,
     namespace: &str,
@@ -66,7 +68,7 @@ async fn workload(
     namespace: &str,
     reference: &EffectiveWorkload<'_>,
 ) -> Lookup<WorkloadFacts> {
-    // Validation has already rejected unknown kinds.
+    // Unknown kinds need no proper error here: validation has already rejected them.
     let resource = reference.kind.and_then(|kind| Some((kind.api_version(), kind.plural()?)));
     let Some((api_version, plural)) = resource else { return Lookup::NotServed };
     let path = format!("/apis/{api_version}/namespaces/{namespace}/{plural}");
@@ -74,7 +76,7 @@ async fn workload(
     found.map(|object| WorkloadFacts::of_object(&object))
 }
 
-/// The first failed read, with the kind and name of its object.
+/// Returns the first failed read in `facts`, with the kind and name of the object that could not be read.
 pub fn failure(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<(String, ReadFailure)> {
     let named = |kind: &str, name: Option<&str>| format!("{kind} {:?}", name.unwrap_or_default());
     if let Lookup::Failed(failure) = &facts.secret {

@@ -1,4 +1,5 @@
-//! Which kinds an API server serves, and their schemas. Every authenticated user may read both, unlike the CRDs.
+//! Reads the kinds and schemas that an API server serves, from discovery and OpenAPI. Every authenticated user may read
+//! those, whereas reading CRDs needs a permission.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -20,16 +21,16 @@ pub(crate) struct Resource {
 }
 
 impl Resource {
-    /// Its API group; empty for the core group.
+    /// The API group, or the empty string for the core group.
     pub(crate) fn group(&self) -> &str {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 }
 
-/// The API groups of a cluster, apart from the core group.
+/// The kinds that a cluster serves, except those of the core group.
 #[derive(Debug, Default)]
 pub(crate) struct Discovery {
-    /// Each kind in its preferred version, with those of one version next to each other.
+    /// Each kind in its preferred version. Kinds with the same `apiVersion` are adjacent.
     pub(crate) resources: Vec<Resource>,
     /// The groups whose aggregated API server does not answer.
     pub(crate) unavailable: Vec<String>,

@@ -1,4 +1,5 @@
-//! Records Kubernetes Events. This is best effort: a failed write does not fail the reported operation.
+//! Records Kubernetes Events. This is best effort: if an Event cannot be written, the operation that it describes still
+//! succeeds.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,9 +15,9 @@ use super::request::{RequestError, bounded};
 use crate::api::raw;
 use crate::process::clock;
 
-/// Longest note of an Event, in bytes: the API server refuses more.
+/// The maximum length of an Event's `note` that the API server accepts, in bytes.
 const NOTE_BYTES: usize = 1024;
-/// Longest name of an Event, in bytes, as for any object.
+/// The maximum length of an Event's name, in bytes.
 const NAME_BYTES: usize = 253;
 /// How long an Event is cached. A repeat within this time only increments its count.
 const CACHE_TTL: Duration = Duration::from_mins(6);
@@ -46,15 +47,15 @@ struct Recorder {
 
 #[derive(Clone)]
 struct Recorded {
-    /// The name of the Event.
+    /// The `metadata.name` of the Event that was created.
     name: String,
-    /// How often it has happened.
+    /// How many times the Event has occurred.
     count: u32,
     last: Instant,
 }
 
 impl Events {
-    /// A recorder for the process `controller`, whose replica is `instance`.
+    /// Creates a recorder. `controller` and `instance` become each Event's `reportingController` and `reportingInstance`.
     pub fn new(client: Client, controller: &str, instance: &str) -> Self {
         let (controller, instance) = (controller.to_owned(), instance.to_owned());
         Self(Arc::new(Recorder { client, controller, instance, recorded: Mutex::default() }))
@@ -86,7 +87,7 @@ impl Events {
         let recorder = self.0.clone();
         tokio::spawn(async move {
             if let Err(error) = recorder.write(&event).await {
-                // Expected in a terminating namespace, where nothing can be created.
+                // Log only at debug level: this error is expected in a terminating namespace, where nothing can be created.
                 tracing::debug!(error = %error, event = %event, "event not recorded");
             }
         });

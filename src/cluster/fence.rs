@@ -1,8 +1,8 @@
-//! Stops a leader from writing after it has lost its Lease without noticing. The client's last layer checks
-//! the clock before each write.
+//! Stops a leader from writing after it has lost its Lease without noticing. A *fence* is a deadline for writes, which each
+//! renewal of the Lease extends. The client checks it before each write.
 //!
-//! A process can be suspended for a minute at any point, so the check must come just before sending. Writes
-//! in flight at the deadline get a short grace period, and are cancelled before another leader can start.
+//! A process can be suspended for a minute at any point, so the check must come just before sending. Writes in flight at the
+//! deadline get a short grace period, and are cancelled before another leader can start.
 
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -17,13 +17,13 @@ use tower::{BoxError, Layer, Service};
 /// start.
 const GRACE: Duration = Duration::from_secs(4);
 
-/// The deadline for this process's writes, if any. Clones share it. The clock keeps running while the process
-/// is suspended.
+/// The deadline after which this process may no longer write to the API server, if any. Clones share the deadline. It also
+/// expires while the process is suspended.
 #[derive(Clone, Debug)]
 pub struct Fence(Arc<Mutex<Option<Instant>>>);
 
 impl Fence {
-    /// A fence that never closes, for a process without an election.
+    /// A fence that always allows writes, for a process without leader election.
     pub fn open() -> Self {
         Self(Arc::default())
     }
@@ -40,7 +40,7 @@ impl Fence {
 
     /// Rejects all further writes.
     pub fn close(&self) {
-        // Do not move a past deadline: that would extend the grace period of writes in flight.
+        // If the deadline has already passed, leave it. Moving it to now would extend the grace period of writes in flight.
         if self.is_open() {
             self.open_until(Instant::now());
         }
@@ -75,7 +75,7 @@ impl<S> Layer<S> for Fence {
     }
 }
 
-/// A service behind a fence.
+/// A service that rejects or cancels writes after the deadline of its [`Fence`]. GET requests always pass.
 #[derive(Clone)]
 pub struct Fenced<S> {
     inner: S,

@@ -1,4 +1,5 @@
-//! Reads what injection depends on: contracts, and whether API servers call the webhook for a namespace.
+//! Reads the cluster state that decides whether a Pod gets injected variables: its SecretContracts, and whether the mutating
+//! webhook covers its namespace.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,7 @@ use crate::rules::Installation;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::injection::{Contract, Coverage};
 
-/// Reads a contract. Returns `Absent` if it does not inject.
+/// Reads a SecretContract. Returns `Absent` also if the contract does not have injection enabled.
 pub async fn contract(
     client: &Client,
     namespace: &str,
@@ -29,7 +30,7 @@ pub async fn contract(
     }
 }
 
-/// Reads the webhook configuration, and matches its `namespaceSelector` against the namespace.
+/// Checks whether the injection webhook is installed, and whether its `namespaceSelector` matches `namespace`.
 pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
     let configuration =
         match objects::read(client, MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await {
@@ -47,14 +48,15 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
             .pointer("/metadata/labels")
             .and_then(|labels| BTreeMap::deserialize(labels).ok())
             .unwrap_or_default(),
-        // Manifests can be checked before their namespace is created.
+        // The CLI may check manifests before their namespace exists. Assume only the label that every namespace gets.
         Lookup::Absent => BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]),
         unread => return unread.map(|_| Coverage::Covered),
     };
     Lookup::Found(if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
 }
 
-/// The API server defaults a missing selector to an empty one.
+/// Parses a webhook's `namespaceSelector`. The field is never missing, because the API server defaults it to an empty
+/// selector.
 fn namespace_selector(entry: Option<&Value>) -> Option<Selector> {
     Selector::try_from(LabelSelector::deserialize(raw::object(entry, "namespaceSelector")?).ok()?).ok()
 }

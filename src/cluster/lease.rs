@@ -22,12 +22,12 @@ use crate::process::health::Check;
 pub const DURATION: Duration = Duration::from_secs(15);
 /// How long a leader keeps working without a successful renewal.
 pub const DEADLINE: Duration = Duration::from_secs(10);
-/// The delay between attempts.
+/// The delay between attempts to acquire or renew the Lease.
 pub const RETRY: Duration = Duration::from_secs(2);
-/// The cap on the lease duration that another holder declares.
+/// The longest `leaseDurationSeconds` that is honoured when another candidate holds the Lease.
 const LONGEST: Duration = Duration::from_mins(1);
 
-/// One candidate for one Lease.
+/// This process's part in the leader election: acquires, renews and releases the Lease.
 pub struct Election {
     client: Client,
     /// The API path of the namespace's Leases.
@@ -53,14 +53,14 @@ enum Attempt {
 }
 
 impl Election {
-    /// The candidate `identity` for the Lease in `namespace`. The identity must be unique to this process. `fence` is
-    /// open while the Lease is held.
+    /// Creates a candidate for the Lease in `namespace`. `identity` must be unique to this process. The election keeps
+    /// `fence` open, which allows writes, only while it holds the Lease.
     pub fn new(client: Client, namespace: &str, identity: &str, fence: Fence) -> Self {
         let path = objects::leases(namespace);
         Self { client, path, identity: identity.to_owned(), observed: None, fence }
     }
 
-    /// Retries until the Lease is acquired. A standby replica passes the readiness check.
+    /// Retries until the Lease is acquired. The readiness `check` also passes while another replica holds the Lease.
     pub async fn acquire(&mut self, check: &Check) {
         let mut last = None;
         loop {
@@ -82,7 +82,7 @@ impl Election {
         }
     }
 
-    /// Tries once to acquire the Lease. After an error the holder is unknown.
+    /// Tries once to acquire the Lease. An error means that it is unknown who holds the Lease.
     async fn attempt(&mut self) -> Result<Attempt, RequestError> {
         self.read().await?;
         let now = Instant::now();
@@ -103,7 +103,7 @@ impl Election {
         }
     }
 
-    /// Keeps the Lease renewed; returns only when it is lost, with the reason.
+    /// Renews the Lease until it is lost, and then returns the reason.
     pub async fn hold(&mut self) -> String {
         let lost = self.renew_always().await;
         self.fence.close();
@@ -170,7 +170,7 @@ impl Election {
         Ok(())
     }
 
-    /// Replaces the version that was last seen, or creates the Lease if there was none.
+    /// Updates the Lease with the resourceVersion that was last read, or creates the Lease if it did not exist.
     async fn write(&mut self, lease: Lease) -> Result<(), RequestError> {
         let (client, lease) = (&self.client, json!(lease));
         let stored = match self.observed {

@@ -1,6 +1,7 @@
-//! The adapter to the API server: clients, watches, reads, writes. No rule lives here.
+//! All access to the API server: clients, watches, reads and writes. It contains no validation rules.
 //!
-//! It is the only place that turns Kubernetes objects into [`facts`](crate::rules::facts), and the only one that writes.
+//! This is the only module that writes to the cluster. It also converts the objects that it reads into
+//! [`facts`](crate::rules::facts), the input of the rules.
 
 pub(crate) mod backoff;
 pub mod client;

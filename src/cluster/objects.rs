@@ -46,7 +46,8 @@ pub async fn get(client: &Client, path: &str, name: &str) -> Result<Value, Reque
     request::get(client, &object_path(path, name)?).await
 }
 
-/// Like [`get`], but returns a [`Lookup`] for the rules.
+/// Like [`get`], but returns a [`Lookup`], which distinguishes an absent object, a kind that is not served and a forbidden
+/// read.
 pub async fn read(client: &Client, path: &str, name: &str) -> Lookup<Value> {
     match get(client, path, name).await {
         Ok(object) if raw::object(Some(&object), "metadata").is_some() => Lookup::Found(object),
@@ -55,7 +56,8 @@ pub async fn read(client: &Client, path: &str, name: &str) -> Lookup<Value> {
     }
 }
 
-/// Lists the objects at `path` by field selector. The fields must be selectable.
+/// Lists the objects at `path` whose `fields` have the given values. The API server must support field selectors on those
+/// fields.
 pub async fn list(client: &Client, path: &str, fields: &[(&str, &str)]) -> Result<Vec<Value>, ReadFailure> {
     // Values come from users' objects, so escape the selector's separators.
     let escaped = |value: &str| value.replace('\\', r"\\").replace(',', r"\,").replace('=', r"\=");
@@ -74,7 +76,7 @@ pub async fn list_labelled(
     Ok(page(client, path, &[("labelSelector", &selector.join(","))]).await?.items)
 }
 
-/// The answer to a list request.
+/// One page of a list response.
 #[derive(Deserialize)]
 pub(super) struct Page<T> {
     #[serde(default)]
@@ -121,10 +123,11 @@ pub async fn replace(
     request(client, Method::PUT, &with_query(&target, dry_run), OBJECT, Some(object)).await
 }
 
-/// Replaces the status of exactly the version that was `read`, and returns what was stored.
+/// Replaces the status of the object `read`, and returns the stored object. Fails if the object has changed since it was
+/// read.
 ///
-/// Sends the whole object. The API server stores only the status, but labels, annotations and finalizers
-/// missing from the body would lose their field manager, and server-side apply could never remove them.
+/// Sends the whole object, although the API server stores only the status. Labels, annotations and finalizers missing from
+/// the body would lose their field manager, and server-side apply could never remove them.
 pub async fn replace_status(
     client: &Client,
     path: &str,
@@ -135,7 +138,7 @@ pub async fn replace_status(
     let mut body = read.as_object().cloned().unwrap_or_default();
     body.insert("status".to_owned(), status);
     if let Some(Value::Object(metadata)) = body.get_mut("metadata") {
-        // The API server ignores them in a write to a subresource.
+        // No need to send managedFields: the API server ignores them in a write to a subresource.
         metadata.remove("managedFields");
     }
     let name = raw::text(read.get("metadata"), "name").unwrap_or_default();
@@ -148,7 +151,7 @@ pub async fn merge(client: &Client, path: &str, name: &str, fields: &Value) -> R
     request(client, Method::PATCH, &with_query(&object_path(path, name)?, false), MERGE, Some(fields)).await
 }
 
-/// Deletes exactly this version of the object `name` below `path`.
+/// Deletes the object `name` in the collection at `path`, but only if its UID and resourceVersion still match.
 pub async fn delete(
     client: &Client,
     path: &str,
@@ -177,12 +180,13 @@ fn object_path(path: &str, name: &str) -> Result<String, RequestError> {
     if is_segment(name) {
         return Ok(format!("{path}/{name}"));
     }
-    // Such a name can only come from an object that bypassed validation.
+    // No object can have this name, so report 404 without a request. The name must come from an object that bypassed
+    // validation.
     let error = RequestError::new(ReadFailure::Status(404), "there can be no object of that name");
     Err(RequestError { object: Some(name.to_owned()), ..error })
 }
 
-/// Appends the query parameters of a write.
+/// Appends the `fieldManager` and `dryRun` query parameters to the URL path `target`.
 pub(super) fn with_query(target: &str, dry_run: bool) -> String {
     let dry_run = if dry_run { "&dryRun=All" } else { "" };
     format!("{target}?fieldManager={}{dry_run}", names::CONTROLLER)

@@ -11,27 +11,28 @@ use super::request::{OBJECT, exchange};
 use crate::format::uri::escape;
 use crate::rules::facts::ReadFailure;
 
-/// What the items of a list hold.
+/// Whether a list request fetches whole objects or only their metadata. This also sets the page size.
 #[derive(Clone, Copy, Debug)]
 pub enum Items {
-    /// The whole objects.
+    /// Whole objects, for kinds that are usually small.
     Whole,
-    /// The whole objects, in pages that fit the response limit even if each object is as large as etcd
+    /// Whole objects, in smaller pages that stay within the response size limit even if each object is as large as etcd
     /// allows.
     Large,
-    /// Only their `metadata`.
+    /// Only the `metadata` of each object.
     Metadata,
 }
 
-/// How often a request is repeated while the API server is busy.
+/// The maximum number of retries after a request is throttled or times out.
 const RETRIES: u32 = 5;
 
-/// Whether the same request may well succeed in a moment.
+/// Whether the failure is worth retrying after a short delay.
 const fn is_transient(failure: ReadFailure) -> bool {
     matches!(failure, ReadFailure::Status(429) | ReadFailure::Timeout)
 }
 
-/// Retries `request` a few times while `failure` finds a transient error in its result.
+/// Calls `request`, and retries a few times if it is throttled or times out. `failure` extracts the error, if any, from a
+/// result.
 pub async fn retrying<T>(request: impl AsyncFn() -> T, failure: impl Fn(&T) -> Option<ReadFailure>) -> T {
     for _ in 0..RETRIES {
         let answer = request().await;
@@ -43,7 +44,7 @@ pub async fn retrying<T>(request: impl AsyncFn() -> T, failure: impl Fn(&T) -> O
     request().await
 }
 
-/// Reads the JSON at `target` in the form that `accept` asks for, with retries.
+/// Gets and parses the JSON at the URL path `target`, with retries. `accept` is the `Accept` header.
 pub(super) async fn get<T: DeserializeOwned>(
     client: &Client,
     target: &str,
@@ -57,7 +58,7 @@ pub(super) async fn get<T: DeserializeOwned>(
     retrying(read, |answer| answer.as_ref().err().copied()).await
 }
 
-/// Calls `each` for every object below `path`.
+/// Lists the collection at `path` page by page, and calls `each` for every object.
 pub async fn for_each<T: DeserializeOwned>(
     client: &Client,
     path: &str,

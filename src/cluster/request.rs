@@ -16,10 +16,10 @@ use zeroize::{Zeroize as _, Zeroizing};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
-/// The timeout of a request. It must end before another leader can start: the Lease lasts 15 s, and a leader
-/// steps down after 10 s without renewal.
+/// The timeout of a request. It must be less than 5 s, so that a request ends before another leader can start: a leader
+/// steps down after 10 s without renewal, and its Lease expires after 15 s.
 pub const TIME_LIMIT: Duration = Duration::from_secs(4);
-/// The response size limit: more than any one object, and enough for the lists that are requested.
+/// The maximum size of a response. It is enough for any single object, and for the lists that Covenant requests.
 const RESPONSE_BYTES: usize = 64 << 20;
 /// Error messages from the API server are truncated to this many bytes.
 const MESSAGE_BYTES: usize = 1024;
@@ -32,13 +32,13 @@ pub(super) const MERGE: &str = "application/merge-patch+json";
 /// A request that failed, or whose outcome is unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestError {
-    /// The short cause.
+    /// The category of the error, such as an HTTP status or a timeout.
     pub failure: ReadFailure,
     /// The error text of the API server or the connection, on one line and truncated.
     pub message: String,
-    /// `details.causes`: each with its reason and its field.
+    /// The reason and field of each entry in the response's `details.causes`.
     pub causes: Vec<(String, String)>,
-    /// `details.name`: the object that the answer is about. A kind that is not served has none.
+    /// The object name in the response's `details.name`. A 404 without it means that the kind is not served.
     pub object: Option<String>,
 }
 
@@ -73,7 +73,7 @@ impl RequestError {
         }
     }
 
-    /// What kind of failure it is.
+    /// Classifies the error, so that the caller can decide how to retry.
     pub const fn class(&self) -> FailureClass {
         match self.failure {
             ReadFailure::Status(401 | 403) => FailureClass::AccessDenied,
@@ -108,10 +108,10 @@ impl fmt::Display for RequestError {
     }
 }
 
-/// The class of a failure, which alone decides how it is retried.
+/// The class of a failed request. The retry policy depends only on this class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum FailureClass {
-    /// Permission denied (401, 403). An administrator has to bind a role, which takes minutes.
+    /// Permission denied (401, 403). A quick retry will not help, because an administrator has to bind a role first.
     AccessDenied,
     /// Another client wrote first (409). Read again.
     Conflict,
@@ -121,7 +121,7 @@ pub enum FailureClass {
     Refused,
     /// The API server is throttling (429) or failing (5xx).
     Server,
-    /// No connection, no answer in time, or an answer that cannot be read.
+    /// The connection failed, the request timed out, or the response could not be parsed.
     Transport,
     /// A bug in Covenant, such as a panic in a reconcile.
     Internal,
@@ -142,7 +142,7 @@ impl FailureClass {
     }
 }
 
-/// Reads the JSON at `target`.
+/// Gets the JSON at the URL path `target`.
 pub async fn get(client: &Client, target: &str) -> Result<Value, RequestError> {
     request(client, Method::GET, target, OBJECT, None).await
 }
@@ -184,7 +184,8 @@ pub(super) async fn exchange(
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
     let exchange = async {
-        // The connection drops the buffer after sending it, which zeroizes it.
+        // `from_owner` avoids a copy of the body: the connection drops the original buffer after sending it, which zeroizes
+        // it.
         let body = body.map_or_else(Body::empty, |body| Body::from(Bytes::from_owner(body)));
         let request = Request::builder()
             .method(method)
@@ -203,7 +204,8 @@ pub(super) async fn exchange(
     })
 }
 
-/// Collects the body into a buffer of the exact size, because reallocation would leave copies in memory.
+/// Reads a response body into a buffer of the exact size. A growing buffer would leave unzeroized copies of a Secret in
+/// memory.
 async fn gather(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
     let mut parts: Vec<Zeroizing<Vec<u8>>> = Vec::new();
     let mut total = 0;

@@ -1,8 +1,9 @@
-//! One Secret, read and written whole. One GET gives its bytes, its UID and its resourceVersion.
+//! Reads and writes Secrets without leaking their content. A single GET returns the data together with the UID and
+//! resourceVersion.
 //!
-//! The content never becomes a `k8s_openapi` Secret, which can be printed and is not zeroized. It stays in
-//! buffers that are zeroized on drop, and no server or parser message that quotes it leaves this module.
-//! Short-lived copies in the TLS and HTTP layers are beyond our control.
+//! The content never becomes a `k8s_openapi` Secret, which can be printed and is not zeroized. It stays in buffers that are
+//! zeroized on drop, and no server or parser message that quotes it leaves this module. Short-lived copies in the TLS and
+//! HTTP layers are beyond our control.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,21 +28,21 @@ use crate::rules::facts::{Lookup, OwnerReference, ReadFailure, SecretBytes, Secr
 pub struct StoredSecret {
     namespace: String,
     name: String,
-    /// `metadata.uid`.
+    /// The Secret's `metadata.uid`.
     pub uid: String,
-    /// `metadata.resourceVersion` of this read.
+    /// The Secret's `metadata.resourceVersion` at the time it was read.
     pub resource_version: String,
     /// The raw `metadata`, so that an update preserves other clients' labels and annotations.
     metadata: Zeroizing<String>,
     last_write: Option<Timestamp>,
-    /// `type`.
+    /// The Secret's `type`, such as `Opaque`.
     pub type_: String,
-    /// `immutable`.
+    /// Whether the Secret has `immutable: true`.
     pub immutable: bool,
     data: BTreeMap<String, SecretBytes>,
 }
 
-/// Shows which Secret it is, and nothing of its content.
+/// Prints only the Secret's namespace, name and resourceVersion, never its content.
 impl fmt::Debug for StoredSecret {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
@@ -54,7 +55,7 @@ impl fmt::Debug for StoredSecret {
 }
 
 impl StoredSecret {
-    /// The Secret `namespace/name` from its JSON.
+    /// Parses the Secret `namespace/name` from an API response. Returns `None` if the JSON or Base64 is malformed.
     pub fn of_json(body: &[u8], namespace: &str, name: &str) -> Option<Self> {
         let raw: Raw<'_> = serde_json::from_slice(body).ok()?;
         let identity: Identity = serde_json::from_str(raw.metadata.get()).ok()?;
@@ -75,7 +76,7 @@ impl StoredSecret {
         })
     }
 
-    /// Its name.
+    /// The Secret's name.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -85,7 +86,7 @@ impl StoredSecret {
         self.data.get(key).map(SecretBytes::expose)
     }
 
-    /// The names of its keys.
+    /// The keys of the Secret's `data`, sorted.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
         self.data.keys().map(String::as_str)
     }
@@ -95,12 +96,12 @@ impl StoredSecret {
         serde_json::from_str(&self.metadata).ok()
     }
 
-    /// The latest time in `metadata.managedFields`.
+    /// When the Secret was last written, according to `metadata.managedFields`.
     pub const fn last_write(&self) -> Option<Timestamp> {
         self.last_write
     }
 
-    /// Converts the Secret to the facts that rules evaluate.
+    /// Converts the Secret to the form in which a contract's rules evaluate it.
     pub fn into_facts(self) -> SecretFacts {
         let metadata: Metadata<'_> = self.metadata().unwrap_or_default();
         let owners = metadata.owner_references.into_iter().map(|owner| OwnerReference {
@@ -110,8 +111,8 @@ impl StoredSecret {
             uid: owner.uid,
             controller: owner.controller.unwrap_or(false),
         });
-        // Drop the annotation of `kubectl apply`, which is a copy of the whole Secret. Other annotations may
-        // hold content too, so they are zeroized on drop.
+        // Drop kubectl's last-applied-configuration annotation, which is a copy of the whole Secret. Other annotations may
+        // hold secret values too, so they are zeroized on drop.
         let annotations =
             metadata.annotations.into_iter().filter(|(key, _)| key != SecretFacts::LAST_APPLIED_ANNOTATION);
         let annotations = annotations.filter_map(|(key, text)| {
@@ -131,7 +132,7 @@ impl StoredSecret {
     }
 }
 
-/// A Secret on the wire. Fields that may hold content borrow from a zeroizing buffer.
+/// The JSON form of a Secret. Fields that may hold secret values borrow from a buffer that is zeroized on drop.
 #[derive(Deserialize, Serialize)]
 #[serde(tag = "kind", rename = "Secret", rename_all = "camelCase")]
 struct Raw<'a> {
@@ -142,13 +143,13 @@ struct Raw<'a> {
     type_: String,
     #[serde(default, skip_serializing)]
     immutable: bool,
-    /// Base64, which the API server never escapes, so it can be borrowed. In a merge patch, null removes
-    /// a key.
+    /// The Base64 values. They can be borrowed, because they never contain JSON escapes. In a merge patch, null removes a
+    /// key.
     #[serde(default)]
     data: BTreeMap<&'a str, Option<&'a str>>,
 }
 
-/// The metadata that every read needs.
+/// The metadata fields that are parsed on every read of a Secret.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Identity {
@@ -163,7 +164,7 @@ struct Write {
     time: Option<Timestamp>,
 }
 
-/// The metadata that rules look at.
+/// The metadata fields that are parsed only to evaluate a contract.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Metadata<'a> {
@@ -175,7 +176,7 @@ struct Metadata<'a> {
 
 /// Reads the Secret `namespace/name`.
 pub async fn read(client: &Client, namespace: &str, name: &str) -> Lookup<StoredSecret> {
-    // No Secret can have such a name; it comes from an object that bypassed validation.
+    // No Secret can have this name, so skip the request. The name must come from an object that bypassed validation.
     if !is_segment(name) {
         return Lookup::Absent;
     }
@@ -189,7 +190,7 @@ pub async fn read(client: &Client, namespace: &str, name: &str) -> Lookup<Stored
     }
 }
 
-/// Keys with their values. `None` removes the key.
+/// The keys and values to write to a Secret. A value of `None` removes the key.
 type Data<'a> = [(&'a str, Option<&'a [u8]>)];
 
 /// Applies `changes` to the keys of `secret` with a PUT. Fails if the Secret has changed since it was read.
@@ -280,7 +281,7 @@ fn quotes(text: &str, value: &[u8]) -> bool {
         || [&[][..], &[0], &[0, 0]].into_iter().any(|before| {
             let shifted = Zeroizing::new([before, value].concat());
             let encoded = Zeroizing::new(STANDARD.encode(&shifted));
-            // The first and last characters also depend on the neighbouring bytes.
+            // Ignore the first and last Base64 characters if they also encode bits of the bytes around `value`.
             let own = (before.len() * 8).div_ceil(6)..shifted.len() * 8 / 6;
             encoded.get(own).is_some_and(|own| text.contains(own))
         })
@@ -294,7 +295,7 @@ fn path(namespace: &str, name: &str) -> String {
     format!("{}/{name}", collection(namespace))
 }
 
-/// Decodes into a preallocated buffer, because reallocation would leave copies in memory.
+/// Decodes Base64 into a preallocated buffer. A growing buffer would leave unzeroized copies of the value in memory.
 fn decode_value(text: &str) -> Option<SecretBytes> {
     let mut bytes = Zeroizing::new(vec![0; base64::decoded_len_estimate(text.len())]);
     let length = STANDARD.decode_slice(text, &mut bytes).ok()?;
@@ -302,7 +303,7 @@ fn decode_value(text: &str) -> Option<SecretBytes> {
     Some(SecretBytes::from(bytes))
 }
 
-/// Encodes the body into a preallocated buffer, because reallocation would leave copies in memory.
+/// Serializes a Secret into a preallocated buffer. A growing buffer would leave unzeroized copies of its values in memory.
 fn encode(metadata: &str, type_: &str, data: &Data<'_>) -> serde_json::Result<Zeroizing<Vec<u8>>> {
     let size: usize = data.iter().map(|(key, value)| key.len() + value.map_or(0, <[u8]>::len) * 2 + 16).sum();
     let mut body = Zeroizing::new(Vec::with_capacity(size + metadata.len() + type_.len() + 256));

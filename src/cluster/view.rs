@@ -1,5 +1,5 @@
-//! The webhook's cache, so that a review never waits for the API server. It holds the PostgreSQL kinds, for
-//! cross-object rules, and the contracts that inject.
+//! The webhook's cache, so that an admission review never waits for the API server. It holds the PostgreSQL kinds, for rules
+//! that compare objects, and the SecretContracts that inject environment variables.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::process::health::Checks;
 use crate::rules::Installation;
 use crate::rules::world::Objects;
 
-/// A cache of all Instances, Databases and Tenants, and of the contracts that inject.
+/// A cache of all Instances, Databases and Tenants, and of the SecretContracts that have injection enabled.
 #[derive(Debug, Default)]
 pub struct View {
     cache: RwLock<Cache>,
@@ -32,13 +32,14 @@ struct Cache {
 }
 
 impl View {
-    /// A fixed view of `objects`, without watches.
+    /// Creates a cache that contains exactly `objects`, and has no watches.
     pub fn holding(mut objects: Objects) -> Arc<Self> {
         objects.set_complete(true);
         Arc::new(Self { cache: RwLock::new(Cache { objects, ..Cache::default() }), ..Self::default() })
     }
 
-    /// Watches the three kinds until the tasks are dropped. Each list gets a check in `readiness`.
+    /// Watches Instances, Databases and Tenants until the returned tasks are dropped. Registers a check in `readiness` for
+    /// each kind, which passes once that kind is listed.
     pub fn watch(self: &Arc<Self>, client: &Client, readiness: &Checks) -> JoinSet<()> {
         let mut tasks = JoinSet::new();
         for kind in Kind::POSTGRESQL {
@@ -48,8 +49,8 @@ impl View {
         tasks
     }
 
-    /// Watches the contracts that inject; never completes. The check in `readiness` also passes without the
-    /// SecretContract CRD, because such a cluster may still use the PostgreSQL kinds.
+    /// Watches the SecretContracts that have injection enabled. The future never completes. Its check in `readiness` passes
+    /// even without the SecretContract CRD, because such a cluster may still use the PostgreSQL kinds.
     pub fn watch_contracts(
         self: Arc<Self>,
         client: &Client,
@@ -62,7 +63,7 @@ impl View {
         async move { self.contracts.follow(events, &installation).await }
     }
 
-    /// The contracts that inject.
+    /// The cached SecretContracts that have injection enabled.
     pub const fn contracts(&self) -> &ContractCache {
         &self.contracts
     }
@@ -86,8 +87,8 @@ impl View {
         }
     }
 
-    /// Calls `look` with the objects under a read lock. Until all kinds are listed, the view cannot tell that
-    /// an object is absent.
+    /// Calls `look` with the cached objects, under a read lock. Until all kinds have been listed, an object that is not in
+    /// the cache may still exist.
     pub fn look<T>(&self, look: impl FnOnce(&Objects) -> T) -> T {
         look(&self.cache.read().objects)
     }

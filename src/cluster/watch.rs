@@ -21,17 +21,16 @@ use super::request::describe;
 use crate::api::Kind;
 use crate::process::health::{Check, Checks};
 
-/// A transient error is reported after this many consecutive failures.
+/// For an optional kind, a 410 or 429 is reported only after this many consecutive failures.
 const MAX_TRANSIENT_FAILURES: u32 = 5;
-/// The watch timeout for an optional kind, in seconds. Watches of a version that is no longer served stay
-/// open without events, so it can take this long to notice.
+/// The watch timeout for a kind that may not be installed, in seconds. When an API version is removed, its watches stay open
+/// without events, so it can take this long to notice.
 const OPTIONAL_TIMEOUT: u32 = 60;
 
-/// An endless stream of events for the objects of `api`. `what` names them in the log and the readiness check
-/// (`secretcontracts`).
+/// Watches the objects of `api` forever. `what` names them in the log and the readiness check, as in `secretcontracts`.
 ///
-/// `check` fails until the first complete list, and whenever a later list fails. A broken watch resumes
-/// without affecting the check. Consecutive identical errors are logged once.
+/// `check` fails until the first complete list, and whenever a later list fails. A broken watch resumes without affecting
+/// the check. Consecutive identical errors are logged once.
 pub fn events<K>(
     api: Api<K>,
     config: watcher::Config,
@@ -44,12 +43,12 @@ where
     Watch::new(vec![(what.to_owned(), api)], config, check).into_stream()
 }
 
-/// Like [`events`], for a kind that may not be installed. Each version has a name for the log and the
-/// readiness check.
+/// Like [`events`], for a kind that may not be installed. `versions` lists the API versions to try, each with a name for the
+/// log and the readiness check.
 ///
-/// Watches the first served version; if that goes away, tries all versions again. A removed kind looks like
-/// an empty list. `check` also passes if the kind is not served or not permitted: callers find that out when
-/// they read an object.
+/// Watches the first version that is served. If that is removed, tries all versions again. If the whole kind is removed, the
+/// stream yields an empty list. `check` also passes if the kind is not served or access is forbidden: callers notice that
+/// when they read an object.
 pub fn optional<K>(versions: Vec<(String, Api<K>)>, check: Check) -> impl Stream<Item = Event<K>> + Send
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
@@ -74,7 +73,8 @@ pub fn all(client: &Client, kind: Kind, check: Check) -> impl Stream<Item = Even
     values(api_of(client, kind), watcher::Config::default(), kind.plural(), check)
 }
 
-/// Like [`all`], with a field selector and for an [`optional`] kind.
+/// Like [`all`], but only for objects that match the field selector `fields`. As with [`optional`], the kind need not be
+/// installed.
 pub fn selected(
     client: &Client,
     kind: Kind,
@@ -125,7 +125,7 @@ struct Watch<K> {
     config: watcher::Config,
     check: Check,
     is_optional: bool,
-    /// The version that is watched, or is tried next.
+    /// The index into `versions` of the API version that is being watched, or will be tried next.
     version: usize,
     stream: Option<BoxStream<'static, watcher::Result<Event<K>>>>,
     /// Whether the current stream has delivered a complete list.
@@ -135,7 +135,7 @@ struct Watch<K> {
     backoff: Backoff,
     /// Consecutive transient failures.
     transient: u32,
-    /// The state that was logged last.
+    /// The last logged state or error, so that it is not logged twice in a row.
     logged: Option<String>,
 }
 
@@ -172,7 +172,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             };
             let start = || watcher::watcher(api.clone(), self.config.clone()).boxed();
             match self.stream.get_or_insert_with(start).next().await {
-                // `Init` only announces a list, so it is no sign of success.
+                // `Init` is emitted before the list request is sent, so do not treat it as a success.
                 Some(Ok(Event::Init)) => return Event::Init,
                 Some(Ok(event)) => {
                     self.transient = 0;
@@ -193,7 +193,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                         self.version += 1;
                         continue;
                     }
-                    // This version was just removed; a preferred version may be served instead.
+                    // The watched API version was just removed. Start again from the most preferred version.
                     self.version = 0;
                 }
                 Some(Err(error)) => self.failed(&error),
@@ -224,14 +224,16 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             WatchError(status) => (Some(status.code), status.message.clone()),
             NoResourceVersion => (None, error.to_string()),
         };
-        // After a CRD changes, the server briefly throttles (429) or expires the watch (410).
+        // Tolerate a few of these errors: after a CRD changes, the server briefly throttles (429) or expires the watch
+        // (410).
         if self.is_optional && matches!(code, Some(410 | 429)) {
             self.transient = self.transient.saturating_add(1);
             if self.transient < MAX_TRANSIENT_FAILURES {
                 return;
             }
         }
-        // 400: the CRD is from an earlier release, and lacks the selectable field.
+        // Stay ready if an optional kind cannot be watched. 403: the permission is missing. 400: the CRD is from an earlier
+        // release, and does not support the field selector.
         if self.is_optional && matches!(code, Some(400 | 403)) {
             self.check.pass();
         } else if matches!(error, InitialListFailed(_)) {
@@ -272,7 +274,7 @@ mod tests {
     /// An expected request and its response.
     type Step = (&'static str, (u16, &'static str));
 
-    /// The responses in order. A request after the last one hangs, and notifies `over`.
+    /// The requests that the fake server expects, in order. A request after the last one hangs, and notifies `over`.
     struct Script {
         steps: Mutex<VecDeque<Step>>,
         over: Notify,

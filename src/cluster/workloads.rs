@@ -14,7 +14,7 @@ use super::request::{MERGE, OBJECT, RequestError, request};
 use crate::api::names;
 use crate::rules::facts::ReadFailure;
 
-/// How many Pods are in memory at a time.
+/// The page size for listing Pods, which bounds how many are in memory at a time.
 const PAGE: &str = "100";
 
 /// Calls `each` for the Pods that match a workload's `spec.selector`.
@@ -40,7 +40,8 @@ pub async fn for_each_pod<T: DeserializeOwned>(
     }
 }
 
-/// Whether the client has the permission to restart the workload. Every authenticated user may ask that.
+/// Checks with a `SelfSubjectAccessReview` whether the client may patch, and so restart, the workload. This check needs no
+/// permission.
 pub async fn may_restart(
     client: &Client,
     namespace: &str,
@@ -63,7 +64,7 @@ fn resource(kind: &str) -> String {
     kind.to_ascii_lowercase() + "s"
 }
 
-/// The patch that restarts one version of a workload. Like `kubectl rollout restart`, it sets an annotation of the pod template.
+/// A patch that restarts a workload. Like `kubectl rollout restart`, it sets an annotation on the pod template.
 #[derive(Debug)]
 pub struct RestartPatch {
     target: String,
@@ -71,7 +72,8 @@ pub struct RestartPatch {
 }
 
 impl RestartPatch {
-    /// The patch for a change of the Secret at the time `changed`.
+    /// Builds the patch. `changed` is the time when the Secret changed. The patch fails if the workload no longer has
+    /// `resource_version`.
     pub fn new(namespace: &str, kind: &str, name: &str, resource_version: &str, changed: Timestamp) -> Self {
         let resource = resource(kind);
         Self {

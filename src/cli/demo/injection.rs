@@ -1,11 +1,11 @@
-//! The scenes about injection.
+//! The part of the demo's script that shows how a SecretContract injects environment variables into Pods.
 
 use super::scenes::{Scene, refuses, shows};
 
-/// The file `payments.yaml` of the scenes.
+/// The manifest that the demo writes to `payments.yaml` and applies.
 pub(super) const PAYMENTS: &str = include_str!("payments.yaml");
 
-/// One line for each container of the application's Pod, with its variables.
+/// A command that prints the environment variables of the `payments` Pod, one line per container.
 const VARIABLES: &str = "kubectl get pods -l app=payments \
     -o jsonpath='{range .items[0].spec.containers[*]}{.name}: {.env}{\"\\n\"}{end}'";
 

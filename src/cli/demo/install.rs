@@ -7,7 +7,8 @@ use include_dir::{Dir, include_dir};
 
 use crate::controlplane::{ControlPlane, Error};
 
-/// Only the needed parts of `manifests/` are embedded, because an overlay's folder may contain a private key.
+/// The folders of `manifests/` that the demo needs. Do not embed all of `manifests/`: an overlay there may contain a private
+/// key.
 static MANIFESTS: [(&str, Dir<'_>); 8] = [
     ("crds", include_dir!("$CARGO_MANIFEST_DIR/manifests/crds")),
     ("injection", include_dir!("$CARGO_MANIFEST_DIR/manifests/injection")),
@@ -19,8 +20,8 @@ static MANIFESTS: [(&str, Dir<'_>); 8] = [
     ("webhook", include_dir!("$CARGO_MANIFEST_DIR/manifests/webhook")),
 ];
 
-/// Writes the manifests to the control plane's folder and applies them, with the webhook on this local port. Returns
-/// their folder.
+/// Writes the manifests into the control plane's folder and applies them. `port` is the local port of the webhook. Returns
+/// the folder that contains the manifests.
 pub fn install(plane: &ControlPlane, port: u16) -> Result<PathBuf, Error> {
     let folder = plane.folder().join("manifests");
     write(&folder, port).map_err(Error::file(&folder))?;
@@ -33,7 +34,7 @@ fn write(folder: &std::path::Path, port: u16) -> std::io::Result<()> {
         fs::create_dir_all(folder.join(name))?;
         manifests.extract(folder.join(name))?;
     }
-    // This component is applied by itself, so the overlay does not reach it.
+    // The demo applies `injection/` separately, so the overlay below cannot set its port. Edit the file instead.
     let injection = folder.join("injection/mutating-webhook-configuration.yaml");
     fs::write(&injection, fs::read_to_string(&injection)?.replace("port: 443", &format!("port: {port}")))?;
     let overlay = include_str!("kustomization.yaml").replace("8443", &port.to_string());

@@ -1,6 +1,7 @@
-//! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and stays up for the user to try.
+//! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and keeps running so that the user can
+//! try it.
 //!
-//! `install` applies the manifests. `scenes`, `rotation` and `injection` hold the tour.
+//! `install` applies the manifests. `scenes`, `rotation` and `injection` contain the script of the tour.
 
 mod injection;
 mod install;
@@ -25,7 +26,8 @@ use crate::process::signals;
 /// Flags of `covenant demo`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Flags {
-    /// End after everything has been shown, with exit code 0 only if it was as expected.
+    /// Exit after the tour instead of running until Ctrl-C. The exit code is 0 only if every command gave the expected
+    /// result.
     #[arg(long)]
     pub once: bool,
 
@@ -34,7 +36,7 @@ pub struct Flags {
     pub kubernetes_version: Option<Version>,
 }
 
-/// Runs the command.
+/// Runs `covenant demo`.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let binaries = Binaries::obtain(flags.kubernetes_version).map_err(failure)?;
     say(bold(&format!("Covenant on Kubernetes 1.{}", binaries.version.minor)));
@@ -86,7 +88,7 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
     )
 }
 
-/// Runs until a termination signal arrives.
+/// Keeps the demo running until a termination signal arrives.
 fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Code> {
     say(bold("\nCovenant runs until you press Ctrl-C. To try it, run this in another terminal:"));
     say(exports);
@@ -96,8 +98,8 @@ fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Cod
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         let asked = signals::termination().map_err(io::Error::other)?;
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {
-            // Restart them as a Deployment would. The controller exits when it loses its Lease, for example while a laptop
-            // sleeps.
+            // Restart the webhook or the controller if it has exited, as a Deployment would. The controller exits when it
+            // loses its Lease, for example while a laptop sleeps.
             for name in [names::WEBHOOK, names::CONTROLLER] {
                 if let Some(status) = plane.processes().exited(name) {
                     say(format_args!("{name} ended with {status}; starting it again"));
@@ -110,7 +112,7 @@ fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Cod
     })
 }
 
-/// A missing prerequisite gives exit code 2, any other error exit code 1.
+/// Converts a control plane error to a CLI failure: exit code 2 for a missing prerequisite, and 1 for any other error.
 fn failure(error: Error) -> Failure {
     match error {
         Error::Missing(_) => Failure::unusable(error),
@@ -123,7 +125,7 @@ fn failure(error: Error) -> Failure {
     }
 }
 
-/// Runs one step, printing its name and duration.
+/// Runs one startup step, and prints its name and duration.
 fn step<T>(what: &str, work: impl FnOnce() -> Result<T, Error>) -> Result<T, Failure> {
     let begun = Instant::now();
     let _ = write!(io::stdout(), "{what} … ").and_then(|()| io::stdout().flush());

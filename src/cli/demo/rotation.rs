@@ -1,8 +1,8 @@
-//! The scenes about a rotation with two logins.
+//! The part of the demo's script that shows a password rotation, during which both the old and the new login work.
 
 use super::scenes::{Scene, refuses, shows};
 
-/// The file `billing.yaml` of the scenes.
+/// The manifest that the demo writes to `billing.yaml` and applies.
 pub(super) const BILLING: &str = include_str!("billing.yaml");
 
 const OLD_LOGIN: &str = "psql \"$(cat old-uri)\" -Atc 'SELECT session_user, current_user'";

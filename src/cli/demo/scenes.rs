@@ -1,4 +1,4 @@
-//! The demo's script: shell commands and their expected output.
+//! The demo's script. A *scene* is one shell command with its expected result.
 
 use std::fs;
 use std::io;
@@ -12,7 +12,7 @@ use crate::cli::layout::{Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
 use crate::controlplane::{ControlPlane, Error, Output};
 
-/// A line for the shell, and what must be in its output.
+/// One shell command of the demo, with whether it must succeed and the strings that its output must contain.
 pub(super) struct Scene {
     heading: &'static str,
     line: &'static str,
@@ -33,7 +33,7 @@ impl Scene {
         Self { heading, ..self }
     }
 
-    /// How the output differs from the expected result.
+    /// Describes each way in which `output` differs from the expected result.
     fn differences(&self, output: &Output) -> Vec<String> {
         let text = format!("{}{}", output.stdout, output.stderr);
         let missing = self.contains.iter().filter(|part| !text.contains(**part));
@@ -46,11 +46,11 @@ impl Scene {
     }
 }
 
-/// Logs in with the delivered Secret alone, as an application does.
+/// A command that logs in to PostgreSQL with only the Secret that Covenant delivered, as an application would.
 const LOG_IN: &str = "psql \"$(kubectl get secret main-checkout-postgresql -o jsonpath='{.data.uri}' | base64 -d)\" \
     -c 'SELECT current_user, current_database()'";
 
-/// What a kubelet would report of the application's Pod.
+/// A status patch that marks the application's Pod as running. The demo has no kubelet to do that.
 const RUNNING_POD: &str = "status:
   phase: Running
   conditions: [{type: Ready, status: 'True'}]
@@ -145,7 +145,8 @@ const SCENES: &[Scene] = &[
     ),
 ];
 
-/// Writes what the scenes need into the folder of the manifests. Returns what a shell has to export for them.
+/// Writes the files and program links that the demo's commands need. Returns the `export` lines that a shell must run before
+/// those commands.
 pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) -> io::Result<String> {
     let (authority, programs) = (manifests.join("postgresql-server.crt"), plane.folder().join("bin"));
     fs::write(&authority, &database.authority)?;
@@ -167,7 +168,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
     ))
 }
 
-/// Runs every scene and returns the number of unexpected results.
+/// Runs and prints each command of the demo. Returns the number of unexpected results.
 pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
     for scene in SCENES.iter().chain(rotation::SCENES).chain(injection::SCENES) {
@@ -177,7 +178,7 @@ pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usi
         say(Style::of_output().paint(Paint::Cyan, &format!("$ {}", scene.line)));
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", &format!("{exports}\n{}", scene.line)]).current_dir(manifests);
-        // Where a Secret is missing, `psql` must not ask for a password.
+        // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
         let output = plane.processes().output(shell, "")?;
         for text in [&output.stdout, &output.stderr] {
@@ -194,7 +195,7 @@ pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usi
     Ok(count)
 }
 
-/// The objects that register a PostgreSQL server.
+/// Returns the YAML that registers `server` with Covenant: the administrator's Secret and a PostgreSQLInstance.
 fn register(server: &PostgreSql) -> String {
     let PostgreSql { port, authority, administrator, administrator_password, .. } = server;
     let (namespace, authority) = (names::NAMESPACE, authority.trim_end().replace('\n', "\n    "));

@@ -1,4 +1,4 @@
-//! One field of a kind, from its schema: type, description, what is valid, and the fields below it.
+//! `covenant explain KIND.field`: prints a field's type, description, constraints and subfields from the CRD schema.
 
 use std::fmt::Write as _;
 
@@ -45,7 +45,7 @@ pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
     Ok(text)
 }
 
-/// `spec.requiredKeys[2].name` as `spec`, `requiredKeys`, `name`.
+/// Splits a field path into names and drops indices: `spec.requiredKeys[2].name` gives `spec`, `requiredKeys`, `name`.
 fn steps(path: &str) -> impl Iterator<Item = String> {
     let names = path.split('.').map(|step| step.split('[').next().unwrap_or_default().to_owned());
     names.filter(|name| !name.is_empty())
@@ -76,7 +76,7 @@ fn unknown(kind: Kind, walked: &[String], name: &str, holder: &JSONSchemaProps) 
     Failure::new(format!("{place} has no field {name:?}"), remedy)
 }
 
-/// `[]object`, `map[string]string`, `string`.
+/// Formats a field's type, such as `[]object`, `map[string]string` or `string`.
 fn type_of(schema: &JSONSchemaProps) -> String {
     let own = schema.type_.as_deref().unwrap_or("any");
     match (&schema.items, &schema.additional_properties) {

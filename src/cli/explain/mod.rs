@@ -1,5 +1,5 @@
-//! `covenant explain`: describes a term in Covenant's output, or a field of a kind. The texts come from the terms'
-//! definitions and the CRD schemas.
+//! `covenant explain`: describes a field of a kind, or a term in Covenant's output, such as a reason or a rule identifier.
+//! The code calls such a term a *word*. The texts come from the terms' doc comments and from the CRD schemas.
 
 mod field;
 

@@ -1,7 +1,8 @@
-//! Argo CD's Applications and ApplicationSets: the folders that they apply.
+//! Finds the folders that Argo CD's Applications and ApplicationSets deploy.
 //!
-//! The generators of an ApplicationSet are not run, since most need a cluster. A parameter in the path takes each value that
-//! is written for it in the generators, or else matches any folder. Only paths that exist count.
+//! The generators of an ApplicationSet are not run, because most of them need a cluster. Instead, each parameter in a
+//! templated path is replaced with every value that the generators list for it. A parameter without a listed value matches
+//! any folder name. Paths that do not exist are dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +13,7 @@ use super::paths::{Paths, Unresolved, below, file_name, join};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
 
-/// Fields of a source's `kustomize`, and their names in a kustomization.
+/// Maps each field of an Application's `source.kustomize` to the kustomization field that it sets.
 const EDITS: [(&str, &str); 7] = [
     ("namespace", "namespace"),
     ("namePrefix", "namePrefix"),
@@ -22,13 +23,13 @@ const EDITS: [(&str, &str); 7] = [
     ("commonLabels", "commonLabels"),
     ("commonAnnotations", "commonAnnotations"),
 ];
-/// How many combinations of values are tried for one path.
+/// The maximum number of combinations of parameter values to try for one templated path.
 const MAX_COMBINATIONS: usize = 10_000;
-/// The parameters of a Git generator for a folder and for its name, without and with Go templates.
+/// The parameter names under which a Git directory generator provides a folder's path and its base name.
 const GIT_PATH: [&str; 2] = ["path", "path.path"];
 const GIT_BASENAME: [&str; 2] = ["path.basename", "path.basenameNormalized"];
 
-/// Which files of a plain folder are applied.
+/// An Application's `source.directory`, which selects the files to apply from a folder without a kustomization.
 #[derive(Clone)]
 pub struct Directory {
     pub key: String,
@@ -39,7 +40,7 @@ pub struct Directory {
 
 impl Directory {
     fn new(source: &Node) -> Self {
-        // In these globs, `*` also matches a slash.
+        // In Argo CD's include and exclude globs, `*` also matches a slash.
         let pattern = |field| match source.text_at(&["directory", field]) {
             "" => None,
             glob => Pattern::glob(&glob.replace("**", "*").replace('*', "***")),
@@ -55,7 +56,7 @@ impl Directory {
         }
     }
 
-    /// `path` is relative to the Application's folder.
+    /// Whether Argo CD applies this file, or enters this subfolder. `path` is relative to the Application's folder.
     pub fn admits(&self, path: &str, is_folder: bool) -> bool {
         if is_folder {
             return self.is_recursive;
@@ -65,7 +66,7 @@ impl Directory {
     }
 }
 
-/// The values of the parameters for one Application.
+/// The template parameters of one Application that an ApplicationSet generates, by name.
 type Parameters = BTreeMap<String, String>;
 
 pub fn deployments(paths: &mut Paths<'_>, object: &Resource) -> Vec<Deployment> {
@@ -121,17 +122,18 @@ pub fn deployments(paths: &mut Paths<'_>, object: &Resource) -> Vec<Deployment> 
 fn folder(paths: &mut Paths<'_>, path: &str) -> Result<String, Unresolved> {
     let top = paths.location.source_root();
     match paths.resolve(top, path.trim_start_matches('/'))? {
-        // Every repository has a top, so that path does not show which repository is meant.
+        // Do not follow a path to the top-level folder. That path exists in every repository, so the Application may be
+        // about another one.
         (folder, _) if folder == top => Err(Unresolved::Outside),
         (folder, FileKind::Folder) => Ok(folder),
         _ => Err(Unresolved::Missing),
     }
 }
 
-/// What is written in the generators of an ApplicationSet.
+/// The parameter values and directory globs that are listed in an ApplicationSet's generators.
 #[derive(Default)]
 struct Generators {
-    /// Each element of a list, and the `values` of each other generator.
+    /// Sets of parameter values: one for each element of a list generator, and one for each generator's `values`.
     rows: Vec<Parameters>,
     /// The globs of Git directory generators.
     included: Vec<String>,
@@ -163,7 +165,8 @@ impl Generators {
         }
     }
 
-    /// The folders that a templated path can name, each with the parameters that lead to it.
+    /// Finds the existing folders that a templated path can expand to. Returns each with the parameter values that were
+    /// used.
     fn folders(&self, paths: &mut Paths<'_>, template: &str) -> Vec<(String, Parameters)> {
         let top = paths.location.source_root();
         let mut rows = self.rows.clone();
@@ -201,7 +204,7 @@ impl Generators {
         for parameters in combinations {
             let known = |name: &str| parameters.get(name).filter(|value| !value.contains("{{")).cloned();
             let glob = render(template, |name| known(name).or_else(|| Some("*".to_owned())));
-            // A path of which nothing is known could be any folder of any repository.
+            // Skip a glob that has only wildcards: it would match folders of any repository.
             if glob.contains(|character| !matches!(character, '*' | '/' | '.')) {
                 found.extend(expand(paths, &glob).into_iter().map(|folder| (folder, parameters.clone())));
             }
@@ -209,7 +212,8 @@ impl Generators {
         found
     }
 
-    /// Fills in the parameters that are chosen or have only one value. `None` if nothing changes.
+    /// Substitutes template parameters in `node`. A parameter gets its value from `chosen`, or from the generators if they
+    /// list only one value for it. Returns `None` if `node` contains no template.
     fn fill(&self, node: &Node, chosen: &Parameters) -> Option<Node> {
         let Some(text) = node.text() else { return node.with_children(|child| self.fill(child, chosen)) };
         let only = |name: &str| {
@@ -221,7 +225,7 @@ impl Generators {
     }
 }
 
-/// The scalars of nested maps, under names such as `values.environment`.
+/// Adds the scalars of nested maps to `row`, under dotted names such as `values.environment`.
 fn flatten(node: &Node, prefix: &str, row: &mut Parameters) {
     for (key, value) in node.entries() {
         match value.scalar() {
@@ -231,9 +235,9 @@ fn flatten(node: &Node, prefix: &str, row: &mut Parameters) {
     }
 }
 
-/// Replaces each `{{name}}` or `{{ .name }}` that has a value.
+/// Replaces each `{{name}}` or `{{ .name }}` in `template` with `value(name)`. Keeps the placeholder if that is `None`.
 fn render(template: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
-    /// No path or name is longer.
+    /// Substitution stops at this output length, which no real path or name reaches.
     const MAX_LENGTH: usize = 1 << 16;
     let (mut result, mut rest) = (String::new(), template);
     while let Some((before, after)) = rest.split_once("{{").filter(|_| result.len() < MAX_LENGTH) {
@@ -248,7 +252,7 @@ fn render(template: &str, mut value: impl FnMut(&str) -> Option<String>) -> Stri
     result + rest
 }
 
-/// The folders that match a glob.
+/// Returns the repository's folders that match `glob`.
 fn expand(paths: &mut Paths<'_>, glob: &str) -> Vec<String> {
     let top = paths.location.source_root();
     let mut folders = BTreeSet::from([top.to_owned()]);

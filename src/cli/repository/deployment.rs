@@ -1,4 +1,8 @@
-//! A folder that Flux or Argo CD applies, and how it is built then.
+//! Builds a folder the way Flux or Argo CD would before applying it.
+//!
+//! Here a *deployment* is not the Kubernetes kind. It is the instruction of a Flux Kustomization or an Argo CD Application
+//! to apply one folder with certain settings. A *plain* manifest is a file that is applied without being listed in a
+//! kustomization.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -16,14 +20,14 @@ use crate::cli::input::yaml::Node;
 const PLUGIN: Message = Message::new("a plugin of Argo CD is not run", "");
 
 pub struct Deployment {
-    /// The object that asks for it, such as `Kustomization flux-system/apps`.
+    /// The Flux or Argo CD object that deploys the folder, such as `Kustomization flux-system/apps`.
     pub by: String,
-    /// The repository, as that object names it.
+    /// The source repository: kind and name of Flux's `sourceRef`, or Argo CD's `repoURL`.
     pub source: String,
-    /// Where the path is written.
+    /// The YAML node of the object's `path` field, so that errors can point to its line.
     pub path: Node,
     pub folder: Result<String, Unresolved>,
-    /// Fields that the tool writes into the folder's kustomization.
+    /// The fields that Flux or Argo CD adds to the folder's kustomization, such as `namespace` and `patches`.
     pub edits: Node,
     pub tool: Tool,
 }
@@ -37,16 +41,16 @@ pub enum Tool {
 #[derive(Default)]
 pub struct Output {
     pub build: Build,
-    /// What is wrong with its plain manifests. These do not keep the rest from being built.
+    /// Errors in manifests that no kustomization lists. They do not stop the other files from being built.
     pub plain_problems: BTreeSet<Problem>,
-    /// The plain manifests in it.
+    /// The paths of the manifests that were read directly, not through a kustomization.
     pub files: Vec<String>,
-    /// The folders whose kustomizations it builds directly.
+    /// The folders whose kustomizations were built directly, not as a base of another kustomization.
     pub kustomizations: Vec<String>,
     pub is_kustomized: bool,
 }
 
-/// The deployments that these objects ask for.
+/// Returns the folders that the Flux and Argo CD objects among `objects` deploy, each with its settings.
 pub fn find(builder: &mut Builder<'_>, objects: &[Resource]) -> Vec<Deployment> {
     let paths = &mut builder.loader.paths;
     let mut found = Vec::new();
@@ -60,7 +64,7 @@ pub fn find(builder: &mut Builder<'_>, objects: &[Resource]) -> Vec<Deployment> 
     found
 }
 
-/// `Kustomization flux-system/apps`
+/// Formats an object's kind, namespace and name, as in `Kustomization flux-system/apps`.
 pub fn describe(object: &Resource) -> String {
     match object.namespace() {
         "" => object.describe(),
@@ -68,7 +72,8 @@ pub fn describe(object: &Resource) -> String {
     }
 }
 
-/// The fields of `spec` that are set, under the names that they have in a kustomization.
+/// Converts the settings in a Flux or Argo CD `spec` to kustomization fields. `names` maps each field of `spec` to its name
+/// in a kustomization. Empty fields are left out.
 pub fn edits(spec: &Node, names: &[(&str, &str)]) -> Node {
     let is_set = |value: &&Node| value.depth() > 0 || value.text().is_some_and(|text| !text.is_empty());
     spec.with_entries(
@@ -77,7 +82,7 @@ pub fn edits(spec: &Node, names: &[(&str, &str)]) -> Node {
 }
 
 impl Deployment {
-    /// Two deployments of a folder with the same settings have the same objects.
+    /// Serializes the settings as a cache key. Building the same folder with the same key gives the same objects.
     pub fn settings(&self) -> String {
         let mut key = self.edits.to_value().to_string();
         let _ = match &self.tool {
@@ -128,8 +133,8 @@ impl Deployment {
         output
     }
 
-    /// For a folder without a kustomization, Flux makes one: all manifests below it, and each subfolder that has a
-    /// kustomization as a whole.
+    /// Builds a folder that has no kustomization. Like Flux, this generates one that lists all manifests below the folder. A
+    /// subfolder with a kustomization is included as a base instead of file by file.
     fn build_as_flux(&self, builder: &mut Builder<'_>, top: &str) -> Output {
         let (mut output, mut bases) = (Output::default(), BTreeSet::new());
         for Found { folder, file } in builder.loader.paths.walk(top, |_, _| true) {
@@ -158,7 +163,7 @@ impl Deployment {
         }
     }
 
-    /// What the tool does to the output of kustomize.
+    /// Applies the steps that follow kustomize: Flux substitutes variables, and Argo CD fills in the destination namespace.
     pub fn post_process(&self, build: &mut Build) -> Result<(), Stop> {
         match &self.tool {
             Tool::Flux { variables: Some(variables) } => variables.substitute(build, &self.path),

@@ -1,4 +1,4 @@
-//! The source of files. The same code reads the work tree and a Git revision through it.
+//! A read-only file system abstraction, so that the same code can read the work tree and a Git revision.
 
 use std::fs::{self, File, FileType};
 use std::io;
@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use super::Location;
 use crate::cli::input::source;
 
-/// What a path is. A link is not followed.
+/// The type of a directory entry. Symbolic links are not followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
     /// A regular file.
@@ -20,16 +20,16 @@ pub enum FileKind {
     Other,
 }
 
-/// A tree of files. Paths are relative to [`Location::top`], which itself is `""`. They are separated by `/`, and have
-/// no `..` and no link in a parent.
+/// A read-only tree of files. Paths are separated by `/` and relative to [`Location::top`], whose own path is `""`. Callers
+/// pass resolved paths: no `..`, and no symbolic link before the last component.
 pub trait Files {
-    /// `None` if the path does not exist.
+    /// Returns the type of the entry at `path`, or `None` if it does not exist.
     fn kind(&self, path: &str) -> Option<FileKind>;
-    /// The names in a folder, in any order.
+    /// Returns the name and type of each entry in a folder, in any order.
     fn list(&self, folder: &str) -> io::Result<Vec<(String, FileKind)>>;
-    /// The content of a file. It may be cut off after more than [`source::MAX_BYTES`].
+    /// Reads a file. An implementation may stop reading once it has more than [`source::MAX_BYTES`].
     fn read(&self, file: &str) -> io::Result<Vec<u8>>;
-    /// The target of a link, as it is written.
+    /// Returns the target of a symbolic link, without resolving it.
     fn read_link(&self, link: &str) -> io::Result<String>;
 }
 
@@ -37,7 +37,7 @@ pub trait Files {
 pub struct WorkTree(PathBuf);
 
 impl WorkTree {
-    /// The files below the top of `location`.
+    /// Gives access to the files on disk below [`Location::top`].
     pub fn new(location: &Location) -> Self {
         Self(location.top.clone())
     }

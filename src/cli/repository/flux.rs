@@ -1,4 +1,5 @@
-//! Flux Kustomizations: the folder that one applies, its changes to that folder's kustomization, and `postBuild`.
+//! Reads a Flux Kustomization: which folder it applies, which fields it adds to that folder's kustomization, and which
+//! `postBuild` variables it substitutes.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,7 @@ use super::paths::{Paths, Unresolved};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
 
-/// Fields of the spec, and their names in a kustomization.
+/// Maps each field of a Flux Kustomization's spec to the field of `kustomization.yaml` that it sets.
 const EDITS: [(&str, &str); 5] = [
     ("targetNamespace", "namespace"),
     ("namePrefix", "namePrefix"),
@@ -25,13 +26,15 @@ pub fn is_kustomization(object: &Resource) -> bool {
     object.kind() == "Kustomization" && object.group_and_version().0 == "kustomize.toolkit.fluxcd.io"
 }
 
-/// `siblings` are the objects that are applied together with it. `None` for a fragment that names no source.
+/// Reads which folder a Flux Kustomization deploys, and with which settings. `siblings` are the objects that are applied
+/// together with `object`. Returns `None` if `object` has no `sourceRef`, as in a patch.
 pub fn deployment(paths: &mut Paths<'_>, object: &Resource, siblings: &[Resource]) -> Option<Deployment> {
     let spec = object.node.get("spec").filter(|spec| spec.get("sourceRef").is_some())?;
     let source = format!("{} {}", spec.text_at(&["sourceRef", "kind"]), spec.text_at(&["sourceRef", "name"]));
     let top = paths.location.source_root();
     let folder = match paths.resolve(top, spec.text_at(&["path"]).trim_start_matches('/')) {
-        // Every repository has a top, so that path does not show which repository is meant.
+        // A path to the top-level folder exists in every repository. Follow it only for the source of `flux bootstrap`,
+        // which is known to be this repository.
         Ok((folder, FileKind::Folder)) if folder != top || source == BOOTSTRAP_SOURCE => Ok(folder),
         Ok((_, FileKind::Folder)) => Err(Unresolved::Outside),
         Ok(_) => Err(Unresolved::Missing),
@@ -48,15 +51,17 @@ pub fn deployment(paths: &mut Paths<'_>, object: &Resource, siblings: &[Resource
     })
 }
 
-/// The variables of `postBuild`.
+/// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
 pub struct Variables {
     values: BTreeMap<String, String>,
-    /// False if some come from a Secret or from a `ConfigMap` that is not at hand. Then a default may not be what is used.
+    /// False if `substituteFrom` names a Secret, or a `ConfigMap` that was not found. An unknown variable may then have a
+    /// value in the cluster, so its default is not used.
     is_complete: bool,
 }
 
 impl Variables {
-    /// Secrets are never read for this: their values would end up in names, and so in reports.
+    /// Collects the variables from `substitute` and from `ConfigMap` objects. Secrets are never read: their values could end
+    /// up in object names, which reports print.
     fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Self {
         let (mut entries, mut is_complete) = (Vec::new(), true);
         for source in post_build.items_at(&["substituteFrom"]) {
@@ -98,7 +103,8 @@ impl Variables {
         Ok(())
     }
 
-    /// `None` if nothing changes. `growth` counts the bytes that are inserted.
+    /// Substitutes variables in every string below `node`, and adds the inserted bytes to `growth`. Returns `None` if no
+    /// string contains `${`.
     fn in_node(&self, node: &Node, growth: &mut usize) -> Option<Node> {
         match node.text() {
             Some(text) => text.contains("${").then(|| node.with_text(&self.in_text(text, growth))),
@@ -106,7 +112,7 @@ impl Variables {
         }
     }
 
-    /// A variable without a known value stays as it is written.
+    /// Substitutes the variables in `text`. A variable without a known value is left unchanged.
     fn in_text(&self, text: &str, growth: &mut usize) -> String {
         let (mut result, mut rest) = (String::new(), text);
         while let Some((before, after)) = rest.split_once("${") {
@@ -117,7 +123,8 @@ impl Variables {
             match self.value(expression).filter(|_| escaped.is_none() && *growth <= MAX_OBJECT_WEIGHT) {
                 Some(value) => {
                     *growth += value.len();
-                    // Flux substitutes in YAML text, so quotes around a whole value are syntax.
+                    // Flux substitutes before it parses the YAML. So if the variable is the whole string, quotes around its
+                    // value are YAML syntax, and must be removed.
                     let is_whole = text.len() == expression.len() + "${}".len();
                     let unquoted = value.strip_prefix('"').and_then(|value| value.strip_suffix('"'));
                     result.push_str(unquoted.filter(|_| is_whole).unwrap_or(value));
@@ -129,7 +136,7 @@ impl Variables {
         result + rest
     }
 
-    /// The value of `name`, `name:=default` or `name:-default`.
+    /// Evaluates the inside of `${…}`: `name`, `name:=default` or `name:-default`. Returns `None` if the result is unknown.
     fn value<'a>(&'a self, expression: &'a str) -> Option<&'a str> {
         let end = expression.find(|character: char| !character.is_ascii_alphanumeric() && character != '_');
         let (name, operation) = expression.split_at_checked(end.unwrap_or(expression.len()))?;

@@ -1,4 +1,4 @@
-//! Patterns for paths: `--exclude`, and the globs of Argo CD.
+//! Matches paths against glob patterns, for `--exclude` and for Argo CD's globs.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use super::paths::{ancestors, below};
 use crate::api::Message;
 use crate::go::regexp::{Budget, Program};
 
-/// A regular expression in Go's syntax that must match a whole text.
+/// A regular expression in Go's syntax that must match the whole input.
 #[derive(Clone)]
 pub(super) struct Pattern(Program);
 
@@ -15,7 +15,7 @@ impl Pattern {
         Program::compile(&format!("^(?:{expression})$")).ok().map(Self)
     }
 
-    /// A glob with `*`, `?`, `**`, `[a-z]` and `{a,b}`. Only `**` matches a `/`.
+    /// Compiles a glob with `*`, `?`, `**`, `[a-z]` and `{a,b}`. Only `**` matches a `/`.
     pub fn glob(glob: &str) -> Option<Self> {
         let (mut expression, mut rest, mut braces) = (String::new(), glob, 0_usize);
         while let Some(character) = rest.chars().next() {
@@ -51,13 +51,14 @@ impl Pattern {
     }
 }
 
-/// Files or folders that hold no root. They are still read where a root includes them.
+/// An `--exclude` pattern. Matching files and folders are not scanned on their own, but are still read if a scanned
+/// kustomization includes them.
 #[derive(Clone)]
 pub struct Exclude {
     pub(super) written: String,
-    /// The folder that the pattern is relative to, if that is in the repository.
+    /// The folder that the pattern is relative to. Empty if that folder is the top of the repository or above it.
     base: String,
-    /// The way to the top of the repository, if the pattern is relative to a folder above it.
+    /// If the pattern is relative to a folder above the repository, the path from there to the repository. Otherwise empty.
     lead: String,
     pattern: Pattern,
     is_only_folders: bool,
@@ -88,15 +89,15 @@ impl Exclude {
         })
     }
 
-    /// Whether it matches this very path.
+    /// Whether the pattern matches `path` itself. Its parent folders are not checked.
     pub(super) fn matches(&self, path: &str, is_folder: bool) -> bool {
         let Some(rest) = below(path, &self.base).filter(|rest| !rest.is_empty()) else { return false };
         (is_folder || !self.is_only_folders)
             && self.pattern.matches(&Path::new(&self.lead).join(rest).to_string_lossy())
     }
 
-    /// Whether it matches this folder or a folder above it. `scanned` and the folders above it do not count: a folder
-    /// that is named on the command line is read.
+    /// Whether the pattern matches `folder` or one of its parents. `scanned`, the folder that was named on the command line,
+    /// is always read, so a match on it or its parents is ignored.
     pub(super) fn covers(&self, folder: &str, scanned: &str) -> bool {
         ancestors(folder).any(|folder| below(scanned, folder).is_none() && self.matches(folder, true))
     }

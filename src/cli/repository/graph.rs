@@ -1,6 +1,7 @@
-//! Orders things that include each other, cycles and all.
+//! A topological sort that tolerates cycles, for kustomizations and deployed folders that include each other.
 
-/// The nodes of a graph, given by the targets of each. A node comes before all that it leads to, except within a cycle.
+/// Sorts the nodes of a graph so that each comes before the nodes that it can reach, except within a cycle. `edges[n]` lists
+/// the nodes that node `n` points to.
 pub fn sources_first(edges: &[Vec<usize>]) -> Vec<usize> {
     let mut is_new = vec![true; edges.len()];
     let mut enter = |node: usize| is_new.get_mut(node).is_some_and(std::mem::take);

@@ -13,22 +13,22 @@ use crate::cli::input::object::{self, Part, Place};
 use crate::cli::input::source::{self, MAX_BYTES};
 use crate::cli::input::yaml::{self, Node, Tree, Unreadable};
 
-/// How a file begins that git-crypt has encrypted.
+/// The first bytes of a file that git-crypt has encrypted.
 const GIT_CRYPT: &[u8] = b"\0GITCRYPT";
 const ENCRYPTED: Message = Message::new("is encrypted by git-crypt", "run git-crypt unlock to include it");
 
-/// The content of a file.
+/// The result of parsing a YAML or JSON file.
 #[derive(Default)]
 pub struct Parsed {
     pub documents: Vec<Tree>,
-    /// Why the file or some of its documents cannot be read.
+    /// The errors from reading the file or parsing its documents.
     pub problems: Vec<Problem>,
-    /// Whether its text looks like a Kubernetes manifest.
+    /// Whether the file looks like a Kubernetes manifest, even if it does not parse.
     pub is_manifest: bool,
 }
 
 impl Parsed {
-    /// Parses a text that is written in another file, such as an inline patch.
+    /// Parses YAML that is embedded as a string in another file, such as an inline patch.
     pub fn inline(outer: &Node) -> Self {
         let mut parsed = Self::default();
         for (_, tree) in yaml::trees(outer.text().unwrap_or_default(), None) {
@@ -48,7 +48,7 @@ impl Parsed {
         parsed
     }
 
-    /// Its maps, with lists taken apart, and what is wrong with the file.
+    /// Returns the file's objects and errors. A `List` is split into its items.
     pub fn objects(&self) -> (Vec<Resource>, Vec<Problem>) {
         let (mut objects, mut problems) = (Vec::new(), self.problems.clone());
         for document in &self.documents {
@@ -68,7 +68,7 @@ impl Parsed {
 pub struct Loader<'a> {
     pub paths: Paths<'a>,
     parsed: HashMap<String, Rc<Parsed>>,
-    /// The size of the files that are kept in memory.
+    /// The total size of the files that are kept in memory, in bytes.
     kept: usize,
 }
 
@@ -96,7 +96,7 @@ impl<'a> Loader<'a> {
         text.map_err(|error| self.problem(ProblemKind::Syntax, file, error.line, error.problem))
     }
 
-    /// Counts a file against the limit for all files together.
+    /// Adds `bytes` to the total size of the loaded files. Fails if the total would exceed the limit.
     pub fn keep(&mut self, file: &str, bytes: usize) -> Result<(), Problem> {
         if self.kept.saturating_add(bytes) > MAX_BYTES {
             let summary = format!("all manifests together are larger than {} MiB", MAX_BYTES >> 20);
@@ -106,12 +106,12 @@ impl<'a> Loader<'a> {
         Ok(())
     }
 
-    /// A file that a kustomization names.
+    /// Parses a file that a kustomization names, whatever it contains. The result is cached.
     pub fn parse(&mut self, file: &str) -> Rc<Parsed> {
         self.parse_if(file, |_| true).unwrap_or_default()
     }
 
-    /// A file that was found in a folder; `None` if it belongs to another tool.
+    /// Parses a file that was found by walking a folder. Returns `None` if it does not look like a Kubernetes manifest.
     pub fn parse_found(&mut self, file: &str) -> Option<Rc<Parsed>> {
         self.parse_if(file, looks_like_manifest)
     }
@@ -140,7 +140,8 @@ impl<'a> Loader<'a> {
                 Err(Unreadable { line, problem }) => {
                     let place = Place { file: Arc::clone(&name), document, line };
                     if problem == yaml::TEMPLATE || has_template_statement(text) {
-                        // The documents that do parse may be in a branch that is never rendered.
+                        // The file is an unrendered template. Drop even the documents that parse: they may be inside an `if`
+                        // that is never rendered.
                         let problem = Problem { kind: ProblemKind::Template, place, message: yaml::TEMPLATE };
                         return Parsed { documents: Vec::new(), problems: vec![problem], ..parsed };
                     }
@@ -152,7 +153,8 @@ impl<'a> Loader<'a> {
     }
 }
 
-/// Whether `apiVersion` or `kind` is a key of a document or of an item of a list, even if the text does not parse.
+/// Whether the text has a top-level `apiVersion` or `kind` key, in a document or a list item. This checks lines, so it also
+/// works for invalid YAML.
 fn looks_like_manifest(text: &str) -> bool {
     let is_type_field = |line: &str| {
         let line = line.trim_start_matches(['-', ' ', '\t', '"', '\'', '\u{a0}']);
@@ -161,7 +163,7 @@ fn looks_like_manifest(text: &str) -> bool {
             .filter_map(|key| line.strip_prefix(key))
             .any(|rest| !rest.starts_with(char::is_alphanumeric))
     };
-    // A document may be indented as a whole, or be written on one line.
+    // If a document is indented as a whole or written in flow style, fall back to searching for both keys anywhere.
     let indented = |line: &str| line.starts_with(' ');
     let is_flow = |line: &str| line.starts_with(['{', '[']) || line.starts_with("--- {");
     let mut is_first = true;

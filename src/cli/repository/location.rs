@@ -1,4 +1,4 @@
-//! Where the scanned folder is in its repository, and what the user calls the files around it.
+//! Locates the scanned folder in its Git repository, and converts repository paths to the paths that the user sees.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -10,18 +10,18 @@ use crate::api::Message;
 /// A folder that was named on the command line.
 #[derive(Clone, Debug)]
 pub struct Location {
-    /// The top of the Git work tree, or else `/`. Nothing outside it is read.
+    /// The top-level folder of the Git work tree, or `/` if there is none. Nothing outside it is read.
     pub top: PathBuf,
     /// Whether the folder is in a Git work tree.
     pub is_git: bool,
-    /// The folder, relative to `top`.
+    /// The path of the scanned folder, relative to `top`.
     pub folder: String,
     named: PathBuf,
     working_directory: Option<PathBuf>,
 }
 
 impl Location {
-    /// Looks up the folder and the Git work tree around it.
+    /// Resolves the folder `named`, and finds the Git work tree that contains it.
     pub fn of(named: &Path) -> io::Result<Self> {
         let real = named.canonicalize()?;
         let git = real.ancestors().find(|folder| folder.join(".git").exists());
@@ -35,7 +35,8 @@ impl Location {
         })
     }
 
-    /// What the user would call `path`, which is relative to `top`.
+    /// Formats `path`, which is relative to `top`, for output. A path inside the scanned folder starts with that folder as
+    /// the user typed it.
     pub fn display(&self, path: &str) -> String {
         let shown = match (below(path, &self.folder), &self.working_directory) {
             (Some(""), _) => self.named.clone(),
@@ -46,8 +47,8 @@ impl Location {
         shown.to_string_lossy().into_owned()
     }
 
-    /// Reads a pattern as in `.gitignore`, relative to the folder `base`. Without one it is relative to the working
-    /// directory, or to the scanned folder if that is somewhere else.
+    /// Parses an exclude pattern in `.gitignore` syntax. The pattern is relative to `base`, which defaults to the working
+    /// directory. If the scanned folder is not inside `base`, the pattern is relative to the scanned folder.
     pub fn exclude(&self, pattern: &str, base: Option<&Path>) -> Result<Exclude, Message> {
         let scanned = self.top.join(&self.folder);
         let base = base.map_or_else(|| self.working_directory.clone(), |base| base.canonicalize().ok());
@@ -64,7 +65,7 @@ impl Location {
     }
 }
 
-/// The way from the folder `from` to `path`. Both are absolute.
+/// Returns the relative path from the folder `from` to `path`. Both arguments are absolute.
 fn relative(path: &Path, from: &Path) -> PathBuf {
     let common = path.iter().zip(from).take_while(|(left, right)| left == right).count();
     let up = from.iter().skip(common).map(|_| "..".as_ref());

@@ -1,17 +1,18 @@
-//! Reads a folder as kustomize, Flux and Argo CD would: finds its roots and builds each one. Knows no rule about Secrets.
+//! Reads a folder as kustomize, Flux and Argo CD would: finds its roots and builds each one. The rules about Secrets are
+//! elsewhere.
 //!
-//! A *root* is a set of objects that are applied together. Nothing is fetched and no program is run. A step that would need
-//! that is skipped and reported as a [`Problem`] of the root.
+//! A *root* is a set of objects that are applied together, such as the output of one overlay. Nothing is downloaded and no
+//! program is run. A build step that needs either is skipped, and reported as a [`Problem`] of the root.
 //!
 //! | Module | Job |
 //! |---|---|
-//! | `files`, `location` | the source of files, which is the work tree or a Git revision; the scanned folder in it |
+//! | `files`, `location` | reads files from the work tree or a Git revision; locates the scanned folder in the repository |
 //! | `paths`, `glob` | resolves `..` and links without leaving the repository; walks folders; `--exclude` |
-//! | `loader`, `resource` | parses each file once; an object during a build |
+//! | `loader`, `resource` | parses each file once; tracks an object's names during a build |
 //! | `kustomize` | builds one kustomization |
-//! | `flux`, `argo`, `deployment` | which folder a Kustomization or an Application deploys, and with which settings |
-//! | `survey`, `plain`, `graph`, `unlisted` | which kustomizations and files nothing includes, and what such a file is |
-//! | `roots`, `naming` | decides what is a root, and what it is called |
+//! | `flux`, `argo`, `deployment` | finds the folder that a Kustomization or an Application deploys, and its settings |
+//! | `survey`, `plain`, `graph`, `unlisted` | finds and classifies the kustomizations and files that nothing includes |
+//! | `roots`, `naming` | selects the roots and names them |
 
 mod argo;
 mod deployment;
@@ -43,69 +44,73 @@ pub use problem::{Problem, ProblemKind};
 use super::input::object::Object;
 use resource::Resource;
 
-/// Finds and builds the roots of the folder at `location`. Files and folders in the result are named as the user would.
+/// Finds and builds the roots of the folder at `location`: the sets of objects that are applied together. Paths in the
+/// result are formatted for output, with [`Location::display`].
 pub fn read(files: &dyn Files, location: &Location, excludes: &[Exclude]) -> Repository {
     roots::find(files, location, excludes)
 }
 
-/// What a folder holds.
+/// The result of reading a folder of manifests and kustomizations.
 #[derive(Default)]
 pub struct Repository {
-    /// Sorted by id.
+    /// The sets of objects that are applied together, such as one per overlay. Sorted by id.
     pub roots: Vec<Root>,
-    /// Problems outside any root, such as an unreadable file that nothing includes.
+    /// Problems that belong to no single root, such as an unreadable file that nothing includes.
     pub problems: Vec<Problem>,
     /// The Helm charts whose templates were skipped.
     pub charts: Vec<String>,
-    /// Files with objects that are in or below a kustomization's folder, and that nothing includes.
+    /// Manifests that are in or below a kustomization's folder, but that no kustomization includes.
     pub left_out: Vec<PathBuf>,
-    /// The YAML and JSON files that kustomize has nothing to do with, including those of charts.
+    /// The YAML and JSON files that are not part of a kustomize build, including those of Helm charts.
     pub plain_files: Vec<PathBuf>,
     /// The exclude patterns that matched nothing.
     pub unused_excludes: Vec<String>,
 }
 
-/// Objects that are applied together.
+/// A set of objects that are applied together, such as the output of one overlay or a folder that Flux deploys.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Root {
-    /// Unique, and stable between revisions.
+    /// An identifier that is unique in the repository, and stable between Git revisions.
     pub id: String,
-    /// For people: the folder, and what deploys it if the folder is several roots.
+    /// The display name: the folder's path. If the folder is built in several ways, the name also has the object that
+    /// deploys it.
     pub name: String,
-    /// The folder that is built.
+    /// The path of the folder from which the objects are built.
     pub folder: String,
-    /// False if it is only the manifests of a plain folder.
+    /// Whether the objects come from a kustomize build, and not directly from the manifests in the folder.
     pub is_kustomized: bool,
-    /// Whether a Flux Kustomization or an Argo CD Application names it.
+    /// Whether a Flux Kustomization or an Argo CD Application deploys the folder.
     pub is_deployed: bool,
-    /// Whether nothing suggests that it is applied: it is not deployed, and is a plain folder or lies in another
-    /// kustomization's folder.
+    /// Whether the folder may never be applied: neither Flux nor Argo CD deploys it, and it either has no kustomization or
+    /// is inside another kustomization's folder.
     pub is_stray: bool,
-    /// Whether it cannot be built. Its objects are incomplete then.
+    /// Whether the build failed. If so, some objects may be missing.
     pub is_broken: bool,
-    /// Why it is broken, or else which steps were skipped. Sorted.
+    /// The errors and skipped steps of the build, sorted.
     pub problems: Vec<Problem>,
-    /// For each generated name with a hash, the name without it.
+    /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
     resources: Vec<Resource>,
-    /// The objects of files that lie beside its own, and that nothing includes.
+    /// Objects from files that are next to this root's files, but that no kustomization includes.
     unlisted: Vec<Resource>,
-    /// See `Build::inputs`.
+    /// A hash of the kustomizations and patches that were read after a skipped build step. See `Build::inputs`.
     inputs: u64,
 }
 
 impl Root {
-    /// Its objects. Roots share their parsed files, but these copies do not, so drop each when you are done with it.
+    /// Returns copies of the root's objects. Unlike the parsed files, the copies are not shared between roots, so drop each
+    /// after use to save memory.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.resources.iter().map(Resource::to_object)
     }
 
-    /// The objects of files that lie beside its own, and that nothing includes.
+    /// Returns the objects from files that are next to this root's files, but that no kustomization includes.
     pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.unlisted.iter().map(Resource::to_object)
     }
 
-    /// If it is only partly built, a hash that shows whether it differs between two revisions.
+    /// A hash for detecting whether a partly built root changed between two Git revisions. `None` if the build had no
+    /// problems.
     pub fn digest(&self) -> Option<u64> {
         self.problems.first()?;
         let mut hasher = DefaultHasher::new();

@@ -1,13 +1,14 @@
-//! Ids and names of roots. One folder can be several roots, if it is deployed with different settings.
+//! Assigns ids and names to roots, the sets of objects that are applied together. A folder's path is not always enough: a
+//! folder that is deployed with different settings gives several roots.
 
 use super::Root;
 
-/// A root, and what tells it from other roots of its folder.
+/// A [`Root`] that is not named yet, with the details that distinguish it from other roots of the same folder.
 pub struct Draft {
     pub root: Root,
-    /// The object that deploys it, if any.
+    /// The Flux or Argo CD object that deploys the folder. Empty if there is none.
     pub by: String,
-    /// The folder of the outermost root through which it is deployed.
+    /// The folder at the start of the chain of Flux or Argo CD objects that deploys this one, such as `clusters/production`.
     pub reached_from: String,
 }
 

@@ -1,4 +1,5 @@
-//! Resolves paths without leaving the repository, and walks folders. Paths are those of [`Files`].
+//! Resolves paths without leaving the repository, and walks folders. Paths are relative to the top of the repository, as in
+//! [`Files`].
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -7,7 +8,7 @@ use super::{FileKind, Files, Location, Problem, ProblemKind};
 use crate::cli::input::object::Place;
 use crate::cli::input::source::{self, KUSTOMIZATION_NAMES};
 
-/// How many links one path may go through, as on Linux.
+/// The maximum number of symbolic links to follow for one path. Linux has the same limit.
 const MAX_LINKS: usize = 40;
 
 pub fn join(folder: &str, name: &str) -> String {
@@ -22,30 +23,30 @@ pub fn file_name(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 
-/// The path itself, and each folder above it.
+/// Yields `path`, and then each of its parent folders.
 pub fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(path), |path| parent(path))
 }
 
-/// The rest of `path`, if it is `folder` or below it.
+/// Returns `path` relative to `folder`, or `None` if it is outside `folder`.
 pub fn below<'a>(path: &'a str, folder: &str) -> Option<&'a str> {
     let rest = path.strip_prefix(folder)?;
     if folder.is_empty() || rest.is_empty() { Some(rest) } else { rest.strip_prefix('/') }
 }
 
-/// Why a path leads nowhere.
+/// Why a path cannot be resolved: it does not exist, or it leaves the repository.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Unresolved {
     Missing,
     Outside,
 }
 
-/// A YAML or JSON file, or a kustomization, that a walk found.
+/// A YAML, JSON or kustomization file that [`Paths::walk`] found.
 #[derive(Clone)]
 pub struct Found {
-    /// The folder in which it was found.
+    /// The folder in which the file, or the link to it, was found.
     pub folder: String,
-    /// Its path, with links resolved.
+    /// The file's path, with symbolic links resolved.
     pub file: String,
 }
 
@@ -53,7 +54,7 @@ pub struct Paths<'a> {
     pub files: &'a dyn Files,
     pub location: &'a Location,
     kinds: HashMap<String, Option<FileKind>>,
-    /// What a walk could not enter or follow.
+    /// Errors from walking folders, such as unreadable folders and broken links.
     pub problems: BTreeSet<Problem>,
 }
 
@@ -75,9 +76,9 @@ impl<'a> Paths<'a> {
         kind
     }
 
-    /// Where `written` leads from `folder`, and what is there, which is never a link.
+    /// Resolves the path `written` relative to `folder`, following symbolic links. Returns the real path and its file type.
     pub fn resolve(&mut self, folder: &str, written: &str) -> Result<(String, FileKind), Unresolved> {
-        // Kustomize removes `name/..` before it looks at the disk.
+        // Remove each `name/..` before following links, as kustomize does.
         let mut steps = Vec::new();
         for step in written.split('/') {
             if step == ".." && steps.last().is_some_and(|last| !matches!(*last, "" | "." | "..")) {
@@ -111,7 +112,7 @@ impl<'a> Paths<'a> {
                 path.truncate(parent(&path).ok_or(Unresolved::Outside)?.len());
                 continue;
             }
-            // Git's own folder is no part of the repository's content, and may hold credentials.
+            // Never read from `.git`: it is not part of the repository's content, and may hold credentials.
             if step == ".git" {
                 return Err(Unresolved::Outside);
             }
@@ -128,7 +129,7 @@ impl<'a> Paths<'a> {
         Ok((path, kind))
     }
 
-    /// The names in a folder, sorted.
+    /// Lists a folder's entries sorted by name, without `.git`. A read error is added to `problems`.
     pub fn list(&mut self, folder: &str) -> Vec<(String, FileKind)> {
         let mut names = self.files.list(folder).unwrap_or_else(|error| {
             let place = self.place(folder, 1);
@@ -145,8 +146,8 @@ impl<'a> Paths<'a> {
         names
     }
 
-    /// The manifests and kustomizations in and below `top`. `admit` is asked for each path and whether it is a folder.
-    /// Each folder is entered once, so a loop of links ends.
+    /// Finds the manifests and kustomizations in and below `top`. Skips the paths for which `admit(path, is_folder)` is
+    /// false. Each folder is entered only once, so a cycle of symbolic links is harmless.
     pub fn walk(&mut self, top: &str, mut admit: impl FnMut(&str, bool) -> bool) -> Vec<Found> {
         let (mut found, mut seen, mut pending) = (Vec::new(), HashSet::new(), vec![top.to_owned()]);
         while let Some(folder) = pending.pop() {

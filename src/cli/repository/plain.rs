@@ -1,4 +1,4 @@
-//! What a file is that lies in a folder and that no kustomization names.
+//! Classifies a *plain* file: a YAML or JSON file that no kustomization lists.
 
 use super::loader::Loader;
 use super::paths::{ancestors, file_name, parent};
@@ -8,11 +8,11 @@ use super::{Problem, ProblemKind};
 pub enum Plain {
     /// A manifest, or an encrypted file that may be one.
     Manifest { objects: Vec<Resource>, problems: Vec<Problem> },
-    /// A template of the Helm chart in this folder.
+    /// A Helm template. Holds the folder of its chart.
     ChartTemplate(String),
-    /// It cannot be read as text, so nothing shows that it is meant as a manifest.
+    /// A file that cannot be read as text, so it is unknown whether it is a manifest.
     Unreadable(Vec<Problem>),
-    /// A file of another tool.
+    /// A file that is not a Kubernetes manifest, such as another tool's configuration.
     Other,
 }
 
@@ -26,7 +26,8 @@ pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     if !parsed.is_manifest && !problems.iter().any(|problem| problem.kind != ProblemKind::Syntax) {
         return if problems.is_empty() { Plain::Other } else { Plain::Unreadable(problems) };
     }
-    // Chart.yaml has only apiVersion, and a values file may have a kind. A misspelled field is for the caller to report.
+    // Treat a document as an object if it has two of these three fields. One is not enough: Chart.yaml has apiVersion, and a
+    // values file may have kind. Requiring all three would hide a misspelled field, which the caller should report.
     let is_field_of_object =
         |key: &str| ["apiVersion", "kind", "metadata"].iter().any(|field| field.eq_ignore_ascii_case(key));
     objects
@@ -38,7 +39,7 @@ pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     }
 }
 
-/// The Helm chart in whose `templates` a file is.
+/// If `file` is in the `templates` folder of a Helm chart, returns the chart's folder.
 pub fn chart_of<'a>(loader: &mut Loader<'_>, file: &'a str) -> Option<&'a str> {
     let mut charts = ancestors(file).filter(|folder| file_name(folder) == "templates").filter_map(parent);
     charts.find(|chart| loader.paths.resolve(chart, "Chart.yaml").is_ok())

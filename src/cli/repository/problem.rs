@@ -1,4 +1,5 @@
-//! What could not be followed or built. A message never quotes a value: URLs and generator entries may hold credentials.
+//! Errors and skipped steps from building a repository's manifests. Messages never quote a value, because URLs and generator
+//! entries may hold credentials.
 
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
@@ -7,20 +8,20 @@ use crate::api::Message;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
 
-/// Why a step was skipped.
+/// Why a build step failed or was skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ProblemKind {
     /// A remote base, or a path in another repository.
     Remote,
-    /// A Helm chart that a kustomization inflates.
+    /// A Helm chart in a kustomization, which Covenant does not render.
     Chart,
-    /// A generator, a transformer, a custom schema or a plugin of Argo CD.
+    /// A generator, transformer, custom OpenAPI schema or Argo CD plugin, which Covenant does not run.
     Plugin,
-    /// `replacements`.
+    /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,
     /// A file that git-crypt has encrypted.
     Encrypted,
-    /// A patch does not apply. Kustomize would fail; here the rest is still built.
+    /// A patch does not apply. Kustomize would fail, but Covenant skips the patch and continues.
     Patch,
     /// A file or folder does not exist.
     Missing,
@@ -28,18 +29,18 @@ pub enum ProblemKind {
     Cycle,
     /// A path leaves the repository.
     Outside,
-    /// A build is too large.
+    /// A build exceeds a limit on its size or work.
     Limit,
-    /// Kustomize would refuse a field of a kustomization, or an object.
+    /// Kustomize would reject a field of a kustomization, or an object.
     Invalid,
-    /// A file is a template, and no YAML until it is rendered.
+    /// A file is a template, and is not valid YAML until it is rendered.
     Template,
     /// A file cannot be read or parsed.
     Syntax,
 }
 
 impl ProblemKind {
-    /// Whether the real tools can take this step, so that objects may exist which are not known here.
+    /// Whether only Covenant skips this step. The real tools run it, and may produce objects that this build lacks.
     pub(super) fn is_unsupported(self) -> bool {
         matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Replacements | Self::Encrypted)
     }
@@ -50,14 +51,14 @@ impl ProblemKind {
     }
 }
 
-/// A step that was skipped, and where it is written.
+/// A build step that failed or was skipped, with its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Why it was skipped.
+    /// Why the step failed or was skipped.
     pub kind: ProblemKind,
-    /// The line to look at.
+    /// The file and line that cause the problem.
     pub place: Place,
-    /// What is wrong there, and what to do.
+    /// The description of the problem, and its remedy.
     pub message: Message,
 }
 
@@ -89,7 +90,7 @@ impl Hash for Problem {
     }
 }
 
-/// A message whose summary is not fixed.
+/// Builds a message whose summary is formatted at run time.
 pub(super) fn message(summary: String, remedy: &'static str) -> Message {
     Message { summary: summary.into(), remedy: remedy.into() }
 }

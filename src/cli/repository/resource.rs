@@ -1,11 +1,12 @@
-//! An object during a build, with the names that it had before.
+//! A Kubernetes object during a kustomize build. It remembers its former names, so that patches and references still find it
+//! after a rename.
 
 use std::rc::Rc;
 
 use crate::cli::input::object::Object;
 use crate::cli::input::yaml::{Node, RepeatedKey, Tree};
 
-/// The built-in kinds without a namespace. Like kustomize, we take every custom kind to have one.
+/// The built-in kinds that are cluster-scoped. Like kustomize, we assume that every custom kind is namespaced.
 const CLUSTER_SCOPED: [&str; 23] = [
     "APIService",
     "CSIDriver",
@@ -32,19 +33,19 @@ const CLUSTER_SCOPED: [&str; 23] = [
     "VolumeAttachment",
 ];
 
-/// The kind, namespace and name of an object at some time.
+/// The kind, namespace and name of an object at one point in the build.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Id<'a> {
     pub kind: &'a str,
-    /// `default` if none is written, and empty for a cluster-scoped kind.
+    /// `default` if the object sets no namespace. Empty for a cluster-scoped kind.
     pub namespace: &'a str,
     pub name: &'a str,
 }
 
-/// How an object got its name.
+/// An object's former names, and the prefixes and suffixes that overlays have added to its name.
 #[derive(Clone, Default)]
 pub struct History {
-    /// Kind, namespace and name before each step that can change them, oldest first.
+    /// The object's kind, namespace and name before each build step that can change them, oldest first.
     earlier: Vec<[Rc<str>; 3]>,
     pub prefixes: Vec<Rc<str>>,
     pub suffixes: Vec<Rc<str>>,
@@ -53,7 +54,7 @@ pub struct History {
 #[derive(Clone)]
 pub struct Resource {
     pub node: Node,
-    /// Whether a generator made it, and its name gets a hash at the end.
+    /// Whether the object is generated, and gets a hash suffix on its name at the end of the build.
     pub needs_hash: bool,
     pub history: Rc<History>,
     repeated: Vec<RepeatedKey>,
@@ -64,7 +65,7 @@ impl Resource {
         Self { node, needs_hash: false, history: Rc::default(), repeated }
     }
 
-    /// An object that a generator made.
+    /// Wraps an object that was produced by a generator instead of parsed from a file.
     pub fn generated(node: Node) -> Self {
         Self::new(Tree { node, repeated: Vec::new() })
     }
@@ -77,7 +78,7 @@ impl Resource {
         self.node.text_at(&["apiVersion"])
     }
 
-    /// The API group, which is empty for the core group, and the version.
+    /// Splits `apiVersion` into group and version. The core group is the empty string.
     pub fn group_and_version(&self) -> (&str, &str) {
         self.api_version().split_once('/').unwrap_or(("", self.api_version()))
     }
@@ -90,12 +91,12 @@ impl Resource {
         self.node.text_at(&["metadata", "name"])
     }
 
-    /// The namespace as it is written.
+    /// The value of `metadata.namespace`. Empty if it is not set.
     pub fn namespace(&self) -> &str {
         self.node.text_at(&["metadata", "namespace"])
     }
 
-    /// Whether kustomize has a schema for its kind.
+    /// Whether the object's kind is built into Kubernetes, so that kustomize knows its schema.
     pub fn is_built_in(&self) -> bool {
         let (group, _) = self.group_and_version();
         let is_ours = group.strip_suffix(".k8s.io").is_some_and(|name| !name.contains('.'));
@@ -116,18 +117,19 @@ impl Resource {
         Id { kind: self.kind(), namespace, name: self.name() }
     }
 
-    /// Its ids before the present one, oldest first.
+    /// The kind, namespace and name that the object had earlier in the build, oldest first.
     pub fn earlier_ids(&self) -> impl ExactSizeIterator<Item = Id<'_>> {
         self.history.earlier.iter().map(|[kind, namespace, name]| Id { kind, namespace, name })
     }
 
-    /// Whether `other`, a patch or a generated object, names this object by its present id or an earlier one.
+    /// Whether `api_version` and `id`, taken from a patch or a generated object, identify this object. Former names match
+    /// too.
     pub fn is_named_by(&self, api_version: &str, id: Id<'_>) -> bool {
         self.api_version() == api_version
             && (self.id() == id || self.earlier_ids().any(|earlier| earlier == id))
     }
 
-    /// Records the present id, so that patches and references can still use it.
+    /// Records the current kind, namespace and name, so that patches and references can still use them after they change.
     pub fn remember_id(&mut self) {
         let id = self.id();
         if self.earlier_ids().last() != Some(id) {
@@ -136,14 +138,14 @@ impl Resource {
         }
     }
 
-    /// Changes the name. It keeps its position, because that is where a person would edit it.
+    /// Renames the object. The new name keeps the file and line of the old one, because that is where a user would edit it.
     pub fn rename(&mut self, name: &str) {
         let path = ["metadata", "name"];
         self.remember_id();
         self.node = self.node.with_field(&path, self.node.nearest(path).with_text(name));
     }
 
-    /// `Deployment web`, for a message.
+    /// Formats the kind and name for a message, as in `Deployment web`.
     pub fn describe(&self) -> String {
         format!("{} {}", self.kind(), self.name())
     }

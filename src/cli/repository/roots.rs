@@ -1,8 +1,11 @@
-//! Decides what is a root.
+//! Finds the *roots* of a repository: the sets of objects that are applied together.
 //!
-//! Every kustomization that nothing includes, and every plain manifest, is a *candidate*. Its objects may ask Flux or Argo CD
-//! to deploy other folders, and those may ask for more. A deployed folder replaces the candidates in it, because the
-//! deployment adds a namespace, patches or variables. So all are built first, and then followed from the outermost.
+//! A *candidate* for a root is a kustomization or manifest that no kustomization includes. Its objects may tell Flux or Argo
+//! CD to deploy other folders, which may in turn deploy more. A *unit* is a built candidate or a built deployed folder.
+//!
+//! A deployed folder replaces the candidates that it contains, because Flux or Argo CD adds a namespace, patches or
+//! variables to them. So all units are built first. Then the roots are selected, starting from the candidates that nothing
+//! deploys.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -20,7 +23,8 @@ use super::survey::{is_in_kustomization, survey};
 use super::{Exclude, Files, Location, Problem, ProblemKind, Repository, Root, flux, unlisted};
 use crate::api::Message;
 
-/// With variables, Flux Kustomizations can yield new ones without end.
+/// The maximum number of different settings with which one folder is built. Through variables, Flux Kustomizations can
+/// generate new Kustomizations endlessly.
 const MAX_DEPLOYMENTS: usize = 1_000;
 const TOO_MANY_DEPLOYMENTS: Message = Message::new(
     "the folder is deployed in more than 1,000 different ways",
@@ -31,21 +35,22 @@ const OTHER_REPOSITORY: Message = Message::new("this path is not in the reposito
 enum Origin {
     Kustomization,
     PlainFile,
-    /// A file that its folder's kustomization leaves out. Only its Flux Kustomizations count: they are often applied by hand.
+    /// A manifest that its folder's kustomization does not list. It is not a root, but Flux Kustomizations in it are
+    /// followed, because they are often applied by hand.
     LeftOut,
-    /// With the object that asks for it.
+    /// A folder that Flux or Argo CD deploys. Holds the kind and name of the deploying object.
     Deployed(String),
 }
 
-/// A candidate or a deployed folder.
+/// A built kustomization, manifest or deployed folder that may become a root.
 struct Unit {
     origin: Origin,
     folder: String,
     output: Output,
     hashed_names: BTreeMap<String, String>,
-    /// The units that its objects deploy.
+    /// The folders that this unit's Flux and Argo CD objects deploy, as indices into `Finder::units`.
     deploys: Vec<usize>,
-    /// Its deployments that lead to no unit.
+    /// The Flux and Argo CD deployments in this unit whose folder was not found in the repository.
     unfollowed: Vec<Deployment>,
 }
 
@@ -54,11 +59,12 @@ struct Finder<'a> {
     location: &'a Location,
     excludes: &'a [Exclude],
     units: Vec<Unit>,
-    /// The candidates, by the path of their file or of their kustomization's folder.
+    /// The kustomizations and manifests that nothing includes. Maps the kustomization's folder, or the manifest's path, to
+    /// an index into `units`.
     candidates: HashMap<String, usize>,
-    /// The deployed units, by folder and settings.
+    /// The folders that Flux or Argo CD deploys. Maps a folder and its settings to an index into `units`.
     deployed: HashMap<String, HashMap<String, usize>>,
-    /// The sources of Flux and Argo CD that have a path in this repository.
+    /// The Flux and Argo CD sources that are assumed to be this repository, because one of their paths exists here.
     own_sources: HashSet<String>,
     repository: Repository,
 }
@@ -108,7 +114,8 @@ impl Finder<'_> {
         self.units.len() - 1
     }
 
-    /// Returns the files that no kustomization names, each with whether it is in a kustomization's folder.
+    /// Adds a unit for each kustomization and manifest that nothing includes. Returns the files that no kustomization lists,
+    /// each with whether it is in or below a kustomization's folder.
     fn add_candidates(&mut self) -> Vec<(String, bool)> {
         let survey = survey(&mut self.builder, self.excludes);
         self.repository.unused_excludes = survey.unused_excludes;
@@ -142,7 +149,8 @@ impl Finder<'_> {
         loose
     }
 
-    /// Builds what each unit deploys, which adds units.
+    /// Builds the folders that Flux and Argo CD objects deploy, and appends them to `units`. The loop visits the appended
+    /// units too.
     fn follow_deployments(&mut self) {
         let mut index = 0;
         while let Some(unit) = self.units.get(index) {
@@ -190,14 +198,16 @@ impl Finder<'_> {
         Some(self.add(Origin::Deployed(deployment.by.clone()), folder, output, Some(deployment)))
     }
 
-    /// The candidates that a deployed unit replaces.
+    /// If `unit` is a deployed folder, returns the indices of the standalone kustomizations and manifests that it contains,
+    /// and so supersedes.
     fn replaced_by(&self, unit: &Unit) -> Vec<usize> {
         let is_deployed = matches!(unit.origin, Origin::Deployed(_));
         let paths = unit.output.files.iter().chain(&unit.output.kustomizations).filter(|_| is_deployed);
         paths.filter_map(|path| self.candidates.get(path).copied()).collect()
     }
 
-    /// The units that count, each with the folder of the candidate from which it was reached.
+    /// Selects the units to report, omitting those that a deployed folder supersedes. Maps each unit's index to the folder
+    /// where its chain of deployments starts.
     fn live_units(&self) -> BTreeMap<usize, String> {
         let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
         let edges =
@@ -208,7 +218,8 @@ impl Finder<'_> {
             if matches!(unit.origin, Origin::Deployed(_)) || replaced.contains(&start) {
                 continue;
             }
-            // A bootstrapped cluster deploys its own folder. Then only that version counts, with its variables.
+            // After `flux bootstrap`, a folder contains the Kustomization that deploys that same folder. Keep only the
+            // deployed build, which has the variables substituted.
             let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
             let mut pending: Vec<usize> = unit.deploys.iter().copied().filter(is_own).collect();
             if pending.is_empty() {
@@ -308,7 +319,8 @@ impl Finder<'_> {
         }
     }
 
-    /// A path that should be in this repository is a broken root. Any other is only reported.
+    /// Handles a Flux or Argo CD path that was not found. If its source is known to be this repository, returns a root that
+    /// is marked as broken. Otherwise only reports that the path was not followed.
     fn unfollowed(&mut self, deployment: Deployment, reached_from: &str) -> Option<Draft> {
         let Deployment { by, source, path, folder, .. } = deployment;
         let written = path.text().unwrap_or_default();

@@ -1,4 +1,5 @@
-//! Sorts the files of the scanned folder: which kustomizations nothing includes, and which files no kustomization names.
+//! Walks the scanned folder to find the kustomizations that no other one includes, and the files that no kustomization
+//! lists.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
@@ -10,9 +11,9 @@ use super::{Exclude, FileKind, plain};
 use crate::cli::input::source::has_manifest_ending;
 
 pub struct Survey {
-    /// The kustomizations that no other includes, and one of each cycle.
+    /// The top-level kustomizations, which no other one includes. If kustomizations form a cycle, one of them is listed.
     pub tops: Vec<Rc<Kustomization>>,
-    /// The files that no kustomization names.
+    /// The YAML and JSON files that no kustomization lists.
     pub loose: Vec<Found>,
     pub unused_excludes: Vec<String>,
 }
@@ -43,7 +44,7 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
     Survey { tops, loose: found, unused_excludes: unused.into_iter().map(str::to_owned).collect() }
 }
 
-/// The kustomizations of `all` that are built by themselves, and the files that any of them names.
+/// Returns the kustomizations in `all` that no other one includes, and the set of files that any kustomization refers to.
 fn tops(
     builder: &mut Builder<'_>,
     mut all: Vec<Rc<Kustomization>>,
@@ -51,7 +52,7 @@ fn tops(
     let (own, scanned) = (all.len(), builder.loader.paths.location.folder.as_str());
     let mut indexes: BTreeMap<String, usize> = all.iter().map(|own| own.folder.clone()).zip(0..).collect();
     let (mut includes, mut named) = (Vec::<Vec<usize>>::new(), HashSet::new());
-    // The list grows by the kustomizations outside the scanned folder that are included.
+    // `all` grows during the loop: included kustomizations from outside the scanned folder are appended.
     while let Some(kustomization) = all.get(includes.len()).cloned() {
         named.insert(kustomization.file.clone());
         let mut bases = Vec::new();
@@ -81,7 +82,7 @@ fn tops(
     (tops, named)
 }
 
-/// Whether `folder`, or a folder above it up to the scanned one, has a kustomization.
+/// Whether `folder` or one of its parents has a kustomization. Parents above the scanned folder are not checked.
 pub fn is_in_kustomization(builder: &mut Builder<'_>, folder: &str) -> bool {
     let scanned = builder.loader.paths.location.folder.as_str();
     let mut inside = ancestors(folder).take_while(|folder| below(folder, scanned).is_some());

@@ -1,4 +1,5 @@
-//! Finds the roots whose kustomizations may have forgotten to list a file.
+//! Finds manifests that may be missing from a kustomization by mistake, and assigns them to the builds that they are next
+//! to.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -6,12 +7,13 @@ use std::path::Path;
 use super::Root;
 use super::resource::Resource;
 
-/// Gives each root those `left_out` objects that are in its folder, or in the folder of one of its manifests.
+/// Sets each root's `unlisted`. `left_out` holds the objects that no kustomization includes. A root gets those that are in
+/// its folder, or in the same folder as one of its manifests.
 pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;
     }
-    // A generator can name a file, which the survey does not see.
+    // Skip files that are in a build after all. A KSOPS generator can include a file that no kustomization lists.
     let built: HashSet<_> = roots.iter().flat_map(|root| &root.resources).filter_map(file_of).collect();
     let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
     for object in left_out {

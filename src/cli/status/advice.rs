@@ -1,4 +1,4 @@
-//! Problems and remedies that do not follow from the reason of one condition alone.
+//! Advice in `covenant status` that needs more context than a condition's reason, such as the object that manages a Secret.
 
 use std::collections::HashMap;
 
@@ -16,14 +16,14 @@ use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::makers::Maker;
 
-/// What to do about a controller that does not act.
+/// The remedy for an object that the controller has not processed: check that the controller is running.
 pub(super) fn check_controller() -> Remedy {
     let command = "kubectl --namespace covenant-system get deployment covenant-controller".to_owned();
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// The remedy for a Tenant or Database whose message has a recovery command. The reason's usual remedy would suggest
-/// choosing another database or giving this one up.
+/// Returns a special remedy if a Tenant's or Database's condition message contains a command that recovers the database. The
+/// default remedy for the reason would wrongly suggest choosing another database or abandoning this one.
 pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
     let sets = |annotation| message.contains(&format!("{annotation}="));
     if sets(names::HAND_BACK_ANNOTATION) {
@@ -37,7 +37,7 @@ pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
     }
 }
 
-/// A deletion that waits for one of Covenant's finalizers.
+/// Returns a problem if the object is being deleted and still has one of Covenant's finalizers.
 pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     let metadata = raw::object(Some(object), "metadata");
     let since = raw::text(metadata, "deletionTimestamp")?;
@@ -56,14 +56,14 @@ pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     })
 }
 
-/// The workloads with outdated Pods, grouped by reason.
+/// Returns one problem for each reason why a contract's workloads may have outdated Pods, with a suggested kubectl command.
 pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Problem> {
     use PodsReason as R;
     let problem = |reason: &R| {
         let workloads: Vec<_> =
             workloads.iter().filter(|workload| workload.reason == reason.as_str()).collect();
         let verb = match reason {
-            // The other conditions say why nothing was evaluated.
+            // Do not report NotEvaluated: the contract's other conditions already show the cause.
             R::AllPodsCurrent | R::NotEvaluated => return None,
             _ if workloads.is_empty() => return None,
             R::PodsOutdated | R::RestartReverted | R::NoRecord => Some("rollout restart"),
@@ -92,7 +92,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
 
 /// Replaces the advice to create or edit a Secret if a Tenant or ExternalSecret manages it and would undo the edit.
 pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
-    // Cached by namespace. Empty if the user may not list them.
+    // Caches of each namespace's Tenants and ExternalSecrets. A list is empty if the user may not read it.
     let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());
     for Subject { object: contract, report, .. } in subjects {
         let (Some(namespace), Some(secret)) =
@@ -119,7 +119,8 @@ pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
             if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);
                 if problem.reason == ContractReason::SecretNotFound.as_str() {
-                    // Drop the condition's generic advice, because the producer is known.
+                    // Replace the condition's message: its generic advice does not apply to a Secret that a Tenant or
+                    // ExternalSecret creates.
                     problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
                 }
             }

@@ -1,4 +1,5 @@
-//! Suggested commands for a contract's reasons. The remedy text is defined with each reason.
+//! Suggests a kubectl command for each reason in a SecretContract's conditions. The remedy's text is defined with the reason
+//! itself.
 
 use serde_json::Value;
 
@@ -6,7 +7,7 @@ use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
 use crate::format::shell::quote;
 
-/// The first command to run for this reason, if any helps.
+/// Returns a command that helps to diagnose or fix `reason` on the contract `object`, if there is one.
 pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
     use ContractReason as R;
     let contract = EffectiveContract::of_object(object);
@@ -39,7 +40,8 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
             format!("{here} annotate --overwrite secret {secret} {annotation}=$(date -u +%Y-%m-%dT%H:%M:%SZ)")
         }
         (R::RotationTimeMissing | R::RotationTimeInvalid | R::RotationTimeInFuture, _) => {
-            // Only the user knows the time, and an example would be pasted as it is.
+            // Print the placeholder TIME: only the user knows when the Secret was rotated, and an example time would be
+            // pasted unchanged.
             format!("{here} annotate --overwrite secret {secret} {annotation}=TIME")
         }
         _ => return None,

@@ -1,4 +1,5 @@
-//! An object's recent Events. If the user may not read Events, one line says so, and the exit code is not affected.
+//! Prints an object's recent Events. If the user may not read Events, prints a one-line notice; the exit code is not
+//! affected.
 
 use std::fmt::Write as _;
 
@@ -12,14 +13,14 @@ use crate::cli::server::Server;
 use crate::cli::{conditions, text_at};
 use crate::rules::facts::ReadFailure;
 
-/// How many Events of one object are shown.
+/// The maximum number of Events to print per object.
 const SHOWN: usize = 5;
 
-/// The Events about objects of one kind, or why there are none to show.
+/// The Events for all objects of one kind, or a message that explains why they could not be read.
 pub(super) struct Events(Result<Vec<Value>, String>);
 
 impl Events {
-    /// Reads the Events about objects of a kind. Those about a cluster-scoped kind are in `default`.
+    /// Lists the Events for objects of `kind`. Events for a cluster-scoped kind are in the namespace `default`.
     pub(super) fn read(server: &Server, kind: Kind, namespace: Option<&str>) -> Self {
         let namespace = if kind.namespaced() { namespace } else { Some("default") };
         let place = super::place(true, namespace);
@@ -30,7 +31,7 @@ impl Events {
         }))
     }
 
-    /// Whether they could be read.
+    /// Whether listing the Events succeeded.
     pub(super) const fn are_known(&self) -> bool {
         self.0.is_ok()
     }
@@ -64,8 +65,8 @@ impl Events {
     }
 }
 
-/// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. A message that is already in a condition (`said`) is
-/// omitted.
+/// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. Omits the Event's message if it repeats one of
+/// `condition_messages`.
 fn line(event: &Value, said: &[&str], now: Timestamp) -> String {
     let mut line = format!("{} {}", text_at(event, "/type"), text_at(event, "/reason"));
     if let Some(last) = last(event) {
@@ -89,7 +90,7 @@ fn last(event: &Value) -> Option<Timestamp> {
     times.iter().find_map(|field| event.pointer(field)?.as_str()?.parse().ok())
 }
 
-/// How long ago, in one unit, as kubectl writes it.
+/// Formats the time since `then` in a single unit, such as `5m`.
 fn age(then: Timestamp, now: Timestamp) -> String {
     let seconds = now.duration_since(then).as_secs().max(0);
     match seconds {

@@ -1,5 +1,5 @@
-//! `covenant status`: why an object in the cluster is not Ready, and what to do next. It only reads the status and the
-//! Events; it evaluates nothing and writes nothing.
+//! `covenant status`: shows why an object in the cluster is not Ready, and what to do next. It reports the status and Events
+//! that the controller has written, and changes nothing.
 
 mod advice;
 mod commands;
@@ -35,16 +35,16 @@ use crate::rules::facts::ReadFailure;
 /// Flags of `covenant status`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Flags {
-    /// Objects, as in secretcontract/web or in sctr web; a kind alone means all of that kind. By default the contracts and
-    /// Tenants of the namespace, and the Databases and Instances that they use.
+    /// Objects to show, such as secretcontract/web or sctr web. A kind without a name selects all objects of that kind. By
+    /// default, shows the namespace's contracts and Tenants, and the Databases and Instances that they use.
     #[arg(value_name = "KIND/NAME")]
     pub targets: Vec<String>,
 
-    /// Namespace; by default that of the context.
+    /// Namespace to show. Defaults to the namespace of the kubeconfig context.
     #[arg(short, long, value_name = "NAME", value_parser = super::args::namespace)]
     pub namespace: Option<String>,
 
-    /// All namespaces, and every Database and Instance.
+    /// Show all namespaces, and every Database and Instance.
     #[arg(short = 'A', long)]
     pub all_namespaces: bool,
 
@@ -52,12 +52,12 @@ pub struct Flags {
     #[arg(short, long, value_name = "FORMAT", default_value = "text")]
     pub output: Output,
 
-    /// Wait at most this long, such as 10m, until the objects are Ready and the Pods of each contract's workloads have the
-    /// Secret as it is now. Exit code 1 if they do not.
+    /// Wait up to this long, such as 10m, until the objects are Ready and the Pods of each contract's workloads use the
+    /// Secret's current content. Exits with code 1 otherwise.
     #[arg(long, value_name = "DURATION", value_parser = duration_between("0s", "24h"))]
     pub wait: Option<Duration>,
 
-    /// Which cluster is asked.
+    /// The flags that select the cluster.
     #[command(flatten)]
     pub cluster: ClusterFlags,
 }
@@ -65,9 +65,9 @@ pub struct Flags {
 /// Output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Output {
-    /// For people, with the last Events.
+    /// Human-readable text, with recent Events.
     Text,
-    /// For programs: one JSON object.
+    /// One JSON object, for programs.
     Json,
 }
 
@@ -79,7 +79,7 @@ struct Target {
     name: Option<String>,
 }
 
-/// `KIND/NAME …` or `KIND[,KIND …] [NAME …]`, as kubectl reads them.
+/// Parses the arguments as kubectl does: `KIND/NAME …` or `KIND[,KIND …] [NAME …]`.
 fn targets(words: &[String]) -> Result<Vec<Target>, String> {
     let (Some(first), true) = (words.first(), words.iter().all(|word| !word.contains('/'))) else {
         return words.iter().map(|word| target(word)).collect();
@@ -104,14 +104,14 @@ fn target(text: &str) -> Result<Target, String> {
     }
 }
 
-/// An object that was read, and what its status says.
+/// An object from the cluster, with the report on its status.
 struct Subject {
     kind: Kind,
     object: Value,
     report: Report,
-    /// Whether it was asked for by its name; then its Events are shown even if it is Ready.
+    /// Whether the object was named on the command line. If so, its Events are shown even if it is Ready.
     is_named: bool,
-    /// Whether the exit code depends on it.
+    /// Whether the object must be Ready for the command to exit with code 0.
     counts: bool,
 }
 
@@ -129,7 +129,7 @@ struct Answer<'a> {
     results: Vec<&'a Report>,
 }
 
-/// Runs the command.
+/// Runs `covenant status`.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let targets = targets(&flags.targets).map_err(Failure::unusable)?;
     if flags.all_namespaces && targets.iter().any(|target| target.name.is_some()) {
@@ -176,13 +176,14 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     Ok(if is_complete && are_ready { Code::Good } else { Code::Found })
 }
 
-/// The Events of a kind are read once, and only if they are shown.
+/// Formats the reports as text, with the Events of each object that was named or is not Ready. Events are listed at most
+/// once per kind.
 fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subject]) -> String {
     let mut events = BTreeMap::new();
     let mut texts = Vec::new();
     for Subject { kind, object, report, is_named, .. } in subjects {
         let mut text = text::of(report, Style::of_output());
-        // Report unreadable Events only once per kind.
+        // If listing a kind's Events fails, print the error only under the first object.
         if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
             let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
             text += &events.of(object, now());
@@ -201,7 +202,7 @@ fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
     }
 }
 
-/// Reads what was asked for: one object, or all of a kind.
+/// Reads the named object, or lists all objects of the kind if the target has no name.
 fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Result<Vec<Subject>, Failure> {
     let kind = target.kind;
     let in_kind = namespace.filter(|_| kind.namespaced());
@@ -222,7 +223,7 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
     Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])
 }
 
-/// Why objects of a kind could not be read, and what to do.
+/// Converts a failed get or list request to an error message with a remedy.
 fn unreadable(kind: Kind, verb: &str, namespace: Option<&str>, failure: ReadFailure) -> Failure {
     let place = place(kind.namespaced(), namespace);
     let role = match kind {

@@ -11,11 +11,11 @@ use crate::cli::server::Server;
 use crate::cli::text_at;
 use crate::rules::facts::ReadFailure;
 
-/// Returns the objects ordered by kind, and whether all could be read. Without a namespace, returns all objects in the
-/// cluster. With one, Instances and Databases do not affect the exit code.
+/// Returns the namespace's objects ordered by kind, and whether the list is complete. The Instances and Databases that they
+/// use are included, but do not affect the exit code. Without a namespace, returns all objects in the cluster.
 ///
 /// # Errors
-/// Nothing of it could be read.
+/// Fails if none of the kinds can be listed.
 pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subject>, bool), Failure> {
     let place = |kind: Kind| namespace.filter(|_| kind.namespaced());
     let listed = Kind::ALL.map(|kind| (kind, server.list(kind, place(kind))));

@@ -1,4 +1,5 @@
-//! Notes about requests that the conditions do not show: annotations that Covenant ignores, and requests that still wait.
+//! Adds notes to `covenant status` about what the conditions do not show: misspelled or misplaced annotations, and pending
+//! requests. A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
 
 use serde_json::Value;
 
@@ -15,17 +16,17 @@ const NOT_REVOKED: &str = "is not done, and the old password may still work";
 
 /// The annotations that ask for a new password, without their prefix.
 const REQUESTS: [&str; 2] = ["revoke", "rotate"];
-/// The annotations that only a Database takes.
+/// The annotations that are valid only on a Database, without their prefix.
 const DATABASE_ONLY: [&str; 2] = ["abandon", "hand-back"];
 
-/// A label or annotation that was evidently meant for Covenant, and has no effect.
+/// A label or annotation that looks like one of Covenant's but has no effect, for example because of a typo.
 pub(super) struct Mistake {
-    /// Whether it was meant to ask for a new password.
+    /// Whether the user probably meant the `rotate` or `revoke` annotation.
     pub(super) is_request: bool,
     pub(super) text: String,
 }
 
-/// The mistakes on a Tenant or Database.
+/// Finds misspelled or misplaced Covenant annotations on a Tenant or Database.
 pub(super) fn mistakes(kind: Kind, object: &Value) -> Vec<Mistake> {
     let mut found = Vec::new();
     for (field, is_label) in [("/metadata/annotations", false), ("/metadata/labels", true)] {
@@ -53,20 +54,20 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     } else if is_request && value.is_empty() {
         "it is empty; give it a value, or remove it".to_owned()
     } else {
-        // This is the right annotation, or the right one has been set to the same value since.
+        // No mistake: either this annotation is correct, or the correct one is also set, with the same value.
         return None;
     };
     let (field, name) = (if is_label { "label" } else { "annotation" }, text_at(object, "/metadata/name"));
     Some(Mistake { is_request, text: format!("the {field} {key} on {kind} {name} has no effect: {remedy}") })
 }
 
-/// Adds the notes to the reports of Tenants and Databases.
+/// Adds notes about ineffective annotations and pending password changes to the reports of Tenants and Databases.
 pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
     let database_of = |tenant: &Value| {
         let name = Some(text_at(tenant, "/status/databaseRef/name")).filter(|name| !name.is_empty())?;
         let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
         let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
-        // Most teams may not read their Database.
+        // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
         listed.or_else(|| server.get(Kind::PostgreSQLDatabase, None, name).ok().flatten())
     };
     let notes_of = |Subject { kind, object, .. }: &Subject| match kind {
@@ -91,7 +92,7 @@ fn of_database(database: &Value) -> Vec<String> {
     notes
 }
 
-/// `database` is the Tenant's Database, if the user may read it.
+/// Returns the notes for a Tenant, including those of its Database. `database` is `None` if it could not be read.
 fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
     let mut notes: Vec<_> =
         mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
@@ -100,7 +101,7 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
     let is_reported = conditions(tenant).iter().any(|condition| condition.message.contains(NOT_REVOKED));
     let previous = status.login.and_then(|login| login.previous_username);
     match (pending.revoke, pending.rotate, previous) {
-        // A new Tenant has no old password.
+        // Warn only if the Tenant is bound: an unbound Tenant has no old password to revoke.
         (Some(value), ..) if !is_reported && status.binding.is_some() => {
             notes.push(format!("the revocation {value:?} {NOT_REVOKED}"));
         }

@@ -16,25 +16,25 @@ use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
 use crate::rules::{Installation, shape, spec_of};
 
-/// How many problems are shown per condition.
+/// The maximum number of errors to list under one condition.
 const SHOWN: usize = 20;
 
-/// One object. The field names are those of `covenant status -o json`.
+/// The status report for one object. `covenant status -o json` prints it with these field names.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Report {
     pub(super) kind: &'static str,
     pub(super) namespace: Option<String>,
     pub(super) name: String,
-    /// Whether it is Ready for its current generation.
+    /// The status of the Ready condition, or Unknown if that condition is about an older generation.
     pub(super) ready: ConditionStatus,
     /// The reason of Ready, or `None` if the controller has not reconciled the object yet.
     pub(super) reason: Option<String>,
     pub(super) phase: Option<String>,
     pub(super) problems: Vec<Problem>,
-    /// The whole message of each condition that is True and has a note, then the notes about requests.
+    /// Informational messages: those of True conditions that contain a note, then notes about annotations such as `rotate`.
     pub(super) notes: Vec<String>,
-    /// The stored status of Ready, which may be for an older generation.
+    /// The status of the Ready condition as the controller wrote it, even if it is about an older generation.
     #[serde(skip)]
     pub(super) stored: ConditionStatus,
     #[serde(skip)]
@@ -43,7 +43,7 @@ pub(super) struct Report {
     pub(super) is_deleted: bool,
 }
 
-/// One condition that is not True.
+/// A condition that is not True, with its error messages and remedy.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Problem {
@@ -53,16 +53,16 @@ pub(super) struct Problem {
     /// Whether Ready depends on the condition.
     pub(super) counts_for_ready: bool,
     pub(super) faults: Vec<String>,
-    /// What to do about them.
+    /// What the user should do about the errors.
     pub(super) remedy: Option<Remedy>,
 }
 
-/// What to do, and the first command to run.
+/// Advice for fixing a problem, with an optional command to run first.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Remedy {
     pub(super) step: &'static str,
     pub(super) command: Option<String>,
-    /// Whether the messages already include the remedy, so that only the command is printed.
+    /// Whether the error messages already contain the advice. If so, the text output prints only the command.
     pub(super) is_in_messages: bool,
 }
 
@@ -85,7 +85,8 @@ impl Report {
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation > ready.observed_generation);
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
-        // A deletion raises the generation. Once the controller has seen it, the reason says what it waits for.
+        // Deleting an object increments its generation. Explain the pending finalizer unless the controller has since set a
+        // reason that tells what the deletion is waiting for.
         if ready.is_none_or(|ready| is_outdated || ready.reason == TenantReason::Releasing.as_str()) {
             problems.extend(advice::waiting_deletion(object));
         }
@@ -108,7 +109,7 @@ impl Report {
         }
     }
 
-    /// Kind, namespace and name.
+    /// Formats the object's kind, namespace and name, as in `SecretContract shop/web`.
     pub(super) fn title(&self) -> String {
         let place = self.namespace.as_ref().map_or_else(String::new, |namespace| format!("{namespace}/"));
         format!("{} {place}{}", self.kind, self.name)
@@ -122,7 +123,7 @@ impl Report {
 fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condition) -> Vec<Problem> {
     let status: SecretContractStatus = crate::status::stored(object);
     let problem = |(condition, counts_for_ready): (&Condition, bool)| {
-        // The other conditions of the PostgreSQL kinds have the remedy in their message.
+        // For the PostgreSQL kinds, look up a remedy only for Ready. Their other conditions include it in the message.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
         let step = advice::recovery_step(&condition.message).unwrap_or(step);
@@ -152,23 +153,24 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
     failing(kind, object, conditions, ready).into_iter().map(problem).chain(of_pods).collect()
 }
 
-/// What to do about a reason, as its definition says.
+/// Looks up the remedy that is defined for `reason`.
 fn next_step(kind: Kind, reason: &str) -> &'static str {
     let step = words::reason(kind, reason).map(|(_, step)| step);
     step.unwrap_or("this reason is of a later version; use the covenant of that version")
 }
 
-/// Whether a contract's message for this reason includes the remedy. Messages that list problems do not.
+/// Whether a contract's condition message for `reason` already includes the remedy. Messages that list several errors do
+/// not.
 fn says_what_to_do(reason: &str) -> bool {
     use ContractReason as R;
     let lists_faults = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
     R::from_word(reason).is_some_and(|reason| !lists_faults.contains(&reason))
 }
 
-/// The remedy for findings that share one reason. It is more specific than the condition's remedy.
+/// If all workload findings have the same reason, returns its remedy, which is more specific than the condition's.
 fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
-    // A finding about an image pull Secret has its own remedy.
+    // The reason's remedy does not fit an image pull Secret. Such a finding has the right remedy in its message.
     let is_about_pull = |finding: &WorkloadFinding| {
         ["ImagePull", "imagePullSecrets"].iter().any(|word| finding.message.contains(word))
     };
@@ -178,7 +180,8 @@ fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     findings.iter().all(|finding| finding.reason == reason.as_str()).then_some(reason.next_step())
 }
 
-/// The conditions to show, and whether each affects Ready. Those that do come first, and repeats are omitted.
+/// Selects the conditions to report as problems, each with whether it affects Ready. Conditions that affect Ready come
+/// first. Duplicates are omitted.
 fn failing<'a>(
     kind: Kind,
     object: &Value,
@@ -189,7 +192,7 @@ fn failing<'a>(
         if ready.status != ConditionStatus::True {
             return vec![(ready, true)];
         }
-        // For example, ServerReachable can be False while the object is Ready.
+        // The object is Ready, but another condition, such as ServerReachable, can still be False.
         let others = conditions.iter().filter(|condition| condition.status == ConditionStatus::False);
         return others.map(|condition| (condition, false)).collect();
     }
@@ -220,8 +223,8 @@ fn failing<'a>(
     selected
 }
 
-/// Splits a message that lists several spec errors. The errors are recomputed, because an error's text can contain the
-/// separator.
+/// Splits a condition message that lists several spec errors. It validates the spec again instead of splitting at `; `,
+/// which can also occur within an error.
 fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     let findings = shape(kind, &spec_of(object), &Installation::default());
     let faults: Vec<String> = findings.errors().map(Finding::line).collect();
@@ -229,7 +232,8 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     (faults.len() > 1 && (message == all || message == all + ".")).then_some(faults)
 }
 
-/// The individual problems from the status lists, or `None` if the condition's message says more than they do.
+/// Returns the errors behind a contract's condition one by one, from status lists such as `missingKeys`. Returns `None` if
+/// the condition's message has more information than those lists.
 fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<String>> {
     let (mut faults, count): (Vec<String>, _) = match ContractCondition::from_word(&condition.type_)? {
         ContractCondition::KeysValid if condition.reason != ContractReason::TypeMismatch.as_str() => {

@@ -1,5 +1,8 @@
-//! Tracks rotate and revoke requests during `covenant status --wait`. Annotations do not change the generation, so Ready does
-//! not reflect them, and a GitOps tool may revert them at any time.
+//! Tracks requests for a new password during `covenant status --wait`. A *request* is a value of the `rotate` or `revoke`
+//! annotation. The controller first *records* it in `status.pendingRequests`, and has *answered* it once the status reports
+//! it as done.
+//!
+//! Waiting for Ready is not enough: annotations do not change the generation, and a GitOps tool may revert them at any time.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -14,10 +17,11 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::cli::text_at;
 use crate::status::stored;
 
-/// How many polls to wait for a request that has vanished. The controller may be about to record it.
+/// How many polls to keep waiting after a `rotate` or `revoke` annotation has disappeared. The controller may be about to
+/// copy it to the status.
 const GRACE: u32 = 5;
 
-/// The requests on a Tenant or Database, as seen in one poll.
+/// The state of a Tenant's or Database's `rotate` and `revoke` requests at one poll.
 pub(super) struct Reading {
     uid: String,
     title: String,
@@ -25,14 +29,14 @@ pub(super) struct Reading {
     recorded: Requests,
     answered: Requests,
     is_import: bool,
-    /// False for a Tenant without `spec.rotation`.
+    /// Whether the `rotate` annotation has an effect. False for a bound Tenant without `spec.rotation`.
     can_rotate: bool,
-    /// Describes a label or annotation that was meant as a request and is not one.
+    /// An error message if the object has a misspelled, misplaced or empty `rotate` or `revoke` annotation.
     mistake: Option<String>,
 }
 
 impl Reading {
-    /// `database` is the Tenant's Database, if the user may read it.
+    /// Reads the requests of a Tenant. `database` is the Tenant's Database, or `None` if it could not be read.
     pub(super) fn of_tenant(tenant: &Value, database: Option<&Value>) -> Self {
         let status: PostgreSQLTenantStatus = stored(tenant);
         Self {
@@ -41,7 +45,7 @@ impl Reading {
             in_force: status.requests(tenant),
             answered: status.answered(),
             is_import: database.is_some_and(is_import),
-            // A new Tenant's first password satisfies any request.
+            // An unbound Tenant needs no `spec.rotation`: its first password satisfies the request.
             can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
             mistake: mistaken_request(Kind::PostgreSQLTenant, tenant),
             recorded: status.pending_requests,
@@ -62,7 +66,7 @@ impl Reading {
         }
     }
 
-    /// Why this request will never be carried out, if so.
+    /// Returns the reason if the controller will never carry out `request` on this object.
     fn refusal(&self, request: Request) -> Option<&'static str> {
         if self.is_import {
             Some("the password of an imported database is never changed; remove the annotation")
@@ -88,19 +92,19 @@ const fn value(requests: &Requests, request: Request) -> Option<&String> {
     }
 }
 
-/// A request that was seen pending.
+/// A `rotate` or `revoke` request that `--wait` is waiting for.
 struct Awaited {
     uid: String,
     title: String,
     request: Request,
     value: String,
     is_recorded: bool,
-    /// The number of consecutive polls in which it was neither pending nor completed.
+    /// The number of consecutive polls in which the object showed the request as neither pending nor completed.
     missed: u32,
 }
 
 impl Awaited {
-    /// Updates the request from a poll of its object, and returns whether it is done.
+    /// Updates the state of this request from the latest poll of its object. Returns true if the request is done.
     fn update(&mut self, reading: Option<&Reading>) -> bool {
         let has = |requests: &Requests| value(requests, self.request) == Some(&self.value);
         match reading {
@@ -109,8 +113,8 @@ impl Awaited {
                 self.is_recorded |= has(&reading.recorded);
                 self.missed = 0;
             }
-            // The controller clears a recorded request only when it is done or superseded. The newer request is tracked
-            // separately.
+            // The request has left `status.pendingRequests`, so it was either completed or superseded by a newer request,
+            // which is tracked separately.
             Some(reading) if self.is_recorded && reading.refusal(self.request).is_none() => return true,
             _ => self.missed += 1,
         }
@@ -122,13 +126,13 @@ impl Awaited {
     }
 }
 
-/// The unfinished requests that this `--wait` has seen.
+/// The unfinished `rotate` and `revoke` requests that this `--wait` has seen.
 #[derive(Default)]
 pub(super) struct Tracker(Vec<Awaited>);
 
 impl Tracker {
-    /// Processes the latest poll. Returns `Continue` with the first unfinished request, or `Break` with the reason if a
-    /// request will never finish.
+    /// Processes the latest poll. Returns `Continue` with a description of the first unfinished request, if any. Returns
+    /// `Break` with the reason if a request will never finish.
     pub(super) fn update(&mut self, readings: &[Reading]) -> ControlFlow<String, Option<String>> {
         for reading in readings {
             if let Some(mistake) = &reading.mistake {
@@ -177,10 +181,11 @@ mod tests {
 
     use super::*;
 
-    /// A Database's `revoke` request: as annotated, as recorded, and as completed.
+    /// A Database's `revoke` value in three places: the annotation, `status.pendingRequests` and `status.revocation`.
     type State = (Option<&'static str>, Option<&'static str>, Option<&'static str>);
 
-    /// Whether the wait succeeds or fails with the last state; `None` if it goes on. It must not end before.
+    /// Feeds `states` to a tracker, one per poll. Returns whether the wait succeeded, or `None` if it is still waiting.
+    /// Panics if the wait ends before the last state.
     fn outcome(states: &[State]) -> Option<bool> {
         let (mut tracker, mut last) = (Tracker::default(), Continue(Some(String::new())));
         for (annotated, recorded, answered) in states {

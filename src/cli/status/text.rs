@@ -1,4 +1,4 @@
-//! The text output of `covenant status`: the verdict, each problem, and the next step.
+//! The text output of `covenant status`: whether the object is Ready, each problem, and its remedy.
 
 use std::fmt::Write as _;
 
@@ -8,11 +8,11 @@ use crate::api::conditions::{ConditionStatus, READY};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy};
 
-/// The indentation of a condition, and of its problems and remedy.
+/// The indentation of a condition's line. The next constant is for the errors and the remedy below that line.
 const CONDITION: usize = 2;
 const FAULT: usize = 4;
 
-/// The text about one object.
+/// Formats the report of one object.
 pub(super) fn of(report: &Report, style: Style) -> String {
     let title = style.paint(Paint::Bold, &printable(&report.title()));
     let notes: String = report.notes.iter().map(|note| message_lines(note, CONDITION, style)).collect();
@@ -41,7 +41,7 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     }
     for problem in &report.problems {
         let mut indentation = CONDITION;
-        // Ready is already on the first line.
+        // Print no heading for the Ready condition: the first line of the report already shows it.
         if problem.condition != READY {
             let beside = if problem.counts_for_ready { "" } else { "; it does not count for Ready" };
             let (condition, reason) = (printable(&problem.condition), printable(&problem.reason));
@@ -57,7 +57,8 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     text
 }
 
-/// Formats a message. A statement or command has no full stop, so a note that follows one starts a new line.
+/// Formats a message. If the text before a `Note:` has no full stop, it ends in SQL or a shell command. The note then starts
+/// a new line, so that it does not look like part of the command.
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {
     let (mut text, mut start) = (String::new(), 0);
     let notes = message.match_indices(" Note: ").map(|(at, _)| at);
@@ -108,7 +109,7 @@ mod tests {
         json!({"type": type_, "status": status, "reason": reason, "message": message, "observedGeneration": 2})
     }
 
-    /// The text about a contract, and whether it is Ready.
+    /// Returns the text output for a contract, and whether the contract is Ready.
     fn of_contract(object: &Value, width: usize) -> (String, bool) {
         let report = Report::of(Kind::SecretContract, object);
         (of(&report, Style { colour: false, width }), report.is_ready())

@@ -1,5 +1,5 @@
-//! `covenant status --wait`. Right after a Secret changes, its contract's status still describes the old content, so the
-//! conditions alone cannot end the wait.
+//! `covenant status --wait`: polls until the objects are Ready and up to date. Checking conditions is not enough: right
+//! after a Secret changes, its contract's status still describes the old content.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::{Duration, Instant};
@@ -28,13 +28,15 @@ pub(super) fn wait(
     read: impl Fn() -> Result<(Vec<Subject>, bool), Failure>,
 ) -> Result<(Vec<Subject>, bool), Failure> {
     let begun = Instant::now();
-    // Fail at once on a wrong name or a missing permission. Later errors may be transient.
+    // An error in the first read is fatal, because it usually means a wrong name or a missing permission. Later errors are
+    // retried.
     let (mut subjects, true) = read()? else {
         return Err(Failure::new("not all objects can be read", "name those to wait for, as in sctr/web"));
     };
     let mut requests = Tracker::default();
     loop {
-        // Check this before comparing Secret versions, so that they reflect a rotation that finishes in between.
+        // Check for pending password changes before `awaited` reads the Secrets' versions. In the opposite order, a rotation
+        // that finishes between the two checks would be missed.
         let password = match awaited_password(server, &subjects, &mut requests) {
             Ok(Continue(password)) => password,
             Ok(Break(failure)) => {
@@ -70,7 +72,8 @@ fn is_gone(server: &Server, Subject { kind, report, is_named, .. }: &Subject) ->
     *is_named && matches!(server.get(*kind, report.namespace.as_deref(), &report.name), Ok(None))
 }
 
-/// Describes the first thing that is still pending. `password` is the result of [`awaited_password`].
+/// Describes the first thing that the command is still waiting for, or returns `None` if the wait is over. `password`
+/// describes a pending password change, from [`awaited_password`].
 fn awaited(
     server: &Server,
     subjects: &[Subject],
@@ -107,7 +110,7 @@ fn awaited(
     Ok(None)
 }
 
-/// Describes what is still pending according to the object's own status.
+/// Describes what the command is still waiting for, based only on the object's own status.
 fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String> {
     let title = report.title();
     let SecretContractStatus { conditions, workload_findings, .. } = stored(object);
@@ -120,15 +123,19 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
         Some(format!("PodsCurrent of {title} is not True"))
     } else if workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
     {
-        // A Pod that cannot start is not outdated, but it does not have the new content either.
+        // A Pod that lacks a key cannot start. PodsCurrent does not count it as outdated, but it does not have the new
+        // content either, so keep waiting.
         Some(format!("a workload of {title} needs a key that the Secret lacks"))
     } else {
         None
     }
 }
 
-/// Returns `Continue` with any new password that is not yet set or delivered, for a selected object or a contract's Secret.
-/// Returns `Break` if it never will be. Does not wait for an overlap to end, which can take days.
+/// Checks for pending password changes on the selected Tenants and Databases, and on Tenants that deliver a selected
+/// contract's Secret. Returns `Continue` with a description of the pending change, if any, or `Break` if it will never
+/// complete.
+///
+/// This does not wait until the old login of a rotation is closed, which can take days.
 fn awaited_password(
     server: &Server,
     subjects: &[Subject],

@@ -1,4 +1,4 @@
-//! Reading and writing a Secret, and that nothing shows its values.
+//! Tests that Secrets are read and written correctly, and that errors and debug output never show their values.
 
 use serde_json::json;
 

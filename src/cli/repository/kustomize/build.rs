@@ -1,4 +1,4 @@
-//! The state of one build, and the limits that keep it small.
+//! The state of one kustomize build, and the limits on its memory and CPU time.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher as _};
@@ -14,7 +14,7 @@ use crate::cli::repository::{Problem, ProblemKind};
 
 const MAX_OBJECTS: usize = 20_000;
 const TOO_MANY_OBJECTS: Message = Message::new("the build has more than 20,000 objects", SPLIT);
-/// By [`Node::weight`].
+/// The maximum size of one object, in bytes as estimated by [`Node::weight`].
 pub const MAX_OBJECT_WEIGHT: usize = 16 << 20;
 pub const OBJECT_TOO_LARGE: Message = Message::new(
     "an object grows beyond 16 MiB or 200 levels",
@@ -22,13 +22,13 @@ pub const OBJECT_TOO_LARGE: Message = Message::new(
 );
 const MAX_WEIGHT: usize = 512 << 20;
 const TOO_LARGE: Message = Message::new("the objects of the build need more than 512 MiB", SPLIT);
-/// For one kustomization with its components. A step is about one look at an object or one copied value.
+/// The work limit for one kustomization with its components. One step is roughly one visit to an object or one copied value.
 const MAX_STEPS: usize = 5_000_000;
 const TOO_MANY_STEPS: Message = Message::new("the build takes more than 5 million steps", SPLIT);
 const SPLIT: &str =
     "check whether bases or components include each other many times, or split the kustomization";
 
-/// A limit was reached, and the build ends.
+/// The error that aborts a build when it exceeds a size or work limit.
 pub struct Stop(pub Problem);
 
 impl Stop {
@@ -37,13 +37,13 @@ impl Stop {
     }
 }
 
-/// Fails if an object has grown too large because of `cause`.
+/// Fails if `object` is too large or too deeply nested. The error points to `cause`, the YAML node that changed the object.
 pub fn check_size(object: &Node, cause: &Node) -> Result<(), Stop> {
     let is_too_large = object.weight() > MAX_OBJECT_WEIGHT || object.depth() > MAX_DEPTH;
     if is_too_large { Err(Stop::at(cause, OBJECT_TOO_LARGE)) } else { Ok(()) }
 }
 
-/// The work that a build has done.
+/// Counts the work that a build has done, to enforce [`MAX_STEPS`].
 #[derive(Clone, Default)]
 pub struct Steps(usize);
 
@@ -54,15 +54,16 @@ impl Steps {
     }
 }
 
-/// What a kustomization has accumulated.
+/// The objects and problems that building a kustomization has produced so far.
 #[derive(Clone, Default)]
 pub struct Build {
     pub resources: Vec<Resource>,
     pub problems: BTreeSet<Problem>,
-    /// From `configurations`.
+    /// Additional fields that hold a name or a namespace, as declared in the kustomization's `configurations`.
     pub fields: BTreeSet<Rc<Field>>,
     pub steps: Steps,
-    /// A hash of the kustomizations and patches that were read after a step was skipped. They may change unseen objects.
+    /// A hash of the kustomizations and patches that were read after a step was skipped, such as a remote base. They may
+    /// change objects that this build lacks, so comparing two revisions by their objects alone would miss a change.
     pub inputs: u64,
 }
 
@@ -71,7 +72,7 @@ impl Build {
         self.problems.insert(Problem::at(kind, node, message));
     }
 
-    /// Adds a kustomization or a patch to `inputs`.
+    /// Adds a kustomization or a patch to the `inputs` hash, if a step of this build has been skipped.
     pub fn record_input(&mut self, input: &Node) {
         if !self.problems.is_empty() {
             self.hash_input(input.to_value());
@@ -84,20 +85,21 @@ impl Build {
         self.inputs = hasher.finish();
     }
 
-    /// Reports a step that fails on the known objects. After a skipped step, such as a remote base, that proves nothing.
+    /// Reports an error, unless the build skipped an unsupported step such as a remote base. The error may then be caused
+    /// only by the objects that are missing.
     pub fn report_failure(&mut self, kind: ProblemKind, node: &Node, message: Message) {
         if !self.problems.iter().any(|problem| problem.kind.is_unsupported()) {
             self.report(kind, node, message);
         }
     }
 
-    /// Accounts for `cost` steps on each object.
+    /// Charges `cost` steps per object against the build's work limit.
     pub fn visit_all(&mut self, cost: usize, cause: &Node) -> Result<(), Stop> {
         let steps = self.resources.iter().map(|resource| cost.saturating_add(resource.earlier_ids().len()));
         self.steps.spend(steps.fold(1, usize::saturating_add), cause)
     }
 
-    /// Adds what a base has built.
+    /// Adds the objects and problems of a base to this build. `entry` is the item of `resources` that names the base.
     pub fn include(&mut self, base: &Self, entry: &Node) -> Result<(), Stop> {
         if let Some(limit) = base.problems.iter().find(|problem| problem.kind == ProblemKind::Limit) {
             return Err(Stop(limit.clone()));
@@ -124,7 +126,7 @@ impl Build {
         if weight > MAX_WEIGHT { Err(Stop::at(cause, TOO_LARGE)) } else { Ok(()) }
     }
 
-    /// Reports the first object that the build has twice, which kustomize refuses.
+    /// Reports the first duplicate object in the build. Kustomize rejects duplicates.
     pub fn check_duplicates(&mut self, kustomization: &Node) {
         let mut seen = HashMap::with_capacity(self.resources.len());
         let duplicate =
@@ -140,7 +142,8 @@ impl Build {
         }
     }
 
-    /// Ends a build at a limit. Its objects are dropped, so that kustomizations which include it stay cheap.
+    /// Aborts a build that has exceeded a limit. Its objects are dropped, so that kustomizations which include it stay
+    /// cheap.
     pub fn stop(&mut self, Stop(problem): Stop) {
         self.resources = Vec::new();
         self.problems.insert(problem);

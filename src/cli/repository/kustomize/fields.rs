@@ -1,11 +1,12 @@
-//! Fields that hold a name or a namespace, as the files in `configurations` declare them for custom kinds.
+//! Reads a kustomization's `configurations`, which declare the fields of custom kinds that hold a name or a namespace. Also
+//! updates a field by its path.
 
 use std::rc::Rc;
 
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::Resource;
 
-/// What a field holds.
+/// Whether a field holds another object's name or a namespace.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub enum Content {
     /// The name of an object of this kind.
@@ -16,11 +17,11 @@ pub enum Content {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub struct Field {
     pub content: Content,
-    /// The group and kind that have the field; empty for any.
+    /// The API group and kind of the objects that have this field. An empty string matches any.
     group: String,
     kind: String,
     pub path: String,
-    /// Whether it is added where it is missing.
+    /// Whether kustomize adds the field to an object that lacks it.
     pub create: bool,
 }
 
@@ -31,7 +32,7 @@ impl Field {
     }
 }
 
-/// The fields in one document of `configurations`.
+/// Parses the `nameReference` and `namespace` field specs in one document of a `configurations` file.
 pub fn configured(configuration: &Node) -> impl Iterator<Item = Rc<Field>> {
     let names = configuration.items_at(&["nameReference"]).iter().flat_map(|reference| {
         let named = reference.text_at(&["kind"]);
@@ -47,10 +48,10 @@ pub fn configured(configuration: &Node) -> impl Iterator<Item = Rc<Field>> {
 /// Returns a new value for a field, or `None` to keep it.
 pub type Change<'a> = dyn FnMut(&Node) -> Option<Node> + 'a;
 
-/// Changes each value at a path such as `spec/containers/name`, entering the lists on the way. `\/` is a slash within a
-/// key. `None` if nothing changes.
+/// Applies `change` to each value at a path such as `spec/containers/name`. If the path crosses a list, it continues in
+/// every item. `\/` is a slash within a key. Returns `None` if nothing changes.
 pub fn update(object: &Node, path: &str, create: bool, change: &mut Change<'_>) -> Option<Node> {
-    /// No real field is deeper, and each created level takes stack.
+    /// Limits the recursion depth. No real field has a longer path.
     const MAX_STEPS: usize = 32;
     let path = path.replace(r"\/", "\0");
     let steps: Vec<_> = path.trim_start_matches('/').split('/').map(|step| step.replace('\0', "/")).collect();

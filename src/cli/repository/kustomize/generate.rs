@@ -1,4 +1,5 @@
-//! `configMapGenerator` and `secretGenerator`. No message names a key, a value or a path of theirs: only the line.
+//! Runs `configMapGenerator` and `secretGenerator`. Their entries may hold credentials, so error messages give only the
+//! line, and never quote a key, a value or a path.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -21,7 +22,7 @@ const INVALID_KEY: Message = Message::new(
 );
 const REPEATED_KEY: Message = Message::new("the generator has a key twice", "keep one of them");
 
-/// A key with its value, and the entry of the generator that it comes from.
+/// A key and value of the generated object. `entry` is the item of `literals`, `envs` or `files` that they come from.
 struct Pair<'a> {
     key: String,
     value: Vec<u8>,
@@ -44,7 +45,8 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// The content of a generator; `None` if a part of it is not known.
+    /// Reads a generator's keys and values from its `envs`, `literals` and `files`. Returns `None` if an entry is unreadable
+    /// or invalid.
     fn pairs<'a>(
         &mut self,
         build: &mut Build,
@@ -65,7 +67,7 @@ impl Builder<'_> {
                 }
             }
         }
-        // SOPS adds its metadata to an env file as more keys. They are gone once the file is decrypted.
+        // Drop the metadata keys that SOPS adds to an encrypted env file. Decryption would remove them.
         if pairs.iter().any(|pair| pair.key == "sops_mac") {
             pairs.retain(|pair| !pair.key.starts_with("sops_"));
         }
@@ -85,7 +87,7 @@ impl Builder<'_> {
             pairs.extend(content.map(|value| Pair { key: key.to_owned(), value, entry }));
         }
         pairs.sort_by(|left, right| left.key.cmp(&right.key));
-        // An invalid key is probably content, such as a line of a certificate, and must not get into a report.
+        // Do not quote an invalid key in the report: it is probably secret content, such as a line of a certificate.
         let is_key = |key: &str| {
             !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
         };
@@ -119,7 +121,8 @@ fn unquoted(value: &str) -> &str {
     ['"', '\''].iter().find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote)).unwrap_or(value)
 }
 
-/// Base64 in lines of 70 characters, as kustomize writes it. The hash in the name depends on that.
+/// Encodes `value` as Base64 in lines of 70 characters, as kustomize does. The hash suffix of the object's name depends on
+/// the line breaks.
 fn encoded(value: &[u8]) -> String {
     const LINE: usize = 70;
     let text = STANDARD.encode(value);
@@ -129,7 +132,8 @@ fn encoded(value: &[u8]) -> String {
     text.as_bytes().chunks(LINE).flat_map(|line| line.iter().copied().map(char::from).chain(['\n'])).collect()
 }
 
-/// `options` are those of the kustomization and those of the generator.
+/// Builds the generated Secret or `ConfigMap`. `options` holds the kustomization's `generatorOptions` and the generator's
+/// `options`.
 fn object(kind: &str, generator: &Node, pairs: &[Pair<'_>], options: [Option<&Node>; 2]) -> Resource {
     let mut node = generator.with_value(json!({"apiVersion": "v1", "kind": kind}));
     for field in ["name", "namespace"] {
@@ -165,13 +169,14 @@ fn object(kind: &str, generator: &Node, pairs: &[Pair<'_>], options: [Option<&No
     resource
 }
 
-/// Sets a map, unless it would be empty.
+/// Returns `node` with a map of `entries` at `path`. Returns `node` unchanged if there are no entries.
 fn with_entries<'a>(node: &Node, path: &[&str], entries: impl IntoIterator<Item = &'a Entry>) -> Node {
     let map = node.with_entries(entries.into_iter().cloned());
     if map.entries().is_empty() { node.clone() } else { node.with_field(path, map) }
 }
 
-/// Adds a generated object, or merges it into the one of a base, as its `behavior` says.
+/// Adds a generated object to the build. With `behavior: merge` or `replace`, updates the existing object of that name
+/// instead.
 fn absorb(build: &mut Build, new: Resource, generator: &Node) -> Result<(), Stop> {
     let behavior = generator.text_at(&["behavior"]);
     let old = build.resources.iter_mut().find(|old| old.is_named_by("v1", new.id()));

@@ -1,5 +1,6 @@
-//! `helmCharts` and `generators`. Neither is run (for KSOPS see `plugins`), but a chart's values are kept as an object, because they name Secrets
-//! and other objects that the chart will use.
+//! Handles a kustomization's `helmCharts` and `generators`. Charts are not rendered and generators are not run; `plugins`
+//! emulates KSOPS. A chart's values are added to the build as an object, because they can name Secrets that the chart will
+//! use.
 
 use std::rc::Rc;
 
@@ -63,7 +64,7 @@ impl Builder<'_> {
         let file = read(&mut chart.get("valuesFile").into_iter());
         let additional = read(&mut chart.items_at(&["additionalValuesFiles"]).iter());
         let inline: Vec<_> = chart.get("valuesInline").into_iter().cloned().collect();
-        // Later layers win.
+        // Order the sources of chart values by precedence: a later one overrides an earlier one.
         let layers = match chart.text_at(&["valuesMerge"]) {
             "merge" => [inline, file, additional],
             "replace" if !inline.is_empty() => [Vec::new(), inline, additional],

@@ -1,7 +1,7 @@
-//! JSON patches (RFC 6902) on nodes, so that each value keeps its file and line.
+//! Applies JSON patches (RFC 6902) to YAML nodes, so that each value keeps its file and line.
 //!
-//! Kustomize departs from the RFC, and so does this: `replace` may set a field that does not exist, a negative index counts
-//! from the end, and `/metadata/annotations` always exists.
+//! This follows kustomize where it departs from the RFC: `replace` may set a field that does not exist, a negative index
+//! counts from the end, and `/metadata/annotations` always exists.
 
 use super::build::{Steps, Stop, check_size};
 use crate::api::Message;
@@ -13,7 +13,7 @@ const INVALID: Message = Message::new("an operation needs a known op and a path 
 
 const ANNOTATIONS: [&str; 2] = ["metadata", "annotations"];
 
-/// The patched object, or the operation that fails and why.
+/// The patched object, or the patch operation that failed with its error message.
 pub type Patched<'a> = Result<Node, (&'a Node, Message)>;
 
 pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Result<Patched<'a>, Stop> {
@@ -43,7 +43,7 @@ enum Change {
 }
 
 struct Editor {
-    /// How many values were copied or compared.
+    /// The number of values copied or compared, which is charged against the build's work limit.
     copied: usize,
 }
 
@@ -107,7 +107,7 @@ impl Editor {
     }
 }
 
-/// The steps of a JSON pointer. Kustomize ignores whatever precedes the first slash.
+/// Splits a JSON pointer into unescaped segments. Like kustomize, this ignores any text before the first slash.
 fn pointer(text: &str) -> Result<Vec<String>, Message> {
     if !text.is_empty() && !text.contains('/') {
         return Err(INVALID);
@@ -115,7 +115,7 @@ fn pointer(text: &str) -> Result<Vec<String>, Message> {
     Ok(text.split('/').skip(1).map(|step| step.replace("~1", "/").replace("~0", "~")).collect())
 }
 
-/// An index below `length`.
+/// Parses a list index, where a negative one counts from the end. Returns `None` unless it is less than `length`.
 fn index(step: &str, length: usize) -> Option<usize> {
     let index = match step.strip_prefix('-') {
         Some(from_end) => length.checked_sub(from_end.parse().ok()?)?,

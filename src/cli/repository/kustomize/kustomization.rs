@@ -1,4 +1,4 @@
-//! A kustomization file: its fields, and the paths that it names.
+//! Parses and validates a kustomization file, and lists the paths that it refers to.
 
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
@@ -51,17 +51,18 @@ const NO_MAP: Message =
 
 #[derive(Clone, Default)]
 pub struct Kustomization {
-    /// The folder that its paths are relative to.
+    /// The folder that the kustomization's paths are relative to.
     pub folder: String,
-    /// Its file; empty if Flux makes it up for a plain folder.
+    /// The path of the kustomization file. Empty for the kustomization that Flux generates for a folder that has none.
     pub file: String,
     pub fields: Node,
-    /// Why kustomize would refuse it.
+    /// The errors for which kustomize would reject the file.
     pub problems: Vec<Problem>,
 }
 
 impl Kustomization {
-    /// `None` if the file has the name of a kustomization but holds an object, such as a Flux Kustomization.
+    /// Reads a kustomization from a parsed file. Returns `None` if the file holds a Kubernetes object instead, such as a
+    /// Flux Kustomization.
     pub fn new(folder: &str, file: String, parsed: &Parsed) -> Option<Self> {
         let written = parsed.documents.first().map(|tree| tree.node.clone()).unwrap_or_default();
         if written.get("spec").is_some() && !written.text_at(&["apiVersion"]).starts_with("kustomize.config.")
@@ -76,7 +77,7 @@ impl Kustomization {
         }
         let mut fields = Vec::new();
         for (key, value) in written.entries() {
-            // Go's JSON decoder ignores the case of field names.
+            // Match field names case-insensitively, as kustomize's JSON decoder does.
             match LISTS.iter().chain(&OTHER_FIELDS).find(|known| known.eq_ignore_ascii_case(key)) {
                 None => invalid(value, UNKNOWN_FIELD),
                 Some(_) if value.is_null() => {}
@@ -91,7 +92,7 @@ impl Kustomization {
         self.fields.text_at(&["kind"]) == "Component"
     }
 
-    /// Kustomize refuses a file with nothing but its type.
+    /// Whether the file has no fields other than `apiVersion` and `kind`. Kustomize rejects such a file.
     pub fn is_empty(&self) -> bool {
         self.problems.is_empty()
             && self.fields.entries().iter().all(|(key, _)| matches!(&**key, "apiVersion" | "kind"))
@@ -101,7 +102,8 @@ impl Kustomization {
         self.fields.items_at(&[field])
     }
 
-    /// A copy with the fields that Flux or Argo CD writes into it: lists are appended, and other values replaced.
+    /// Returns a copy with `edits`, the fields that Flux or Argo CD adds. Lists are appended, maps are merged, and scalars
+    /// are replaced.
     pub fn edited(&self, edits: &Node) -> Self {
         let mut fields = self.fields.clone();
         for (key, value) in edits.entries() {
@@ -119,7 +121,7 @@ impl Kustomization {
         Self { fields, ..self.clone() }
     }
 
-    /// Everything in it that may be the path of a file or folder.
+    /// Returns every string in the kustomization that may be the path of a file or folder.
     pub fn paths(&self) -> Vec<&str> {
         let mut nodes: Vec<&Node> = self.fields.field(&["openapi", "path"]).into_iter().collect();
         let mut paths = Vec::new();
@@ -137,7 +139,8 @@ impl Kustomization {
     }
 }
 
-/// The key and the path in an entry of a generator's `files`, which is `PATH` or `KEY=PATH`.
+/// Splits an entry of a generator's `files`, which is `PATH` or `KEY=PATH`, into key and path. The key defaults to the file
+/// name.
 pub fn file_source(entry: &str) -> (&str, &str) {
     entry.split_once('=').unwrap_or_else(|| (entry.rsplit('/').next().unwrap_or(entry), entry))
 }

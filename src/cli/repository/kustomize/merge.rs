@@ -6,10 +6,11 @@ use crate::cli::input::yaml::Node;
 
 const DIRECTIVE: &str = "$patch";
 
-/// The part of a patch that has another type than the object's, or an unknown `$patch`.
+/// A merge error. Holds the patch value whose type differs from the value in the object, or the unknown `$patch` directive.
 pub struct Mismatch<'a>(pub &'a Node);
 
-/// The field by which the items of a list are merged, in a built-in kind. All other lists are replaced.
+/// Returns the key by which the items of the list `field` are merged in a built-in kind. `None` means that a patch replaces
+/// the whole list.
 fn merge_key(kind: &str, field: &str) -> Option<&'static str> {
     match (kind, field) {
         ("ServiceAccount", "imagePullSecrets")
@@ -34,7 +35,8 @@ fn merge_key(kind: &str, field: &str) -> Option<&'static str> {
     }
 }
 
-/// Merges `patch` into `object`; `None` if the patch deletes it. `built_in` is the kind, unless it is a custom one.
+/// Merges `patch` into `object`. Returns `None` if the patch deletes the object. `built_in` is the object's kind, or `None`
+/// for a custom resource, whose lists are replaced instead of merged.
 pub fn merge<'a>(
     object: &Node,
     patch: &'a Node,
@@ -80,7 +82,8 @@ fn map<'a>(old: Option<&Node>, patch: &'a Node, kind: Option<&str>) -> Result<Op
     Ok(Some(old.unwrap_or(patch).with_entries(entries)))
 }
 
-/// The items of the patch come first, then the others.
+/// Merges two lists, matching their items by the field `key`. The result has the patched items first, then the remaining
+/// ones.
 fn list<'a>(
     old: Option<&Node>,
     patch: &'a Node,
@@ -100,7 +103,7 @@ fn list<'a>(
     let (mut items, mut patched) = (Vec::new(), HashSet::new());
     for change in patch.items().iter().filter(|item| !is_directive(item)) {
         let name = key_of(change);
-        // Of several items with one key, the first counts.
+        // If several items of the patch have the same key, use only the first.
         if name.as_ref().is_none_or(|name| patched.insert(name.clone())) {
             items.extend(value(name.and_then(|name| by_key.get(&name).copied()), change, kind, "")?);
         }

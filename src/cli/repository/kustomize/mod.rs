@@ -1,9 +1,11 @@
-//! Builds a kustomization as kustomize 5 does, as far as names, namespaces, labels and patches go.
+//! Builds a kustomization as kustomize 5 does. Only names, namespaces, labels and patches are reproduced.
 //!
-//! Each folder is built once. Its result is shared by all kustomizations that include it, and an object is copied only along
-//! the path that an overlay changes. A component works on the objects of its includer, so it runs each time.
+//! Each folder is built once, and all kustomizations that include it share the result. When an overlay changes a field, only
+//! the YAML nodes on the path to that field are copied. A component changes the objects of the kustomization that includes
+//! it, so it runs again for each use.
 //!
-//! As Flux and Argo CD can, this reads files outside a kustomization's folder. `images`, `replicas` and `vars` are ignored.
+//! Files outside a kustomization's folder may be read, as Flux and Argo CD can allow. `images`, `replicas` and `vars` are
+//! ignored.
 
 mod build;
 mod fields;
@@ -36,7 +38,7 @@ use crate::cli::input::yaml::Node;
 const MAX_NESTING: usize = 100;
 const TOO_DEEP: Message =
     Message::new("kustomizations are nested more than 100 deep", "include fewer levels");
-/// What one use of a component counts for, even if it has no objects to work on.
+/// The fixed cost of each use of a component, charged against the build's work limit even if the build has no objects.
 const COMPONENT_STEPS: usize = 1_000;
 
 const REMOTE: Message = Message::new("a remote base or file is not fetched", "");
@@ -71,7 +73,7 @@ impl<'a> Builder<'a> {
         Self { loader, kustomizations, built, stack: Vec::new(), patterns: select::Patterns::default() }
     }
 
-    /// The kustomization of a folder, if it has one.
+    /// Loads and caches the kustomization of a folder. Returns `None` if the folder has none.
     pub fn kustomization(&mut self, folder: &str) -> Option<Rc<Kustomization>> {
         if let Some(known) = self.kustomizations.get(folder) {
             return known.clone();
@@ -89,7 +91,7 @@ impl<'a> Builder<'a> {
         kustomization
     }
 
-    /// The objects of a folder's own kustomization, before [`finish`].
+    /// Builds a kustomization, and caches the result by folder. Hash suffixes and references are left for [`finish`].
     pub fn build(&mut self, kustomization: &Kustomization) -> Rc<Build> {
         if let Some(built) = self.built.get(&kustomization.folder) {
             return Rc::clone(built);
@@ -99,7 +101,7 @@ impl<'a> Builder<'a> {
         build
     }
 
-    /// Runs a kustomization with `build` as its first resources. The result is not cached.
+    /// Builds a kustomization, starting from the objects that are already in `build`. The result is not cached.
     pub fn build_on(&mut self, mut build: Build, kustomization: &Kustomization) -> Build {
         if let Err(stop) = self.run(&mut build, kustomization) {
             build.stop(stop);
@@ -114,7 +116,7 @@ impl<'a> Builder<'a> {
         result
     }
 
-    /// The steps of a kustomization, in kustomize's order.
+    /// Processes the fields of a kustomization in the same order as kustomize.
     fn steps(&mut self, build: &mut Build, kustomization: &Kustomization) -> Result<(), Stop> {
         let Kustomization { folder, fields, .. } = kustomization;
         build.problems.extend(kustomization.problems.iter().cloned());
@@ -180,7 +182,8 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// The kustomization of an included folder, unless it cannot be used here.
+    /// Loads the kustomization of an included base or component. Reports a problem and returns `None` if it is missing,
+    /// empty, part of a cycle or of the wrong kind.
     fn enter(
         &mut self,
         build: &mut Build,
@@ -204,7 +207,8 @@ impl<'a> Builder<'a> {
         Ok(None)
     }
 
-    /// Where the path in `entry` leads. If nowhere, that is reported.
+    /// Resolves the path in `entry` relative to `folder`. Reports a problem if it is invalid, remote, missing or outside the
+    /// repository.
     fn resolve(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<(String, FileKind)> {
         let (kind, message) = match entry.scalar() {
             None if entry.is_null() => return None,
@@ -229,7 +233,7 @@ impl<'a> Builder<'a> {
         Some(path)
     }
 
-    /// The YAML file that `entry` names. What is wrong with it is reported.
+    /// Parses the YAML file that `entry` names, and adds any errors to `build`.
     fn parse(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
         let file = self.resolve_file(build, folder, entry)?;
         let parsed = self.loader.parse(&file);
@@ -239,7 +243,7 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// Whether kustomize would fetch this: a URL, or an address as Git or GitHub abbreviates it.
+/// Whether kustomize would download `path`: a URL, or a short Git address such as `github.com/org/repo`.
 fn is_remote(path: &str) -> bool {
     let host = path.split('/').next().unwrap_or_default();
     path.contains("://")

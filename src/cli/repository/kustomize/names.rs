@@ -1,4 +1,5 @@
-//! The last steps of a root: generated objects get the hash in their name, and references follow renamed objects.
+//! The last steps of a kustomize build: adds the hash suffix to the names of generated objects, and updates references to
+//! renamed objects.
 
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
@@ -11,7 +12,7 @@ use super::fields::{self, Content};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::{History, Resource};
 
-/// Fields of a Pod's spec that kustomize updates, with the kind that they name. Lists on the way are entered.
+/// The references in a Pod spec that kustomize updates after a rename, as (referenced kind, field path).
 const IN_POD: [(&str, &str); 14] = [
     ("Secret", "volumes/secret/secretName"),
     ("Secret", "volumes/projected/sources/secret/name"),
@@ -29,7 +30,7 @@ const IN_POD: [(&str, &str); 14] = [
     ("ServiceAccount", "serviceAccountName"),
 ];
 
-/// Other fields in which kustomize updates the name of a Secret, by the kind that has them.
+/// The other references to a Secret that kustomize updates after a rename, as (referring kind, field path).
 const ELSEWHERE: [(&str, &str); 12] = [
     ("Ingress", "spec/tls/secretName"),
     ("Ingress", r"metadata/annotations/ingress.kubernetes.io\/auth-secret"),
@@ -54,7 +55,8 @@ fn pod_spec(kind: &str) -> Option<&'static str> {
     }
 }
 
-/// Completes a root. `hashed` gets the names with a hash, each with the name that it had before.
+/// Finishes a top-level build: adds hash suffixes, updates references, and drops `local-config` objects. Records each
+/// suffixed name in `hashed`, mapped to the name without the suffix.
 pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Result<(), Stop> {
     for resource in build.resources.iter_mut().filter(|resource| resource.needs_hash) {
         let name = format!("{}-{}", resource.name(), hash(&resource.node));
@@ -69,7 +71,7 @@ pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Resul
     Ok(())
 }
 
-/// Kustomize's hash of a Secret or a `ConfigMap`.
+/// Computes the hash suffix that kustomize adds to the name of a generated Secret or `ConfigMap`.
 fn hash(object: &Node) -> String {
     let field = |name| object.get(name).map_or(json!(""), Node::to_value);
     let mut content = BTreeMap::from([("kind", field("kind")), ("name", json!("")), ("data", field("data"))]);
@@ -81,18 +83,19 @@ fn hash(object: &Node) -> String {
     if object.get(more).is_some_and(Node::is_map) {
         content.insert(more, field(more));
     }
-    // Go's JSON encoder escapes these.
+    // Escape the same characters as Go's JSON encoder, or the hash would differ from kustomize's.
     let text = ['<', '>', '&', '\u{2028}', '\u{2029}']
         .into_iter()
         .fold(json!(content).to_string(), |text, character| {
             text.replace(character, &format!("\\u{:04x}", u32::from(character)))
         });
-    // Hexadecimal, with some digits replaced so that no words form.
+    // Kustomize's alphabet: hexadecimal with some digits replaced, so that a suffix cannot spell a word.
     let digit = |nibble: u8| "gh2k456789mbcdtf".chars().nth(nibble.into());
     Sha256::digest(text).iter().take(5).flat_map(|byte| [byte >> 4, byte & 15]).filter_map(digit).collect()
 }
 
-/// Objects by their kind, an earlier name and their present namespace. Each is also listed under no namespace.
+/// An index of objects by (kind, former name, current namespace). Each object is also indexed under the empty namespace, for
+/// references from cluster-scoped objects.
 type ByEarlierName<'a> = HashMap<(&'a str, &'a str, &'a str), Vec<&'a Resource>>;
 
 fn by_earlier_name(resources: &[Resource]) -> ByEarlierName<'_> {
@@ -146,7 +149,8 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The present name of the object that `referrer` means, among those that once had the name it uses.
+/// Returns the current name of the object that `referrer` refers to, or `None` if that is ambiguous. `candidates` are the
+/// objects that once had the referenced name.
 fn referent<'a>(candidates: &[&'a Resource], referrer: &Resource) -> Option<&'a str> {
     let mut candidates = candidates.to_vec();
     for allow_empty in [true, false] {
@@ -159,7 +163,8 @@ fn referent<'a>(candidates: &[&'a Resource], referrer: &Resource) -> Option<&'a 
     candidates.iter().all(|candidate| candidate.name() == name).then_some(name)
 }
 
-/// Whether two objects came through the same overlays, as far as their outermost prefixes and suffixes show.
+/// Guesses whether two objects passed through the same overlays, by comparing the name prefixes and suffixes that were added
+/// last.
 fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool {
     let same = |left: &[Rc<str>], right: &[Rc<str>]| match (left.is_empty(), right.is_empty()) {
         (false, false) => left.ends_with(right) || right.ends_with(left),
@@ -168,7 +173,8 @@ fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool 
     same(&left.prefixes, &right.prefixes) && same(&left.suffixes, &right.suffixes)
 }
 
-/// A reference with a new name, which keeps its position. If the reference is a map, kustomize also adds the namespace.
+/// Returns `reference` with a new name, keeping its file and line. If it is a map without a namespace, also adds
+/// `namespace`, as kustomize does.
 fn renamed(reference: &Node, name: &str, namespace: &str) -> Node {
     let Some(old) = reference.get("name") else { return reference.with_text(name) };
     let renamed = reference.with("name", old.with_text(name));

@@ -21,7 +21,8 @@ const SEVERAL_PATCHES: Message =
     Message::new("a patch with a target must be one document", "give each its own entry");
 
 impl Builder<'_> {
-    /// Applies the entries of one field. A patch that does not apply is reported and skipped.
+    /// Applies the patches that are listed in the kustomization's `field`. A patch that does not apply is reported and
+    /// skipped.
     pub(super) fn apply_patches(
         &mut self,
         build: &mut Build,
@@ -95,7 +96,7 @@ fn apply_json(build: &mut Build, operations: &Node, target: &Target) -> Result<(
     Ok(())
 }
 
-/// Applies a strategic merge patch without a target to the one object that it names.
+/// Applies a strategic merge patch that has no `target`. The patch's own kind and name must match exactly one object.
 fn apply_by_name(build: &mut Build, patch: &Resource, entry: &Node) -> Result<(), Stop> {
     let (api_version, id) = (patch.api_version(), patch.id());
     let is_named = |object: &Resource| object.is_named_by(api_version, id);
@@ -119,7 +120,8 @@ fn apply_merge(
     build.visit_all(1, entry)?;
     let allows = |option| entry.field(&["options", option]).is_some_and(Node::is_true);
     let (may_rename, may_change_kind) = (allows("allowNameChange"), allows("allowKindChange"));
-    // The fields that identify the object are not merged, unless the options say so.
+    // Remove apiVersion, kind, namespace and name from the patch, so that it cannot change them. Its options can allow
+    // changing the kind and the name.
     let mut changes = patch.node.without("apiVersion");
     if !may_change_kind {
         changes = changes.without("kind");
@@ -131,7 +133,8 @@ fn apply_merge(
     let (mut kept, mut failure) = (Vec::with_capacity(build.resources.len()), None);
     for mut object in std::mem::take(&mut build.resources) {
         if selects(&object) {
-            // At worst, a merge copies both sides. Most of an object is usually shared, so it counts for less.
+            // Charge the merge against the work limit. The object costs less than the patch, because most of its nodes are
+            // usually shared instead of copied.
             build.steps.spend(changes.weight() / 64 + object.node.weight() / 1024, entry)?;
             match merge(&object.node, &changes, object.is_built_in().then(|| object.kind())) {
                 Ok(None) => continue,

@@ -1,4 +1,4 @@
-//! The generators and transformers whose effect on Secrets is known without running them.
+//! Emulates KSOPS and a few built-in transformers, whose effect on Secrets is known without running them.
 
 use std::rc::Rc;
 
@@ -36,7 +36,8 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Adds the files that a KSOPS generator decrypts, as they are. Returns whether that is all the generator does.
+    /// Adds the files of a KSOPS generator to the build without decrypting them. Returns false if the generator is not
+    /// KSOPS, or does more than can be emulated this way.
     pub(super) fn add_ksops_files(
         &mut self,
         build: &mut Build,
@@ -66,7 +67,8 @@ impl Builder<'_> {
     }
 }
 
-/// Whether an encrypted object shows its identity, and asks kustomize for neither a hash nor a merge.
+/// Whether a SOPS-encrypted object can be used without decrypting it. Its apiVersion, kind, name and namespace must be
+/// readable, and it must have no kustomize annotation, which could request a hash suffix or a merge.
 fn is_ordinary(object: &Resource) -> bool {
     let identity = [object.api_version(), object.kind(), object.name()];
     let annotations = object.node.entries_at(&["metadata", "annotations"]);
@@ -75,8 +77,8 @@ fn is_ordinary(object: &Resource) -> bool {
         && !annotations.iter().any(|(key, _)| key.starts_with("kustomize.config.k8s.io/"))
 }
 
-/// Returns whether the transformer is followed. Labels and annotations are set, because patches select by them and some
-/// annotations make Secrets.
+/// Emulates a built-in transformer. Returns false if it is not supported. Labels and annotations are applied, because
+/// patches select by them and some annotations make an operator create a Secret.
 fn run_builtin(build: &mut Build, transformer: &Node) -> Result<bool, Stop> {
     let field = match (transformer.text_at(&["apiVersion"]), transformer.text_at(&["kind"])) {
         ("builtin", "ImageTagTransformer" | "ReplicaCountTransformer") => return Ok(true),

@@ -1,4 +1,4 @@
-//! The `target` of a patch: which objects it selects.
+//! Decides which objects the `target` of a patch selects.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -7,11 +7,11 @@ use crate::cli::input::yaml::Node;
 use crate::cli::repository::glob::Pattern;
 use crate::cli::repository::resource::Resource;
 
-/// Compiled regular expressions. Overlays repeat the same few.
+/// A cache of compiled regular expressions, because overlays tend to repeat the same few.
 #[derive(Default)]
 pub struct Patterns(HashMap<String, Option<Rc<Pattern>>>);
 
-/// One field of a target.
+/// Matches one field of a patch's `target`, such as `kind` or `name`.
 enum Matcher {
     Any,
     Exactly(String),
@@ -43,7 +43,7 @@ impl Matcher {
 /// One term of a label selector.
 struct Requirement {
     key: String,
-    /// `None` if any value will do.
+    /// The values to compare with. `None` if the term only tests whether the key exists.
     values: Option<Vec<String>>,
     is_negated: bool,
 }
@@ -75,7 +75,7 @@ impl Requirement {
     }
 }
 
-/// The terms of a selector such as `app=web,tier in (a,b),!canary`.
+/// Parses a selector such as `app=web,tier in (a,b),!canary`. Returns `None` if it is invalid.
 fn requirements(selector: &str) -> Option<Vec<Requirement>> {
     let mut is_in_set = false;
     let terms = selector.split(|character| {
@@ -96,7 +96,7 @@ pub struct Target {
 }
 
 impl Target {
-    /// `None` if a regular expression or a selector is invalid.
+    /// Parses a patch's `target`. Returns `None` if a regular expression or a selector in it is invalid.
     pub fn new(target: &Node, patterns: &mut Patterns) -> Option<Self> {
         let mut matcher = |field| Matcher::new(target.text_at(&[field]), patterns);
         Some(Self {
@@ -110,7 +110,7 @@ impl Target {
         })
     }
 
-    /// Name and namespace may be the present ones or the first ones.
+    /// Whether the patch applies to `resource`. The target may match either its current or its original name and namespace.
     pub fn selects(&self, resource: &Resource) -> bool {
         if !self.kind.matches(resource.kind()) {
             return false;

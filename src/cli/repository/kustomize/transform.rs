@@ -1,4 +1,4 @@
-//! The fields of a kustomization that change every object: namespace, prefix, suffix, labels and annotations.
+//! Applies the fields of a kustomization that change every object: namespace, prefix, suffix, labels and annotations.
 
 use std::rc::Rc;
 
@@ -7,10 +7,10 @@ use super::fields::{Content, update};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::Resource;
 
-/// What changing one object counts for.
+/// The cost of changing one object, charged against the build's work limit.
 const STEPS: usize = 10;
 
-/// How far labels reach into a workload.
+/// Where labels or annotations are added: to the object's metadata only, also to its templates, or also to its selector.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Reach {
     Metadata,
@@ -118,7 +118,7 @@ fn selector(kind: &str) -> Option<&'static [&'static str]> {
     }
 }
 
-/// Adds labels or annotations to the objects of `kind`, or to all if that is empty.
+/// Adds labels or annotations to the objects of `kind`. An empty `kind` selects all objects.
 pub fn add_to_metadata(build: &mut Build, pairs: Option<&Node>, field: &str, kind: &str) -> Result<(), Stop> {
     let Some(pairs) = pairs else { return Ok(()) };
     build.visit_all(STEPS + pairs.entries().len(), pairs)?;
