@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     #[cfg(feature = "demo")]
-    if let Some(ended) = process_of_the_demo() {
+    if let Some(ended) = run_demo_process() {
         return ended;
     }
     covenant::cli::main(std::env::args_os())
@@ -13,7 +13,7 @@ fn main() -> ExitCode {
 /// Runs the webhook or the controller if the first argument is its name. `covenant demo` starts both this way, so that their
 /// own binaries need not be installed.
 #[cfg(feature = "demo")]
-fn process_of_the_demo() -> Option<ExitCode> {
+fn run_demo_process() -> Option<ExitCode> {
     use covenant::api::names;
     use covenant::process::{exit, flags};
     use covenant::{controller, webhook};

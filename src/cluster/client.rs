@@ -46,8 +46,8 @@ pub async fn of_person(
     context: Option<&str>,
     process: &str,
 ) -> Result<Client, StartError> {
-    let is_pods_own = kubeconfig.is_none() && context.is_none() && is_in_pod() && !has_usual_file();
-    let config = if is_pods_own { of_pod() } else { of_kubeconfig(kubeconfig, context).await };
+    let is_in_cluster = kubeconfig.is_none() && context.is_none() && is_in_pod() && !has_default_kubeconfig();
+    let config = if is_in_cluster { of_pod() } else { of_kubeconfig(kubeconfig, context).await };
     client(config?, process, &Fence::closed())
 }
 
@@ -93,7 +93,7 @@ fn is_in_pod() -> bool {
     std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
 }
 
-fn has_usual_file() -> bool {
+fn has_default_kubeconfig() -> bool {
     std::env::var_os("KUBECONFIG").is_some_and(|files| !files.is_empty())
         || std::env::home_dir().is_some_and(|home| home.join(".kube/config").is_file())
 }

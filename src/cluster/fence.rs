@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn writes_pass_while_it_is_open_and_reads_always() {
+    async fn closed_fence_rejects_writes_but_not_reads() {
         let fence = Fence::closed();
         for method in [Method::POST, Method::PUT, Method::PATCH, Method::DELETE] {
             assert!(!passes(&fence, method.clone()).await, "{method}");

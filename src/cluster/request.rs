@@ -196,7 +196,7 @@ pub(super) async fn exchange(
             .map_err(|_| RequestError::malformed())?;
         let answer = client.send(request).await;
         let answer = answer.map_err(|error| RequestError::new(ReadFailure::Connection, describe(&error)))?;
-        Ok((answer.status().as_u16(), gather(answer.into_body()).await?))
+        Ok((answer.status().as_u16(), read_body(answer.into_body()).await?))
     };
     tokio::time::timeout(TIME_LIMIT, exchange).await.unwrap_or_else(|_| {
         let text = format!("no answer within {} s", TIME_LIMIT.as_secs());
@@ -206,7 +206,7 @@ pub(super) async fn exchange(
 
 /// Reads a response body into a buffer of the exact size. A growing buffer would leave unzeroized copies of a Secret in
 /// memory.
-async fn gather(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
+async fn read_body(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
     let mut parts: Vec<Zeroizing<Vec<u8>>> = Vec::new();
     let mut total = 0;
     while let Some(frame) = body.frame().await {

@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_first_version_that_is_served_is_followed() {
+    async fn first_served_version_is_watched() {
         let rest = [("watch v1", (500, "")), ("watch v1", (500, ""))];
         let first = [("list v1", (200, LIST))];
         assert_eq!(observed(&[&first[..], &rest].concat()).await, (vec!["listed"], Ok(())));

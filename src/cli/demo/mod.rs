@@ -53,7 +53,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let exports = scenes::prepare(&plane, &database, &manifests).map_err(Failure::stopped)?;
     let differences = scenes::show(&plane, &manifests, &exports).map_err(failure)?;
     if !flags.once {
-        return stay(&plane, &manifests, &exports).map_err(Failure::stopped);
+        return run_until_stopped(&plane, &manifests, &exports).map_err(Failure::stopped);
     }
     if differences > 0 {
         say(format_args!("\n{differences} things were not as expected, see above."));
@@ -89,7 +89,7 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
 }
 
 /// Keeps the demo running until a termination signal arrives.
-fn stay(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Code> {
+fn run_until_stopped(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Code> {
     say(bold("\nCovenant runs until you press Ctrl-C. To try it, run this in another terminal:"));
     say(exports);
     say(format_args!("cd {}", manifests.display()));

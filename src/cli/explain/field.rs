@@ -33,7 +33,7 @@ pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
         let _ = writeln!(text, "FIELD  {}  {}{needed}", walked.join("."), type_of(schema));
     }
     let _ = write!(text, "\n{}", paragraphs(&description(schema, walked.last()), 4, width));
-    for line in valid(schema) {
+    for line in constraints(schema) {
         let _ = write!(text, "{}", paragraphs(&line, 4, width));
     }
     let holder = inside(schema);
@@ -103,7 +103,7 @@ fn first_sentence(text: &str) -> &str {
 }
 
 /// The field's constraints, one sentence each.
-fn valid(schema: &JSONSchemaProps) -> Vec<String> {
+fn constraints(schema: &JSONSchemaProps) -> Vec<String> {
     let range = |least: Option<String>, most: Option<String>, of: &str| match (least, most) {
         (Some(least), Some(most)) => Some(format!("{of}: {least} to {most}.")),
         (Some(least), None) => Some(format!("{of}: at least {least}.")),

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn no_word_hides_a_kind() {
+    fn no_term_has_the_name_of_a_kind() {
         for word in words::all() {
             assert!(kind(word.word.split('.').next().unwrap()).is_err(), "{word:?}");
         }

@@ -153,10 +153,10 @@ impl Deployment {
         if let Err(stop) = bases.iter().try_for_each(include) {
             build.stop(stop);
         }
-        let made_up =
+        let generated =
             Kustomization { folder: top.to_owned(), fields: self.edits.clone(), ..Kustomization::default() };
         Output {
-            build: builder.build_on(build, &made_up),
+            build: builder.build_on(build, &generated),
             is_kustomized: !bases.is_empty() || !self.edits.entries().is_empty(),
             kustomizations: bases.into_iter().collect(),
             ..output
@@ -168,9 +168,9 @@ impl Deployment {
         match &self.tool {
             Tool::Flux { variables: Some(variables) } => variables.substitute(build, &self.path),
             Tool::Argo { namespace: Some(namespace), .. } => {
-                let lacks_one =
+                let lacks_namespace =
                     |object: &&mut Resource| object.namespace().is_empty() && !object.is_cluster_scoped();
-                for object in build.resources.iter_mut().filter(lacks_one) {
+                for object in build.resources.iter_mut().filter(lacks_namespace) {
                     object.node = object.node.with_field(&["metadata", "namespace"], namespace.clone());
                 }
                 Ok(())

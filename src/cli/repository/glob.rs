@@ -59,13 +59,13 @@ pub struct Exclude {
     /// The folder that the pattern is relative to. Empty if that folder is the top of the repository or above it.
     base: String,
     /// If the pattern is relative to a folder above the repository, the path from there to the repository. Otherwise empty.
-    lead: String,
+    path_prefix: String,
     pattern: Pattern,
     is_only_folders: bool,
 }
 
 impl Exclude {
-    pub(super) fn new(written: &str, base: &str, lead: &str) -> Result<Self, Message> {
+    pub(super) fn new(written: &str, base: &str, path_prefix: &str) -> Result<Self, Message> {
         let invalid = || Message {
             summary: format!("{written:?} is no pattern for files or folders").into(),
             remedy: "write it as in .gitignore, such as hack/ or apps/*/test, without ! and ..".into(),
@@ -83,7 +83,7 @@ impl Exclude {
         Ok(Self {
             written: written.to_owned(),
             base: base.to_owned(),
-            lead: lead.to_owned(),
+            path_prefix: path_prefix.to_owned(),
             pattern: Pattern::glob(&glob).ok_or_else(invalid)?,
             is_only_folders: written.ends_with('/'),
         })
@@ -93,7 +93,7 @@ impl Exclude {
     pub(super) fn matches(&self, path: &str, is_folder: bool) -> bool {
         let Some(rest) = below(path, &self.base).filter(|rest| !rest.is_empty()) else { return false };
         (is_folder || !self.is_only_folders)
-            && self.pattern.matches(&Path::new(&self.lead).join(rest).to_string_lossy())
+            && self.pattern.matches(&Path::new(&self.path_prefix).join(rest).to_string_lossy())
     }
 
     /// Whether the pattern matches `folder` or one of its parents. `scanned`, the folder that was named on the command line,

@@ -69,12 +69,12 @@ pub struct Loader<'a> {
     pub paths: Paths<'a>,
     parsed: HashMap<String, Rc<Parsed>>,
     /// The total size of the files that are kept in memory, in bytes.
-    kept: usize,
+    loaded_bytes: usize,
 }
 
 impl<'a> Loader<'a> {
     pub fn new(paths: Paths<'a>) -> Self {
-        Self { paths, parsed: HashMap::new(), kept: 0 }
+        Self { paths, parsed: HashMap::new(), loaded_bytes: 0 }
     }
 
     fn problem(&self, kind: ProblemKind, file: &str, line: u32, message: Message) -> Problem {
@@ -98,11 +98,11 @@ impl<'a> Loader<'a> {
 
     /// Adds `bytes` to the total size of the loaded files. Fails if the total would exceed the limit.
     pub fn keep(&mut self, file: &str, bytes: usize) -> Result<(), Problem> {
-        if self.kept.saturating_add(bytes) > MAX_BYTES {
+        if self.loaded_bytes.saturating_add(bytes) > MAX_BYTES {
             let summary = format!("all manifests together are larger than {} MiB", MAX_BYTES >> 20);
             return Err(self.problem(ProblemKind::Limit, file, 1, message(summary, "exclude some folders")));
         }
-        self.kept += bytes;
+        self.loaded_bytes += bytes;
         Ok(())
     }
 

@@ -69,6 +69,6 @@ impl Location {
 fn relative(path: &Path, from: &Path) -> PathBuf {
     let common = path.iter().zip(from).take_while(|(left, right)| left == right).count();
     let up = from.iter().skip(common).map(|_| "..".as_ref());
-    let way: PathBuf = up.chain(path.iter().skip(common)).collect();
-    if way.as_os_str().is_empty() { ".".into() } else { way }
+    let result: PathBuf = up.chain(path.iter().skip(common)).collect();
+    if result.as_os_str().is_empty() { ".".into() } else { result }
 }

@@ -94,17 +94,17 @@ impl<'a> Paths<'a> {
     fn follow(
         &mut self,
         folder: &str,
-        way: &str,
+        target_path: &str,
         links_left: &mut usize,
     ) -> Result<(String, FileKind), Unresolved> {
-        let (mut path, way) = if way.starts_with('/') {
-            let inside = Path::new(way).strip_prefix(&self.location.top).ok().and_then(Path::to_str);
+        let (mut path, target_path) = if target_path.starts_with('/') {
+            let inside = Path::new(target_path).strip_prefix(&self.location.top).ok().and_then(Path::to_str);
             (String::new(), inside.ok_or(Unresolved::Outside)?)
         } else {
-            (folder.to_owned(), way)
+            (folder.to_owned(), target_path)
         };
         let mut kind = FileKind::Folder;
-        for step in way.split('/').filter(|step| !matches!(*step, "" | ".")) {
+        for step in target_path.split('/').filter(|step| !matches!(*step, "" | ".")) {
             if kind != FileKind::Folder {
                 return Err(Unresolved::Missing);
             }

@@ -99,9 +99,9 @@ impl Resource {
     /// Whether the object's kind is built into Kubernetes, so that kustomize knows its schema.
     pub fn is_built_in(&self) -> bool {
         let (group, _) = self.group_and_version();
-        let is_ours = group.strip_suffix(".k8s.io").is_some_and(|name| !name.contains('.'));
+        let is_k8s_group = group.strip_suffix(".k8s.io").is_some_and(|name| !name.contains('.'));
         matches!(group, "" | "apps" | "batch" | "policy" | "autoscaling" | "rbac.authorization.k8s.io")
-            || is_ours
+            || is_k8s_group
     }
 
     pub fn is_cluster_scoped(&self) -> bool {

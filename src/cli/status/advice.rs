@@ -100,21 +100,21 @@ pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
         else {
             continue;
         };
-        let makes_it = |object: &&Value| {
+        let creates_secret = |object: &&Value| {
             let makers = Maker::of_object(object, &ObjectRef::new(object, namespace, 0));
             text_at(object, "/status/secretName") == secret
                 || makers.iter().any(|maker| maker.secret == secret)
         };
         for problem in &mut report.problems {
             let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
-            let tenant = tenants.entry(namespace.clone()).or_insert_with(list).iter().find(makes_it);
+            let tenant = tenants.entry(namespace.clone()).or_insert_with(list).iter().find(creates_secret);
             let remedy = if let Some(tenant) = tenant {
                 of_delivered(&problem.reason, contract, tenant)
             } else {
                 let all = external_secrets
                     .entry(namespace.clone())
                     .or_insert_with(|| server.external_secrets(namespace));
-                all.iter().find(makes_it).and_then(|maker| of_external_secret(&problem.reason, maker))
+                all.iter().find(creates_secret).and_then(|maker| of_external_secret(&problem.reason, maker))
             };
             if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);

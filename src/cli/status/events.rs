@@ -57,9 +57,14 @@ impl Events {
             String::from("  Events:\n")
         };
         let conditions = conditions(object);
-        let said: Vec<&str> = conditions.iter().map(|condition| condition.message.as_str()).collect();
+        let condition_messages: Vec<&str> =
+            conditions.iter().map(|condition| condition.message.as_str()).collect();
         for event in shown {
-            output.push_str(&fault(&printable(&line(event, &said, now)), 4, Style::of_output().width));
+            output.push_str(&fault(
+                &printable(&line(event, &condition_messages, now)),
+                4,
+                Style::of_output().width,
+            ));
         }
         output
     }
@@ -67,7 +72,7 @@ impl Events {
 
 /// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. Omits the Event's message if it repeats one of
 /// `condition_messages`.
-fn line(event: &Value, said: &[&str], now: Timestamp) -> String {
+fn line(event: &Value, condition_messages: &[&str], now: Timestamp) -> String {
     let mut line = format!("{} {}", text_at(event, "/type"), text_at(event, "/reason"));
     if let Some(last) = last(event) {
         let _ = write!(line, ", {} ago", age(last, now));
@@ -77,8 +82,8 @@ fn line(event: &Value, said: &[&str], now: Timestamp) -> String {
         let _ = write!(line, ", {count} times");
     }
     let message = text_at(event, "/message");
-    let is_said = |said: &&str| !said.is_empty() && (message.contains(said) || said.contains(message));
-    if said.iter().any(is_said) {
+    let is_repeat = |other: &&str| !other.is_empty() && (message.contains(other) || other.contains(message));
+    if condition_messages.iter().any(is_repeat) {
         return line;
     }
     format!("{line}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))

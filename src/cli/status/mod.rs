@@ -124,7 +124,7 @@ impl Subject {
 /// What `covenant status -o json` prints.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Answer<'a> {
+struct JsonOutput<'a> {
     api_version: &'static str,
     results: Vec<&'a Report>,
 }
@@ -163,7 +163,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     match flags.output {
         Output::Json => {
             let results = subjects.iter().map(|subject| &subject.report).collect();
-            print_json(&Answer { api_version: API_VERSION, results })?
+            print_json(&JsonOutput { api_version: API_VERSION, results })?
         }
         Output::Text if subjects.is_empty() && targets.iter().all(|target| target.name.is_none()) => {
             let what =
@@ -266,10 +266,10 @@ mod tests {
         for wrong in [&["secret/web"][..], &["sctr/"], &["sctr", "pgt/web"]] {
             assert!(read(wrong).is_err(), "{wrong:?}");
         }
-        let told = read(&["web"]).unwrap_err();
+        let error = read(&["web"]).unwrap_err();
         assert!(
-            told.starts_with("web: write KIND or KIND/NAME; KIND must be one of SecretContract, "),
-            "{told}"
+            error.starts_with("web: write KIND or KIND/NAME; KIND must be one of SecretContract, "),
+            "{error}"
         );
     }
 }

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn rotation_behind_an_overlap_is_noted() {
+    fn rotation_that_waits_for_an_overlap_is_noted() {
         let notes = |answered: &str| {
             let login = json!({"username": "_orders", "previousUsername": "orders", "request": answered});
             let tenant = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "2"}},

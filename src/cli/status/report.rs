@@ -130,11 +130,15 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         let listed = listed(condition, &status);
         let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
         let is_in_messages =
-            kind == Kind::SecretContract && (has_findings || says_what_to_do(&condition.reason));
+            kind == Kind::SecretContract && (has_findings || message_has_remedy(&condition.reason));
         let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
-        let is_made = EffectiveContract::of_object(object).external_secret.is_some();
+        let has_external_secret = EffectiveContract::of_object(object).external_secret.is_some();
         let is_missing = condition.reason == ContractReason::SecretNotFound.as_str();
-        let step = if is_made && is_missing { "check the ExternalSecret that is to make it" } else { step };
+        let step = if has_external_secret && is_missing {
+            "check the ExternalSecret that is to make it"
+        } else {
+            step
+        };
         let faults = listed
             .or_else(|| of_spec(kind, object, &condition.message))
             .unwrap_or_else(|| vec![condition.message.clone()]);
@@ -161,10 +165,10 @@ fn next_step(kind: Kind, reason: &str) -> &'static str {
 
 /// Whether a contract's condition message for `reason` already includes the remedy. Messages that list several errors do
 /// not.
-fn says_what_to_do(reason: &str) -> bool {
+fn message_has_remedy(reason: &str) -> bool {
     use ContractReason as R;
-    let lists_faults = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
-    R::from_word(reason).is_some_and(|reason| !lists_faults.contains(&reason))
+    let lists_errors = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
+    R::from_word(reason).is_some_and(|reason| !lists_errors.contains(&reason))
 }
 
 /// If all workload findings have the same reason, returns its remedy, which is more specific than the condition's.

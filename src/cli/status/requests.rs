@@ -25,7 +25,7 @@ const GRACE: u32 = 5;
 pub(super) struct Reading {
     uid: String,
     title: String,
-    in_force: Requests,
+    effective: Requests,
     recorded: Requests,
     answered: Requests,
     is_import: bool,
@@ -42,7 +42,7 @@ impl Reading {
         Self {
             uid: text_at(tenant, "/metadata/uid").to_owned(),
             title: format!("{} {}", Kind::PostgreSQLTenant, text_at(tenant, "/metadata/name")),
-            in_force: status.requests(tenant),
+            effective: status.requests(tenant),
             answered: status.answered(),
             is_import: database.is_some_and(is_import),
             // An unbound Tenant needs no `spec.rotation`: its first password satisfies the request.
@@ -57,7 +57,7 @@ impl Reading {
         Self {
             uid: text_at(database, "/metadata/uid").to_owned(),
             title: format!("{} {}", Kind::PostgreSQLDatabase, text_at(database, "/metadata/name")),
-            in_force: status.requests(database),
+            effective: status.requests(database),
             answered: status.answered(),
             is_import: is_import(database),
             can_rotate: true,
@@ -109,7 +109,7 @@ impl Awaited {
         let has = |requests: &Requests| value(requests, self.request) == Some(&self.value);
         match reading {
             Some(reading) if has(&reading.answered) => return true,
-            Some(reading) if has(&reading.recorded) || has(&reading.in_force) => {
+            Some(reading) if has(&reading.recorded) || has(&reading.effective) => {
                 self.is_recorded |= has(&reading.recorded);
                 self.missed = 0;
             }
@@ -160,7 +160,7 @@ impl Tracker {
     }
 
     fn add(&mut self, reading: &Reading) {
-        let pending = reading.in_force.unanswered(&reading.answered);
+        let pending = reading.effective.unanswered(&reading.answered);
         for request in [Request::Revoke, Request::Rotate] {
             let Some(value) = value(&pending, request) else { continue };
             if !self
@@ -217,13 +217,13 @@ mod tests {
     }
 
     #[test]
-    fn a_later_request_takes_the_place_of_a_recorded_one() {
+    fn later_request_supersedes_a_recorded_request() {
         let (first, second) = (Some("1"), Some("2"));
         assert_eq!(outcome(&[(first, first, None), (None, second, None), (None, None, second)]), Some(true));
     }
 
     #[test]
-    fn the_answer_to_an_earlier_request_is_not_taken_for_this_one() {
+    fn completing_an_earlier_request_does_not_end_the_wait() {
         let (earlier, leak) = (Some("earlier"), Some("leak"));
         assert_eq!(outcome(&[(leak, earlier, None), (None, None, earlier)]), None);
     }

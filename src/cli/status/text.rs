@@ -9,17 +9,18 @@ use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy};
 
 /// The indentation of a condition's line. The next constant is for the errors and the remedy below that line.
-const CONDITION: usize = 2;
-const FAULT: usize = 4;
+const CONDITION_INDENT: usize = 2;
+const ERROR_INDENT: usize = 4;
 
 /// Formats the report of one object.
 pub(super) fn of(report: &Report, style: Style) -> String {
     let title = style.paint(Paint::Bold, &printable(&report.title()));
-    let notes: String = report.notes.iter().map(|note| message_lines(note, CONDITION, style)).collect();
+    let notes: String =
+        report.notes.iter().map(|note| message_lines(note, CONDITION_INDENT, style)).collect();
     let Some(reason) = report.reason.as_deref().map(printable) else {
         return format!(
             "{title} has not been evaluated yet\n{}{notes}",
-            remedy_lines(&check_controller(), CONDITION, style)
+            remedy_lines(&check_controller(), CONDITION_INDENT, style)
         );
     };
     let mut text = match report.stored {
@@ -40,13 +41,13 @@ pub(super) fn of(report: &Report, style: Style) -> String {
         let _ = writeln!(text, "  Phase: {}", printable(phase));
     }
     for problem in &report.problems {
-        let mut indentation = CONDITION;
+        let mut indentation = CONDITION_INDENT;
         // Print no heading for the Ready condition: the first line of the report already shows it.
         if problem.condition != READY {
             let beside = if problem.counts_for_ready { "" } else { "; it does not count for Ready" };
             let (condition, reason) = (printable(&problem.condition), printable(&problem.reason));
             let _ = writeln!(text, "  {condition} is {} ({reason}){beside}", problem.status);
-            indentation = FAULT;
+            indentation = ERROR_INDENT;
         }
         for found in &problem.faults {
             text.push_str(&message_lines(found, indentation, style));
@@ -146,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_says_what_to_do_is_shown_whole_and_not_repeated() {
+    fn remedy_in_the_message_is_not_repeated() {
         let message = "It does not exist; any wording of the next step.";
         let conditions =
             ["SecretExists", "Ready"].map(|type_| condition(type_, "False", "SecretNotFound", message));
@@ -180,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ready_object_and_an_outdated_one_differ() {
+    fn ready_for_an_older_generation_is_not_ready() {
         let ready = json!([condition("Ready", "True", "ContractSatisfied", "all passed")]);
         let mut object = contract(&ready, &json!({}));
         assert_eq!(of_contract(&object, 100), ("SecretContract shop/web is Ready\n".to_owned(), true));
@@ -200,8 +201,8 @@ mod tests {
         object["status"] = Value::Null;
         let findings = shape(Kind::SecretContract, &object, &Installation::default());
         let faults: Vec<String> = findings.errors().map(Finding::line).collect();
-        let judged = state::Report::of_invalid_spec(&findings).unwrap();
-        let message = judged.verdict(ContractCondition::Ready).unwrap().message();
+        let evaluated = state::Report::of_invalid_spec(&findings).unwrap();
+        let message = evaluated.verdict(ContractCondition::Ready).unwrap().message();
         object["status"]["conditions"] = json!([condition("Ready", "False", "InvalidSpec", &message)]);
         let (text, _) = of_contract(&object, usize::MAX);
         assert_eq!(faults.len(), 2);

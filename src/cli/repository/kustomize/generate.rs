@@ -38,7 +38,7 @@ impl Builder<'_> {
                     build.report(ProblemKind::Invalid, generator, NO_NAME);
                 } else if let Some(pairs) = self.pairs(build, &kustomization.folder, generator)? {
                     let options = [kustomization.fields.get("generatorOptions"), generator.get("options")];
-                    absorb(build, object(kind, generator, &pairs, options), generator)?;
+                    add_or_merge(build, object(kind, generator, &pairs, options), generator)?;
                 }
             }
         }
@@ -177,7 +177,7 @@ fn with_entries<'a>(node: &Node, path: &[&str], entries: impl IntoIterator<Item 
 
 /// Adds a generated object to the build. With `behavior: merge` or `replace`, updates the existing object of that name
 /// instead.
-fn absorb(build: &mut Build, new: Resource, generator: &Node) -> Result<(), Stop> {
+fn add_or_merge(build: &mut Build, new: Resource, generator: &Node) -> Result<(), Stop> {
     let behavior = generator.text_at(&["behavior"]);
     let old = build.resources.iter_mut().find(|old| old.is_named_by("v1", new.id()));
     let (summary, remedy) = match (old, matches!(behavior, "merge" | "replace")) {

@@ -43,11 +43,11 @@ impl Builder<'_> {
             };
             let is_chart = |node: &&Node| node.text_at(&["kind"]) == KIND;
             let charts: Vec<_> = parsed.documents.iter().map(|tree| &tree.node).filter(is_chart).collect();
-            let mut is_followed = !parsed.documents.is_empty();
+            let mut is_emulated = !parsed.documents.is_empty();
             for generator in parsed.documents.iter().map(|tree| &tree.node).filter(|node| !is_chart(node)) {
-                is_followed &= self.add_ksops_files(build, folder, generator)?;
+                is_emulated &= self.add_ksops_files(build, folder, generator)?;
             }
-            if !is_followed {
+            if !is_emulated {
                 build.report(ProblemKind::Plugin, entry, PLUGIN);
             }
             charts.into_iter().try_for_each(|chart| self.add_chart(build, folder, chart))?;

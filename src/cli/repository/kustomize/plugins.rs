@@ -25,11 +25,11 @@ impl Builder<'_> {
             } else {
                 self.parse_if_file(&kustomization.folder, entry).unwrap_or_default()
             };
-            let mut is_followed = !parsed.documents.is_empty() && parsed.problems.is_empty();
+            let mut is_emulated = !parsed.documents.is_empty() && parsed.problems.is_empty();
             for transformer in &parsed.documents {
-                is_followed &= run_builtin(build, &transformer.node)?;
+                is_emulated &= run_builtin(build, &transformer.node)?;
             }
-            if !is_followed {
+            if !is_emulated {
                 build.report(ProblemKind::Plugin, entry, TRANSFORMER);
             }
         }
@@ -47,16 +47,16 @@ impl Builder<'_> {
         if (generator.text_at(&["apiVersion"]), generator.text_at(&["kind"])) != ("viaduct.ai/v1", "ksops") {
             return Ok(false);
         }
-        let mut is_followed = generator.get("secretFrom").is_none();
+        let mut is_emulated = generator.get("secretFrom").is_none();
         for entry in generator.items_at(&["files"]) {
             let parsed = self.parse_if_file(folder, entry);
-            if parsed.is_none_or(|parsed| parsed.objects().0.iter().all(is_ordinary)) {
+            if parsed.is_none_or(|parsed| parsed.objects().0.iter().all(is_usable_encrypted)) {
                 self.add_resource(build, folder, entry)?;
             } else {
-                is_followed = false;
+                is_emulated = false;
             }
         }
-        Ok(is_followed && generator.get("files").is_some())
+        Ok(is_emulated && generator.get("files").is_some())
     }
 
     fn parse_if_file(&mut self, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
@@ -69,7 +69,7 @@ impl Builder<'_> {
 
 /// Whether a SOPS-encrypted object can be used without decrypting it. Its apiVersion, kind, name and namespace must be
 /// readable, and it must have no kustomize annotation, which could request a hash suffix or a merge.
-fn is_ordinary(object: &Resource) -> bool {
+fn is_usable_encrypted(object: &Resource) -> bool {
     let identity = [object.api_version(), object.kind(), object.name()];
     let annotations = object.node.entries_at(&["metadata", "annotations"]);
     identity.iter().all(|text| !text.is_empty() && !text.starts_with("ENC["))
