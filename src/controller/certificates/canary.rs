@@ -1,12 +1,14 @@
-//! The canary: a dry-run create of an Instance that the CRD accepts and the webhook denies. A denial proves
-//! that API servers reach the webhook. Instances are cluster-scoped, so no namespace selector can exclude it.
+//! Checks that the API server can reach the webhook, by sending a *canary*: a dry-run create of an Instance that the CRD
+//! accepts and the webhook denies. Instances are cluster-scoped, so no namespace selector can exclude the request from the
+//! webhook.
 
 use serde_json::{Value, json};
 
 use crate::api::{Kind, names};
 use crate::cluster::request::RequestError;
 
-/// The canary Instance. Its address is invalid but looks IPv4-mapped, which is all that the CRD checks.
+/// An Instance that only the webhook rejects. Its `hostaddr` is invalid, but passes the CRD because it looks like an
+/// IPv4-mapped address.
 pub(super) fn object() -> Value {
     json!({
         "apiVersion": Kind::PostgreSQLInstance.api_version(),
@@ -19,7 +21,7 @@ pub(super) fn object() -> Value {
     })
 }
 
-/// Whether the webhook itself denied the request.
+/// Whether the webhook itself denied the canary request, which proves that the API server can reach it.
 pub(super) fn succeeded(answer: &Result<Value, RequestError>) -> bool {
     let denied = format!("admission webhook \"{}\" denied the request", names::CLAIM_ENTRY);
     answer.as_ref().is_err_and(|refusal| refusal.code() == Some(422) && refusal.message.contains(&denied))

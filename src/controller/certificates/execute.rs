@@ -1,4 +1,4 @@
-//! Executes one step: generates keys, signs, and sends one request. It makes no decisions.
+//! Carries out the step that the planner chose: generates keys and certificates if needed, and sends one API request.
 
 use serde_json::json;
 
@@ -16,16 +16,16 @@ use crate::rules::facts::ReadFailure;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Done,
-    /// Another write came first: the object must be read again.
+    /// The object was changed or deleted after it was read, so it must be read again.
     Conflict,
-    /// The webhook did not deny the canary, with the cause.
+    /// The test request did not get the expected denial from the webhook. The string says what happened instead.
     CanaryFailed(String),
-    /// The step failed or was not confirmed, with the cause.
+    /// The step failed, or its request got no response. The string is the error message.
     Failed(String),
 }
 
 impl Outcome {
-    /// The label of the metric.
+    /// The label value for this outcome in the metric that counts certificate steps.
     pub(super) const fn as_str(&self) -> &'static str {
         match self {
             Self::Done => "done",
@@ -37,14 +37,15 @@ impl Outcome {
 }
 
 impl Process {
-    /// Executes a step. Writes are conditional on the versions in `stored`, which this reconcile read.
+    /// Executes a step. `stored` holds the Secrets as this reconcile read them; a write fails if its Secret has changed
+    /// since.
     pub(super) async fn execute(&self, step: &Step, stored: Option<&Stored>) -> Result<Outcome, pki::Error> {
         Ok(match (step, stored) {
             (Step::Idle, _) => Outcome::Done,
             (Step::SendCanary, _) => self.send_canary().await,
             (Step::ApplyConfiguration(wanted, _), _) => {
                 let (name, patch) = (names::WEBHOOK_CONFIGURATION, json!(wanted));
-                // A merge patch, because server-side apply cannot remove what another client added.
+                // Use a merge patch, because server-side apply cannot remove fields that another client added.
                 written(objects::merge(&self.client, WEBHOOK_CONFIGURATIONS, name, &patch).await.map(drop))
             }
             (Step::ApplyInjectionBundle(wanted), _) => {
@@ -87,7 +88,7 @@ impl Process {
         })
     }
 
-    /// Makes the CA stored under these keys the signing CA.
+    /// Promotes a CA that is already in the Secret to signing CA. `cert` and `key` name the Secret's entries that hold it.
     async fn store_ca_from(&self, stored: &StoredSecret, cert: &str, key: &str, former: &Former) -> Outcome {
         let value = |key| stored.value(key).unwrap_or_default();
         // Normalize the PEM, so that equal certificates have equal text.
@@ -95,8 +96,8 @@ impl Process {
         self.store_ca(stored, pem.unwrap_or_default().as_bytes(), value(key), former).await
     }
 
-    /// Stores the signing CA, and the former CAs with their expiry. Clears the next CA if the signing key
-    /// changes.
+    /// Writes the signing CA to the CA Secret, with the former CAs that stay trusted and their expiry. If the signing key
+    /// changes, also removes the CA that was prepared as its successor.
     async fn store_ca(
         &self,
         stored: &StoredSecret,

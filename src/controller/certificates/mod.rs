@@ -1,8 +1,8 @@
-//! The controller of the webhook's certificates and its configurations: [`plan`] decides, the other modules read and write.
+//! Manages the webhook's certificates and webhook configurations. [`plan`] decides what to do; the other modules do the I/O.
 //!
-//! A reconcile reads the configurations and, if the controller is the CA, the two Secrets, and takes one
-//! step. It runs when one of them changes, when the plan requests it, and every 45 s, because renewal depends
-//! on the wall clock.
+//! Each reconcile reads the configurations and takes one step. Unless an external issuer is used, it also reads the two
+//! Secrets with the CA and the serving certificate. A reconcile runs when one of these objects changes, at the time that the
+//! planner asks for, and at least every 45 s, because renewal depends on the wall clock.
 
 #[cfg(feature = "controller")]
 mod canary;

@@ -1,4 +1,5 @@
-//! Reads what a reconcile needs. Private keys are validated here and passed only to the executor.
+//! Reads the webhook configurations and the certificate Secrets for a reconcile. Private keys are validated here, and are
+//! never passed to the planner.
 
 use jiff::Timestamp;
 use kube::Client;
@@ -13,38 +14,38 @@ use crate::controller::certificates::plan::{
 use crate::pki::{self, Authority, Places, ServingPair};
 use crate::rules::facts::Lookup;
 
-/// The CA certificate, or in the webhook's Secret the leaf with its chain.
+/// The Secret entry with the certificate: the signing CA in the CA Secret, the serving chain in the webhook's Secret.
 pub(super) const CERTIFICATE: &str = "tls.crt";
-/// Its private key.
+/// The Secret entry with the private key for `tls.crt`.
 pub(super) const KEY: &str = "tls.key";
-/// Every CA that is trusted.
+/// The Secret entry with the certificates of all trusted CAs.
 pub(super) const TRUSTED: &str = "ca.crt";
-/// The next CA.
+/// The Secret entry with the CA that will sign after the current CA rotation.
 pub(super) const NEXT_CERTIFICATE: &str = "ca-next.crt";
-/// Its private key.
+/// The Secret entry with the private key for `ca-next.crt`.
 pub(super) const NEXT_KEY: &str = "ca-next.key";
-/// Until when former CAs stay trusted, in RFC 3339.
+/// The Secret entry with the time (RFC 3339) until which replaced CAs stay trusted.
 pub(super) const FORMER_UNTIL: &str = "ca-former-until";
 
-/// What was read of the two Secrets, for the executor.
+/// The CA Secret and the webhook's TLS Secret as they were read, including their private keys.
 pub(super) struct Stored {
     pub(super) ca: StoredSecret,
     pub(super) leaf: StoredSecret,
 }
 
-/// The entries that `manifests/webhook` ships, for a Service in `namespace`.
+/// The webhook entries from the manifest in `manifests/webhook`, with their Service moved to `namespace`.
 pub(super) fn shipped(namespace: &str) -> Vec<Entry> {
     #[derive(Default, Deserialize)]
     struct Manifest {
         webhooks: Vec<Entry>,
     }
     let text = include_str!("../../../manifests/webhook/validating-webhook-configuration.yaml");
-    // A test checks that the manifest parses.
+    // The fallback to an empty list is never used: a test checks that the embedded manifest parses.
     let manifest: Manifest = serde_saphyr::from_str(text).unwrap_or_default();
     manifest.webhooks.into_iter().map(|entry| entry.in_namespace(namespace)).collect()
 }
 
-/// Reads the validating configuration. Resets `memory` if it was deleted, but not if the read fails.
+/// Reads the ValidatingWebhookConfiguration. Resets `memory` if the object does not exist, but not if the read fails.
 pub(super) async fn configuration(
     client: &Client,
     memory: &mut Memory,
@@ -60,12 +61,12 @@ pub(super) async fn configuration(
     configuration.inspect_err(|error| problems.push(format!("{what} cannot be read: {error}"))).ok()
 }
 
-/// Reads the mutating configuration for injection.
+/// Reads the MutatingWebhookConfiguration that injects variables into Pods.
 pub(super) async fn injection(client: &Client, problems: &mut Vec<String>) -> Injection {
     let read = objects::read(client, MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
     let otherwise = match read {
         Lookup::Absent => return Injection::Absent,
-        // A role that predates injection must not block CA rotation.
+        // An older ClusterRole may lack this permission. Treat the object as absent, so that CA rotation is not blocked.
         Lookup::Forbidden => Injection::Absent,
         _ => Injection::Unread,
     };
@@ -76,15 +77,15 @@ pub(super) async fn injection(client: &Client, problems: &mut Vec<String>) -> In
 }
 
 impl Stored {
-    /// Reads the two Secrets in `namespace`.
+    /// Reads the CA Secret and the webhook's TLS Secret. If either cannot be read, adds to `problems` and returns `None`.
     pub(super) async fn read(client: &Client, namespace: &str, problems: &mut Vec<String>) -> Option<Self> {
         let ca = secret(client, namespace, names::AUTHORITY_SECRET, problems).await;
         let leaf = secret(client, namespace, names::WEBHOOK_SECRET, problems).await;
         Some(Self { ca: ca?, leaf: leaf? })
     }
 
-    /// Parses the Secrets for the planner. The leaf must be valid for `name`; `configuration` has the CAs
-    /// that API servers trust.
+    /// Parses the Secrets for the planner. The serving certificate must be valid for the host `name`. Its issuer is looked
+    /// up in the CA Secret and in the `caBundle`s of `configuration`.
     pub(super) fn parse(&self, name: &str, configuration: Option<&Configuration>, now: Timestamp) -> Secrets {
         let stored =
             [CERTIFICATE, TRUSTED, NEXT_CERTIFICATE].map(|key| self.ca.value(key).unwrap_or_default());
@@ -104,7 +105,8 @@ async fn secret(
     found(stored_secret::read(client, namespace, name).await, &format!("Secret {name:?}"), absent, problems)
 }
 
-/// Returns the object, or adds a problem that names it and the remedy.
+/// Returns the object if the lookup found it. Otherwise adds a message to `problems`: `what` names the object, and `absent`
+/// is the advice for when it does not exist.
 fn found<T>(lookup: Lookup<T>, what: &str, absent: &str, problems: &mut Vec<String>) -> Option<T> {
     let unread = |reason: &str| format!("{what} cannot be read: {reason}");
     problems.push(match lookup {
@@ -146,7 +148,7 @@ fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: T
     let places = Places { certificate: CERTIFICATE.to_owned(), key: KEY.to_owned() };
     let value = |key| secret.value(key).unwrap_or_default();
     let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places).ok()?;
-    // Check only the name; the planner checks expiry.
+    // Check only the host name, by passing a time at which the certificate is valid. The planner checks expiry.
     pair.check(name, pair.not_after).ok()?;
     let issuer = known.iter().find(|one| one.may_sign && one.vouches_for(pair.chain(), name, now));
     Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })

@@ -1,4 +1,4 @@
-//! The reconcile loop: read, plan, execute, and wait for what comes next.
+//! The reconcile loop of the certificates controller: read, plan, execute, then wait for a change or a timer.
 
 use std::time::{Duration, Instant};
 
@@ -27,15 +27,15 @@ pub(super) struct Reconciler {
     memory: Memory,
     /// Problems that were logged and are not fixed yet.
     logged: Vec<String>,
-    /// Failures in a row.
+    /// The number of consecutive failed steps, which determines the backoff.
     failures: u32,
     repairs: Repairs,
-    /// The last logged failure, so that repeats are logged once.
+    /// The last error that was logged as a warning. Repeats of it are logged at debug level.
     failure: Option<String>,
 }
 
 impl Reconciler {
-    /// Never returns.
+    /// Reconciles whenever a watched object changes or the requeue delay ends. Never returns.
     pub(super) async fn run(mut self, process: Process) {
         let (mut changes, started) = (process.changes(), Instant::now());
         let shipped = observe::shipped(&process.namespace);
@@ -44,7 +44,7 @@ impl Reconciler {
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 Some(()) = changes.next() => {
-                    // One reconcile covers all changes that have arrived.
+                    // Drain the queued notifications, because one reconcile handles them all.
                     while let Some(Some(())) = changes.next().now_or_never() {}
                 }
             }
@@ -131,7 +131,7 @@ impl Reconciler {
                 self.pause()
             }
             Outcome::CanaryFailed(reason) => {
-                // This is normal while the webhook is starting.
+                // Log at debug level first, because the test request normally fails while the webhook is starting.
                 tracing::debug!(error = reason, "certificates: the canary did not come back");
                 if self.failures == 3 {
                     tracing::warn!(

@@ -1,4 +1,5 @@
-//! Rate-limits and reports repairs, for when another client writes the same objects.
+//! Rate-limits the certificates controller's writes, in case another client keeps undoing them. Also reports each repair of
+//! the webhook configuration.
 
 use std::time::{Duration, Instant};
 
@@ -9,12 +10,12 @@ use crate::api::names;
 use crate::cluster::events::Importance;
 use crate::controller::certificates::plan::{Change, Configuration, describe};
 
-/// The burst limit for writes. Another controller may be undoing each of them.
+/// The size of the token bucket: how many writes are allowed in a burst.
 const REPAIRS: u32 = 100;
-/// The refill interval of the token bucket.
+/// The bucket gains one token per this interval.
 const REPAIR_EVERY: Duration = Duration::from_secs(3);
 
-/// The reason of the Event, as other controllers name it.
+/// The reason of the Event that reports a repair. Other controllers use the same word.
 const REASON: &str = "DriftCorrected";
 /// The action of the Event.
 const ACTION: &str = "Restore";
@@ -39,7 +40,7 @@ impl Repairs {
     }
 }
 
-/// Reports the restored fields of the configuration: Event, log and metric.
+/// Reports which fields of the webhook configuration were restored, in an Event, the log and a metric.
 pub(super) fn report(process: &Process, configuration: &Configuration, changes: &[Change]) {
     let what = describe(changes);
     tracing::warn!("certificates: the webhook configuration was changed; put back: {what}");

@@ -1,4 +1,5 @@
-//! Reads what injection into a contract's workloads depends on. Only their pod templates say which other contracts those are.
+//! Reads the objects that determine which variables are injected into a contract's workloads: the
+//! MutatingWebhookConfiguration, and the other contracts that the workloads' Pod templates name.
 
 use super::reconcile::Contracts;
 use super::references::{CONTRACT, Referent, WEBHOOK_CONFIGURATION};
@@ -9,7 +10,7 @@ use crate::controller::ObjectName;
 use crate::rules::facts::ContractFacts;
 
 impl Contracts {
-    /// Adds the injection facts to `facts`. Sends no request if the contract does not involve injection.
+    /// Fills in `facts.injection`. Sends no request if neither the contract nor its workloads use injection.
     pub(super) async fn read_injection(
         &self,
         key: &ObjectName,
@@ -20,7 +21,8 @@ impl Contracts {
             return;
         }
         let others = facts.other_contracts(contract);
-        // Index the references before reading them, so that no change is missed.
+        // Register these objects in the index before reading them, so that a change right after the read enqueues the
+        // contract.
         let mut referents = Referent::all_of(contract);
         referents.insert(Referent::new(WEBHOOK_CONFIGURATION, names::WEBHOOK_CONFIGURATION));
         referents.extend(others.iter().map(|name| Referent::new(CONTRACT, name)));

@@ -1,5 +1,5 @@
-//! The Secret that a contract's last reconcile read. Nodes cache an immutable Secret and never read it again, so
-//! replacing one deserves a warning.
+//! Detects that a contract's immutable Secret was deleted and recreated. That deserves a warning, because a kubelet caches
+//! an immutable Secret and does not read it again.
 
 use crate::api::secret_contract::ObservedSecret;
 use crate::rules::secret_contract::state;
@@ -16,8 +16,10 @@ struct Seen {
 }
 
 impl LastSecret {
-    /// Records this Secret, and returns whether it replaced an immutable one. After a restart only the
-    /// `stored` status identifies the previous Secret, so that is assumed to be immutable if the new one is.
+    /// Remembers `secret`, and returns whether it replaced an immutable Secret of the same name.
+    ///
+    /// After a controller restart, the previous Secret is known only from the contract's status (`stored`), which does not
+    /// say whether it was immutable. It is then assumed to have been immutable if the new Secret is.
     pub(super) fn replaced_by(
         &mut self,
         secret: &state::ObservedSecret,

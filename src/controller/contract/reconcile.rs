@@ -37,7 +37,7 @@ use crate::status::{contract as status, stored};
 const SILENT_FAILURES: u32 = 2;
 /// The shortest time between two writes of one status, however often the Secret changes.
 const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// When to retry a read that was denied, and one that failed.
+/// The delays before retrying a read: after it was forbidden, and after any other error.
 const RETRY_AFTER_DENIAL: Duration = Duration::from_mins(2);
 const RETRY_AFTER_ERROR: Duration = Duration::from_secs(10);
 /// The jitter of a scheduled check, as a fraction of its delay.
@@ -59,13 +59,13 @@ pub(crate) struct Contracts {
     pub(crate) known: Mutex<HashMap<ObjectName, Cached>>,
 }
 
-/// What is cached about a contract. Losing it costs a reconcile, never a wrong result.
+/// In-memory state for one contract. If it is lost, the next reconcile rebuilds it.
 #[derive(Debug, Default)]
 pub(crate) struct Cached {
     version: Version,
-    /// Its Ready status in the metrics.
+    /// The Ready status under which the metrics currently count this contract.
     ready: Option<ConditionStatus>,
-    /// When its status was written last.
+    /// When the contract's status was last written.
     written: Option<Instant>,
     /// Consecutive reconciles in which something could not be read.
     failed_reads: u32,
@@ -74,8 +74,8 @@ pub(crate) struct Cached {
 }
 
 impl Contracts {
-    /// Handles an event of the contracts' watch, and returns the contract to enqueue if it is new or its spec
-    /// changed. `listed` collects the contracts of a list in progress.
+    /// Updates the cache from a watch event for a SecretContract. Returns the contract if it must be enqueued: it is new,
+    /// its spec changed, or its deletion began. During a relist, `listed` collects the contracts seen so far.
     pub(crate) fn follow(
         &self,
         event: &Event<Metadata>,
@@ -127,7 +127,7 @@ impl Contracts {
         let before: SecretContractStatus = stored(&contract);
         let now = clock::now();
         self.pods.slots.read(key, progress::slot_until(&before.workloads, now).is_some());
-        // Index the references before reading them, so that no change is missed.
+        // Register the referenced objects before reading them, so that a change right after the read enqueues the contract.
         self.references.set(key, Referent::all_of(&effective));
         self.references.follow_status(key, true);
         let evaluation = self.evaluate(key, &contract, now).await?;
@@ -141,7 +141,8 @@ impl Contracts {
             secret: evaluation.secret().filter(|secret| !self.evaluator.is_denied(secret)),
             now: Timestamp::from_second(clock::now().as_second()).unwrap_or(now),
         };
-        // The counts return to the cache only after the status is written.
+        // Take the Pod counts out of the cache, and put them back only after the status write. If that write fails, the next
+        // reconcile counts again.
         let mut counts =
             self.with_cached(key, |cached| std::mem::take(&mut cached.counts)).unwrap_or_default();
         let pods = self.pods.prepare(&observed, &mut counts, &self.waker).await;
@@ -173,7 +174,7 @@ impl Contracts {
         Ok(self.next(key, written, &evaluation, pods.next_change(now), now))
     }
 
-    /// Validates the spec, then reads everything that it refers to once, and evaluates it.
+    /// Validates the contract's spec. If it is valid, reads the objects that it refers to and checks them against it.
     async fn evaluate(
         &self,
         key: &ObjectName,
@@ -191,7 +192,7 @@ impl Contracts {
         }
         let mut facts = self.read(key, contract, &spec).await?;
         let evaluator = self.evaluator.clone();
-        // Patterns may cost a tenth of a second of CPU, which must not block the async workers.
+        // Matching the contract's regular expressions can take 100 ms of CPU, so keep it off the async worker threads.
         let evaluation = tokio::task::spawn_blocking(move || {
             let contract = EffectiveContract::of_object(&spec);
             let report = evaluator.judge(&contract, &facts, now);
@@ -240,7 +241,7 @@ impl Contracts {
         Ok(())
     }
 
-    /// Logs Ready, and records an Event if it changed.
+    /// Logs the contract's Ready condition, and records an Event if its status changed.
     fn report_ready(
         &self,
         ObjectName { namespace, name }: &ObjectName,
@@ -288,7 +289,8 @@ impl Contracts {
         }
     }
 
-    /// When to requeue: when a result changes with time, at the periodic check, or to retry a read.
+    /// Decides when to reconcile again: at the periodic check, or earlier if a result will change with time or a read
+    /// failed.
     fn next(
         &self,
         ObjectName { namespace, name }: &ObjectName,
@@ -299,7 +301,8 @@ impl Contracts {
     ) -> Next {
         let seed = format!("{namespace}/{name}");
         if evaluation.facts.is_none() {
-            // An invalid spec stays invalid. The periodic check only corrects a status that another client wrote.
+            // An invalid spec stays invalid until it is edited. Requeue anyway, in case another client overwrites the
+            // status.
             return Next::Routine(spread(self.recheck, JITTER, &seed));
         }
         let until = |instant: Timestamp| Duration::try_from(instant.duration_since(now)).unwrap_or_default();
@@ -314,7 +317,8 @@ impl Contracts {
         });
         let changes = [evaluation.report.next_change, pods_change].into_iter().flatten().map(until);
         match changes.chain(retry).min() {
-            // A routine reconcile may be late, so it cannot replace a timed one that follows soon after.
+            // The queue may delay a routine reconcile by up to `LONGEST_DELAY`. If a deadline falls before the end of that
+            // delay, request an exact time instead.
             Some(pause) if pause < routine + LONGEST_DELAY => Next::After(pause.min(routine)),
             _ => Next::Routine(routine),
         }
@@ -328,7 +332,7 @@ impl Contracts {
 /// The result of an evaluation, before it becomes a status.
 struct Evaluation {
     report: Report,
-    /// What was read; nothing if the spec could not be evaluated.
+    /// The objects that were read for the evaluation. `None` if the spec is invalid.
     facts: Option<ContractFacts>,
 }
 
@@ -343,7 +347,7 @@ fn generation(contract: &Value) -> i64 {
 }
 
 impl Reconciler for Contracts {
-    // Each holds a Secret in memory and may compute for a while.
+    // Keep this low: each reconcile holds a Secret in memory and can be CPU-heavy.
     const CONCURRENCY: usize = 8;
 
     async fn reconcile(&self, key: &ObjectName) -> Result<Next, RequestError> {
@@ -353,7 +357,8 @@ impl Reconciler for Contracts {
         }
         let outcome = self.reconcile_once(key).await;
         if outcome.as_ref().is_err_and(|error| error.class() == FailureClass::NotFound) {
-            // The contract may have been forgotten while this reconcile took a slot.
+            // The contract was deleted. Release its restart slot, which this reconcile may have taken after the watch
+            // cleaned up.
             self.pods.slots.release(key);
         }
         outcome

@@ -10,9 +10,9 @@ use crate::controller::ObjectName;
 
 /// The kind of a Secret, as [`Referent::kind`] names it.
 pub(crate) const SECRET: &str = "Secret";
-/// The kind of an ExternalSecret, likewise.
+/// The kind of an ExternalSecret.
 pub(crate) const EXTERNAL_SECRET: &str = "ExternalSecret";
-/// The kind of another contract, which injects into the same workload.
+/// The kind of a SecretContract. A contract depends on the other contracts that inject variables into its workloads.
 pub(crate) const CONTRACT: &str = "SecretContract";
 /// The kind of the webhook configuration for injection.
 pub(crate) const WEBHOOK_CONFIGURATION: &str = "MutatingWebhookConfiguration";
@@ -50,7 +50,7 @@ impl Referent {
 #[derive(Debug, Default)]
 pub(crate) struct References {
     maps: RwLock<Maps>,
-    /// Every kind that a contract has referred to since the start.
+    /// Every kind that any contract has referred to since the controller started.
     kinds: watch::Sender<BTreeSet<String>>,
 }
 
@@ -88,11 +88,12 @@ impl References {
 
     /// Waits until a contract refers to an object of this kind.
     pub(crate) async fn until_referenced(&self, kind: &str) {
-        // The sender is part of `self`, so the channel cannot close.
+        // Ignore the result: the channel cannot close, because `self` owns the sender.
         let _ = self.kinds.subscribe().wait_for(|kinds| kinds.contains(kind)).await;
     }
 
-    /// Sets whether the status of its workloads matters to the contract, which it does while they have old Pods.
+    /// Sets whether status-only updates of the contract's workloads enqueue it. That is needed while they have outdated
+    /// Pods.
     pub(crate) fn follow_status(&self, key: &ObjectName, follows: bool) {
         let following = &mut self.maps.write().following_status;
         if follows {

@@ -1,5 +1,5 @@
-//! Enqueues contracts when they, or an object that they refer to, are created, changed or deleted. Only metadata is
-//! watched, and nothing is cached but the versions of contracts and of workloads that they name.
+//! Enqueues a contract when it, or an object that it refers to, is created, changed or deleted. The watches receive only
+//! metadata, and only the UID, generation and deletion state of contracts and their workloads are cached.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -47,7 +47,8 @@ impl Watched {
         Self { group: "batch", kind: "Job", plural: "jobs", by_generation: true },
     ];
 
-    /// The External Secrets Operator's kind. Status updates matter too, including their timestamps.
+    /// ExternalSecrets. Every status update enqueues the contract, because the evaluation uses the status, including its
+    /// timestamps.
     const EXTERNAL_SECRET: Self = Self {
         group: "external-secrets.io",
         kind: EXTERNAL_SECRET,
@@ -55,7 +56,7 @@ impl Watched {
         by_generation: false,
     };
 
-    /// The objects of the kind, in one namespace or everywhere.
+    /// An API handle for this kind, in one namespace or in all.
     fn api(self, client: &Client, version: &str, namespace: Option<&str>) -> Api<Metadata> {
         let gvk = GroupVersionKind::gvk(self.group, version, self.kind);
         let resource = ApiResource::from_gvk_with_plural(&gvk, self.plural);
@@ -66,8 +67,8 @@ impl Watched {
     }
 }
 
-/// The contracts to reconcile because they, or another contract that injects into their workloads, are new or
-/// have a changed spec.
+/// Watches SecretContracts. Yields each contract that is new or has a changed spec, and the contracts that depend on it
+/// because it injects variables into their workloads.
 pub(crate) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,
@@ -93,7 +94,8 @@ pub(crate) fn contracts(
         };
         let others = match &event {
             Event::Delete(object) => dependent(&key(object)),
-            // A deletion while the watch was down produces no event.
+            // After a relist, enqueue all contracts that depend on another, because deletions during the gap produce no
+            // event.
             Event::InitDone => contracts.references.contracts_of_kind(CONTRACT),
             _ => queued.as_ref().map(dependent).unwrap_or_default(),
         };
@@ -102,8 +104,8 @@ pub(crate) fn contracts(
     triggers.boxed()
 }
 
-/// The contracts to reconcile after the component for injection was installed, changed or removed. The watch starts once a
-/// contract depends on it.
+/// Watches the MutatingWebhookConfiguration for injection, and yields the contracts that depend on it whenever it changes.
+/// The watch starts only once such a contract exists.
 pub(crate) fn injection(client: &Client, references: Arc<References>) -> BoxStream<'static, Trigger> {
     let plural = "mutatingwebhookconfigurations";
     let watched = Watched {
@@ -120,7 +122,7 @@ pub(crate) fn injection(client: &Client, references: Arc<References>) -> BoxStre
     stream::once(start).flatten().map(|contract| (contract, Priority::Urgent)).boxed()
 }
 
-/// The contracts to reconcile after a change of a kind that every API server serves.
+/// Watches a built-in kind, such as Secrets, and yields the contracts that refer to a changed object.
 pub(crate) fn built_in(
     watched: Watched,
     client: &Client,
@@ -133,10 +135,10 @@ pub(crate) fn built_in(
     triggers(watched, events, references).boxed()
 }
 
-/// The contracts to reconcile after a change of a CronJob or Job.
+/// Watches CronJobs and Jobs, and yields the contracts that refer to a changed one.
 ///
-/// These watches do not affect readiness. If the role lacks the `batch` group, only contracts that name such
-/// a workload are affected, and they report AccessDenied.
+/// The controller's readiness does not depend on these watches. If its RBAC role lacks the `batch` group, only the contracts
+/// that name such a workload are affected, and they report AccessDenied.
 pub(crate) fn batch(
     client: &Client,
     namespace: Option<&str>,
@@ -144,7 +146,7 @@ pub(crate) fn batch(
 ) -> BoxStream<'static, Trigger> {
     let watches = Watched::BATCH.map(|watched| {
         let check = Checks::new().register(watched.plural, "not listed yet");
-        // A stream sends no request until it is polled.
+        // This does not start the watch yet: a stream sends no request until it is polled.
         let changes = built_in(watched, client, namespace, check, references.clone());
         let references = references.clone();
         let start = async move {
@@ -167,7 +169,7 @@ pub(crate) fn external_secrets(
 ) -> BoxStream<'static, Trigger> {
     let watched = Watched::EXTERNAL_SECRET;
     let apis = versions.iter().filter_map(|version| {
-        // The flag's parser guarantees this form.
+        // No version is skipped here: the flag's parser has checked that each has the form `group/version`.
         let (_, short) = version.split_once('/')?;
         Some((format!("{} of {version}", watched.plural), watched.api(client, short, namespace)))
     });
@@ -213,7 +215,8 @@ impl EventHandler {
             Event::Apply(object) | Event::Delete(object) => {
                 self.changed(object, matches!(event, Event::Delete(_)))
             }
-            // Changes before a list produce no events, so enqueue every dependent contract.
+            // After a relist, enqueue every contract that refers to this kind, because changes during the gap produce no
+            // events.
             Event::InitDone => {
                 self.versions.clear();
                 self.references.contracts_of_kind(self.watched.kind)

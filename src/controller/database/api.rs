@@ -1,5 +1,5 @@
-//! The live reads and writes of one reconcile. Every response goes into the store. The plan supplies a write's object, content
-//! and preconditions.
+//! Sends the API requests of one reconcile: uncached reads, and the writes that the planner chose. Every returned object is
+//! also put into the in-memory store that the planners read.
 
 use std::collections::HashMap;
 
@@ -17,10 +17,10 @@ use crate::rules::facts::{Lookup, ReadFailure};
 
 const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
-/// The API server, as one reconcile uses it.
+/// The API client of one reconcile.
 pub(super) struct Api<'a> {
     shared: &'a Shared,
-    /// The objects as they were read, so that an update keeps the fields that this version does not know.
+    /// The raw JSON of each object that was read. Updates start from it, so that they keep fields unknown to this release.
     raw: HashMap<ObjectKey, Value>,
 }
 
@@ -29,16 +29,19 @@ impl<'a> Api<'a> {
         Self { shared, raw: HashMap::new() }
     }
 
-    /// Makes one live read. A read that fails never counts as "gone".
+    /// Reads from the API server, and updates the store or `context`. A failed read never marks an object as deleted.
     pub(super) async fn read(&mut self, read: &Read, context: &mut Context) -> Result<(), RequestError> {
         let shared = self.shared;
-        // One CRD may be gone while another still waits for its objects.
+        // During an uninstall, tolerate a 404 for a whole kind: its CRD may be gone while objects of another still need
+        // finalizing.
         let is_uninstalled = |failure| failure == ReadFailure::Status(404) && context.crds == Crds::Deleted;
         match read {
             Read::Object(key @ (resource, ObjectName { namespace, name })) => {
-                // Note the UID first, so that an object created during the request is not removed from the store.
+                // Get the cached UID before the request. Otherwise a NotFound could evict an object that was created in the
+                // meantime.
                 let known = shared.store.lock().graph().get(key).map(|known| known.metadata().uid.clone());
-                // A reference may hold a namespace that cannot exist, and that would change the path.
+                // The namespace comes from a reference in another object. If it is not a valid URL segment, treat the Tenant
+                // as absent rather than request a wrong path.
                 let is_possible = *resource != Resource::Tenant || objects::is_segment(namespace);
                 let path = self.path(*resource, namespace);
                 let found = if is_possible { self.get(&path, name).await } else { Ok(None) };
@@ -70,7 +73,8 @@ impl<'a> Api<'a> {
         Ok(())
     }
 
-    /// Reads the three CRDs. The API server marks a CRD as deleted before it deletes the first of its objects.
+    /// Checks whether any of the three PostgreSQL CRDs is deleted or being deleted. This detects an uninstall in time,
+    /// because the API server marks a CRD before it deletes any of its objects.
     pub(super) async fn read_crds(&self) -> Result<Crds, RequestError> {
         for kind in Kind::POSTGRESQL {
             let crd = self.get(CRDS, &format!("{}.{}", kind.plural(), kind.group())).await?;
@@ -177,7 +181,8 @@ fn remove_field(object: &mut Value, parent: &str, field: &str) {
     }
 }
 
-/// Returns `read` if it is the version that the plan used. Otherwise returns a conflict, so that the object is read again.
+/// Returns the raw object `read` if its UID and resourceVersion match `planned`. Otherwise returns a conflict, so that the
+/// reconcile starts again.
 fn planned_version<'a>(read: Option<&'a Value>, planned: &Metadata) -> Result<&'a Value, RequestError> {
     let read = read.filter(|read| {
         let text = |pointer| read.pointer(pointer).and_then(Value::as_str);
@@ -187,7 +192,7 @@ fn planned_version<'a>(read: Option<&'a Value>, planned: &Metadata) -> Result<&'
     read.ok_or_else(|| RequestError::new(ReadFailure::Status(409), "it was read again meanwhile"))
 }
 
-/// The planned version of the object, with these changes.
+/// Builds the body of an update: the object as it was read, with these finalizers and, if given, this `spec.tenantRef`.
 fn updated(
     read: Option<&Value>,
     planned: &Metadata,

@@ -1,4 +1,4 @@
-//! Chooses the step of a reconcile.
+//! Chooses the next step for the webhook's certificates and configurations. The parent module defines the terms.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -8,7 +8,7 @@ use super::step::{Decision, Former, Problem, Step, Validity};
 
 /// How far `notBefore` is backdated, to allow for clock skew.
 const BACKDATE: SignedDuration = SignedDuration::from_hours(1);
-/// Added to a deadline, so that the requeue happens just after it.
+/// Added to the delay before a requeue, so that the reconcile runs just after the deadline that it waits for.
 const MOMENT: SignedDuration = SignedDuration::from_millis(1);
 
 /// Plans the next step from the observed state.
@@ -46,29 +46,30 @@ pub fn plan(observed: &Observed) -> Decision {
     Decision { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
 }
 
-/// The step that corrects the whole configuration in one write. An unknown or externally managed bundle is
-/// left unchanged.
+/// Returns the write that corrects the ValidatingWebhookConfiguration, if it needs one. If `bundle` is `None`, the
+/// `caBundle` fields are left unchanged.
 fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> Option<Step> {
     let wanted = found.wanted(&observed.shipped, bundle, &observed.memory);
     let changes = found.changes(observed.memory.last_correct.as_ref(), &wanted);
     (wanted != *found).then_some(Step::ApplyConfiguration(wanted, changes))
 }
 
-/// The step that copies our bundle, or else the external issuer's, to the configuration for injection.
+/// Returns the write that updates the `caBundle` of the MutatingWebhookConfiguration, if it needs one. The bundle is `own`
+/// if given, and is otherwise copied from the ValidatingWebhookConfiguration.
 fn injection_bundle(observed: &Observed, own: Option<&str>) -> Option<Step> {
     let Injection::Found(found) = &observed.injection else { return None };
     let bundle = own.map(str::as_bytes).or_else(|| observed.configuration.as_ref()?.trusted_bundle())?;
     found.with_injection_bundle(bundle).map(Step::ApplyInjectionBundle)
 }
 
-/// Sends a canary if none has succeeded with the current bundles.
+/// Plans a canary (a test request to the webhook) if none has succeeded since the `caBundle`s last changed.
 fn canary(observed: &Observed) -> Option<Step> {
     let is_needed =
         observed.configuration.as_ref()?.can_send_canary() && observed.memory.canary_after.is_none();
     is_needed.then_some(Step::SendCanary)
 }
 
-/// The stored certificates, if both Secrets could be read.
+/// The parsed contents of the CA Secret and the webhook's TLS Secret, with the methods that plan their renewal.
 struct StoredCertificates<'a> {
     observed: &'a Observed,
     ca: &'a CaSecret,
@@ -89,14 +90,14 @@ impl StoredCertificates<'_> {
         self.ca.announced.as_ref().filter(|next| next.is_valid_at(self.now()))
     }
 
-    /// The current leaf and its issuer, if both are valid.
+    /// The webhook's serving certificate and the CA that issued it, if both are valid now.
     fn current_leaf(&self) -> Option<(&Leaf, &Certificate)> {
         let leaf = self.leaf?;
         let issuer = leaf.issuer.as_ref().filter(|issuer| issuer.is_valid_at(self.now()))?;
         (leaf.not_before <= self.now() && self.now() <= leaf.not_after).then_some((leaf, issuer))
     }
 
-    /// The CAs that stay trusted when `signer` signs.
+    /// The older CAs that must stay trusted once `signer` is the signing CA, because their certificates may still be served.
     fn former(&self, signer: Option<&Certificate>) -> Former {
         let recorded = self.ca.former_until.filter(|until| self.now() <= *until);
         let stored = self.ca.trusted.iter().filter(|_| recorded.is_some());
@@ -111,8 +112,8 @@ impl StoredCertificates<'_> {
         Former { authorities, until }
     }
 
-    /// The CAs that API servers must trust: former, signing, next. This order is stable through a rotation.
-    /// `None` without a signing CA.
+    /// The desired `caBundle`: the former CAs, the signing CA, then the next CA. With this order, promoting the next CA does
+    /// not change the bundle. `None` if there is no valid signing CA.
     fn bundle(&self) -> Option<String> {
         let signing = self.signing()?;
         let former = self.former(Some(signing)).authorities;
@@ -121,8 +122,8 @@ impl StoredCertificates<'_> {
         Some(all.map(|one| one.pem.as_str()).collect())
     }
 
-    /// Returns `step` once the bundle has propagated to all API servers: it has been unchanged for long
-    /// enough, and a canary has succeeded since.
+    /// Returns `step` only once all API servers can be assumed to have the current `caBundle`: it has been unchanged for
+    /// `seen_after`, and a test request (canary) has succeeded after that. Until then, returns `None` or plans the canary.
     fn once_propagated(&self, step: Step) -> Option<Step> {
         let (configuration, bundle) = self.observed.configuration.as_ref().zip(self.bundle())?;
         let (memory, enough) = (&self.observed.memory, self.observed.lifetimes.seen_after);
@@ -137,7 +138,7 @@ impl StoredCertificates<'_> {
         Some(if is_seen { step } else { Step::SendCanary })
     }
 
-    /// Steps that cannot wait, because the webhook has no valid certificate or soon will have none.
+    /// Returns a step that creates or renews a CA or the serving certificate, if one is missing, invalid or close to expiry.
     fn urgent(&self) -> Option<Step> {
         let Some(signing) = self.signing() else { return Some(self.establish_ca()) };
         if self.needs_renewal(signing.not_after, self.observed.lifetimes.authority)
@@ -151,14 +152,16 @@ impl StoredCertificates<'_> {
             Some((leaf, issuer)) => {
                 issuer == signing
                     && self.needs_renewal(leaf.not_after, self.observed.lifetimes.leaf)
-                    // If the CA expires with the leaf, a new leaf would not last longer.
+                    // A certificate cannot outlive its CA, so renewing is pointless if the CA expires at about the same
+                    // time.
                     && self.renewal_extends(leaf, signing)
             }
         };
         is_due.then(|| self.issue(signing))
     }
 
-    /// Establishes a signing CA: promotes the announced CA, or creates one.
+    /// Plans a replacement for a missing or invalid signing CA: promotes the prepared next CA if there is one, or creates a
+    /// CA.
     fn establish_ca(&self) -> Step {
         let former = self.former(self.announced());
         if self.announced().is_some() {
@@ -168,7 +171,8 @@ impl StoredCertificates<'_> {
         Step::MakeAuthority(validity, former)
     }
 
-    /// Steps that can wait until the bundle has propagated, or until a former CA is no longer needed.
+    /// Returns the next non-urgent step of a CA rotation: update the list of former CAs, reissue the serving certificate
+    /// from the signing CA, or promote the next CA.
     fn routine(&self) -> Option<Step> {
         let signing = self.signing()?;
         let (_, issuer) = self.current_leaf()?;
@@ -191,7 +195,7 @@ impl StoredCertificates<'_> {
         Step::IssueLeaf(validity)
     }
 
-    /// Valid for `lifetime` from now on, and no longer than its issuer.
+    /// The validity period for a new certificate: `lifetime` from now, limited to the validity period of `issuer`.
     fn validity(&self, lifetime: SignedDuration, issuer: Option<&Certificate>) -> Validity {
         let not_before = self.now().checked_sub(BACKDATE).unwrap_or(Timestamp::MIN);
         let not_after = self.now().checked_add(lifetime).unwrap_or(Timestamp::MAX);
@@ -209,7 +213,7 @@ impl StoredCertificates<'_> {
         end.duration_since(self.now()) < lifetime / 3
     }
 
-    /// Whether a new leaf would outlast this one by enough to be worth issuing.
+    /// Whether a new serving certificate would outlast `leaf` by more than a tenth of the configured lifetime.
     fn renewal_extends(&self, leaf: &Leaf, signing: &Certificate) -> bool {
         let next = self.validity(self.observed.lifetimes.leaf, Some(signing)).not_after;
         next.duration_since(leaf.not_after) > self.observed.lifetimes.leaf / 10

@@ -1,8 +1,8 @@
-//! The desired state of the webhook entries: the fields in `manifests/webhook`, `caBundle` and
-//! `failurePolicy`.
+//! Computes the desired *entries* of the ValidatingWebhookConfiguration, that is, the items of its `webhooks` list. The
+//! controller sets `caBundle` and `failurePolicy`, and takes its other fields from the manifest in `manifests/webhook`.
 //!
-//! An installation may customize anything outside [`FIELDS`]: extra entries, labels and annotations, the
-//! Service's port, or a `clientConfig.url` instead of a Service.
+//! An installation may customize anything outside [`FIELDS`]: extra entries, labels and annotations, the Service's port, or
+//! a `clientConfig.url` instead of a Service.
 
 use k8s_openapi::ByteString;
 use serde::{Deserialize, Serialize};
@@ -11,13 +11,13 @@ use serde_json::{Map, Value, json};
 use super::memory::Memory;
 use crate::api::names;
 
-/// Refuses a request that the webhook does not answer.
+/// The `failurePolicy` that rejects a request if the webhook does not answer.
 const FAIL: &str = "Fail";
-/// Admits a request that the webhook does not answer.
+/// The `failurePolicy` that admits a request if the webhook does not answer.
 const IGNORE: &str = "Ignore";
 
-/// The fields that the controller manages, also used as metric label values. `entry` means the whole entry;
-/// `service` and `caBundle` are in `clientConfig`.
+/// The fields of a webhook entry that the controller manages. These names are also metric label values. `entry` means that
+/// the whole entry was missing. `service` and `caBundle` are fields of `clientConfig`.
 pub const FIELDS: [&str; 12] = [
     "entry",
     "admissionReviewVersions",
@@ -33,13 +33,14 @@ pub const FIELDS: [&str; 12] = [
     "failurePolicy",
 ];
 
-/// A webhook configuration `covenant`. Serialized, it is a merge patch of the version that was read.
+/// Covenant's validating or mutating webhook configuration. It serializes to a merge patch that applies only if the object
+/// has not changed since it was read.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Configuration {
-    /// The version that was read.
+    /// The UID and resourceVersion that were read. They are the preconditions of the patch.
     #[serde(rename = "metadata")]
     pub version: Version,
-    /// Its entries.
+    /// The items of the `webhooks` list.
     #[serde(rename = "webhooks", default)]
     pub entries: Vec<Entry>,
 }
@@ -54,7 +55,7 @@ pub struct Version {
     pub resource_version: String,
 }
 
-/// One entry of the configuration. Unlike the type of `k8s_openapi`, it keeps the fields that a newer Kubernetes adds.
+/// One item of the `webhooks` list. Unlike the `k8s_openapi` type, this keeps unknown fields that a newer Kubernetes adds.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Entry {
@@ -75,17 +76,17 @@ pub(super) struct ClientConfig {
     other: Map<String, Value>,
 }
 
-/// The drift that is corrected in one entry.
+/// The fields of one webhook entry that another client changed, and that the controller restores.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     /// The entry's name.
     pub entry: String,
-    /// Which of [`FIELDS`].
+    /// The names of the restored fields, from [`FIELDS`].
     pub fields: Vec<&'static str>,
 }
 
 impl Entry {
-    /// The same entry for a Service in `namespace`.
+    /// Sets the namespace of the Service that this entry points to.
     #[must_use]
     pub fn in_namespace(mut self, namespace: &str) -> Self {
         if let Some(service) = &mut self.client_config.service {
@@ -94,7 +95,7 @@ impl Entry {
         self
     }
 
-    /// `caBundle`, decoded; empty where there is none.
+    /// The decoded `caBundle`. It is empty if the field is unset.
     pub(super) fn bundle(&self) -> &[u8] {
         &self.client_config.bundle.0
     }
@@ -109,13 +110,14 @@ impl Entry {
         names::WEBHOOK_ENTRIES.contains(&self.name.as_str()) && self.client_config.service.is_some()
     }
 
-    /// Restores the shipped fields. The Service's port belongs to the installation, and so does a URL in place of the Service.
+    /// Resets the managed fields to their values in the manifest (`shipped`). Keeps a custom Service port, and a URL that is
+    /// used instead of a Service.
     fn restore(&mut self, shipped: &Self) {
         for field in FIELDS {
             if let Some(value) = shipped.other.get(field) {
                 self.other.insert(field.to_owned(), value.clone());
             } else if self.other.get(field) != Some(&json!({})) {
-                // Keep an empty selector: it is the API server's default.
+                // Remove a field that the manifest lacks, unless it is `{}`: the API server defaults selectors to that.
                 self.other.remove(field);
             }
         }
@@ -131,7 +133,7 @@ impl Configuration {
         self.entries.iter().find(|entry| entry.name == name)
     }
 
-    /// Whether both validating entries are there and fail closed.
+    /// Whether both validating entries exist and have `failurePolicy: Fail`.
     pub(super) fn is_strict(&self) -> bool {
         let validating = || self.entries.iter().filter(|entry| entry.is_validating());
         validating().count() == 2 && validating().all(|entry| entry.failure_policy == FAIL)
@@ -152,7 +154,8 @@ impl Configuration {
         self.entry(names::CONTRACT_ENTRY).map(Entry::bundle).filter(|bundle| !bundle.is_empty())
     }
 
-    /// The configuration for injection with this bundle in our entry; none if that changes nothing.
+    /// Returns a copy of this MutatingWebhookConfiguration with `bundle` in Covenant's entry. `None` if that entry is
+    /// missing or already has this bundle.
     pub(super) fn with_injection_bundle(&self, bundle: &[u8]) -> Option<Self> {
         let mut wanted = self.clone();
         let entry = wanted.entries.iter_mut().find(|entry| entry.name == names::INJECT_ENTRY)?;
@@ -160,7 +163,7 @@ impl Configuration {
         (wanted != *self).then_some(wanted)
     }
 
-    /// Whether the entry that handles the canary exists and has a bundle.
+    /// Whether a test request (canary) can reach the webhook: the entry that matches it exists and has a `caBundle`.
     pub(super) fn can_send_canary(&self) -> bool {
         self.entry(names::CLAIM_ENTRY).is_some_and(|entry| !entry.bundle().is_empty())
     }
@@ -172,17 +175,17 @@ impl Configuration {
             && !self.entries.iter().any(Entry::points_to_service)
     }
 
-    /// The desired configuration. Without a `bundle`, each entry keeps its own.
+    /// Returns the desired configuration. If `bundle` is `None`, each entry keeps its current `caBundle`.
     ///
-    /// A removed entry is recreated as long as another of ours remains. If none does, an administrator
-    /// disabled the webhook on purpose.
+    /// A removed entry is recreated as long as another of Covenant's entries still points to a Service. If all were removed,
+    /// assume that an administrator disabled the webhook on purpose.
     pub(super) fn wanted(&self, shipped: &[Entry], bundle: Option<&str>, memory: &Memory) -> Self {
         let mut entries = self.entries.clone();
         for (at, shipped) in shipped.iter().enumerate() {
             if let Some(entry) = entries.iter_mut().find(|entry| entry.name == shipped.name) {
                 entry.restore(shipped);
             } else if let Some(sibling) = self.entries.iter().find(|entry| entry.points_to_service()) {
-                // Copy the sibling's client config, and fail open until the webhook is known to answer.
+                // Copy `clientConfig` from the remaining entry. Start with Ignore, until the webhook is known to answer.
                 let mut entry = Entry {
                     name: shipped.name.clone(),
                     failure_policy: IGNORE.to_owned(),
@@ -206,7 +209,8 @@ impl Configuration {
         Self { version: self.version.clone(), entries }
     }
 
-    /// The changes in `wanted` that correct drift, as opposed to new settings such as a rotated bundle.
+    /// Lists the fields in which `wanted` undoes another client's edit. The controller's own updates, such as a rotated
+    /// `caBundle`, are not listed. `last_correct` is the configuration when it last needed no repair.
     pub(super) fn changes(&self, last_correct: Option<&Self>, wanted: &Self) -> Vec<Change> {
         let change = |wanted: &Entry| {
             let Some(found) = self.entry(&wanted.name) else {
@@ -218,7 +222,7 @@ impl Configuration {
                     found.bundle() != wanted.bundle()
                         && right.is_some_and(|right| right.bundle() == wanted.bundle())
                 }
-                // The protect entry always has its shipped policy, so any difference is drift.
+                // The entry that guards deletions must always be Ignore, so any other value is another client's edit.
                 "failurePolicy" => {
                     found.failure_policy != wanted.failure_policy
                         && (wanted.name == names::PROTECT_ENTRY

@@ -1,21 +1,23 @@
-//! In-memory state about the configuration that is kept between reconciles and lost on restart.
+//! What the controller remembers about the ValidatingWebhookConfiguration between reconciles. It is lost on restart.
 
 use jiff::SignedDuration;
 
 use super::entries::Configuration;
 
-/// What this process has observed of the configuration. It resets when the UID changes.
+/// What this process has observed of the ValidatingWebhookConfiguration. It is reset when that object is recreated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Memory {
     /// The configuration as it was last read.
     pub(super) seen: Option<Configuration>,
-    /// The uptime at which its `caBundle`s were first seen.
+    /// The process uptime at which the current `caBundle`s were first seen.
     pub(super) since: SignedDuration,
     /// How long the bundles have been unchanged.
     pub(super) held_for: SignedDuration,
-    /// The value of `held_for` at the last successful canary.
+    /// How long the bundles had been unchanged when a canary (test request) last succeeded. `None` if none has succeeded
+    /// with the current bundles.
     pub(super) canary_after: Option<SignedDuration>,
-    /// Whether it ever had `failurePolicy` Fail or passed a canary. Later edits do not reset this.
+    /// Whether the configuration was ever seen with `failurePolicy: Fail`, or a canary has succeeded. This stays true if the
+    /// configuration is edited later.
     pub(super) is_verified: bool,
     /// The configuration when it last needed no repair.
     pub(super) last_correct: Option<Configuration>,
@@ -34,12 +36,13 @@ impl Memory {
         self.is_verified |= found.is_strict();
     }
 
-    /// Restarts the propagation wait, because the configuration for injection is about to get the bundle.
+    /// Restarts the wait for API servers to pick up the `caBundle`. Call this before writing the bundle to the
+    /// MutatingWebhookConfiguration.
     pub fn restart_wait(&mut self, uptime: SignedDuration) {
         (self.since, self.held_for) = (uptime, SignedDuration::ZERO);
     }
 
-    /// Records a successful canary for the last observed configuration.
+    /// Records that a canary (test request) reached the webhook with the last observed configuration.
     pub fn canary_came_back(&mut self) {
         self.canary_after = Some(self.held_for);
         self.is_verified = true;

@@ -1,4 +1,4 @@
-//! What a reconcile has read.
+//! The input of the certificate planner: the state that a reconcile has read from the cluster.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -10,14 +10,14 @@ use super::memory::Memory;
 pub struct Certificate {
     /// The certificate in normalized PEM.
     pub pem: String,
-    /// The first instant at which it is valid.
+    /// The start of the certificate's validity period.
     pub not_before: Timestamp,
-    /// The last instant at which it is valid.
+    /// The end of the certificate's validity period, inclusive.
     pub not_after: Timestamp,
 }
 
 impl Certificate {
-    /// Whether it is valid at this instant.
+    /// Whether `now` is within the certificate's validity period.
     pub fn is_valid_at(&self, now: Timestamp) -> bool {
         self.not_before <= now && now <= self.not_after
     }
@@ -28,29 +28,29 @@ impl Certificate {
 pub struct CaSecret {
     /// The signing CA; `None` if the certificate or key is missing or invalid.
     pub signing: Option<Certificate>,
-    /// The next signing CA; `None` outside a rotation, or if it is invalid.
+    /// The CA that will sign after the current rotation. `None` if no rotation is in progress, or if that CA is invalid.
     pub announced: Option<Certificate>,
     /// Every certificate of `ca.crt`.
     pub trusted: Vec<Certificate>,
-    /// Until when the former CAs in `trusted` are needed.
+    /// The time until which the replaced CAs in `trusted` must stay trusted.
     pub former_until: Option<Timestamp>,
 }
 
 /// The webhook's serving certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leaf {
-    /// The first instant at which it is valid.
+    /// The start of the certificate's validity period.
     pub not_before: Timestamp,
-    /// The last instant at which it is valid.
+    /// The end of the certificate's validity period, inclusive.
     pub not_after: Timestamp,
-    /// Its issuer, if that is a stored CA or is in a `caBundle`.
+    /// The CA that issued the certificate. `None` if that CA is neither in the CA Secret nor in a `caBundle`.
     pub issuer: Option<Certificate>,
 }
 
-/// The two Secrets of an installation that is its own CA.
+/// The contents of the two Secrets that the controller maintains when it issues the webhook's certificate itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Secrets {
-    /// The CA.
+    /// The CAs in `covenant-webhook-ca`.
     pub authority: CaSecret,
     /// The key pair in `covenant-webhook-tls`; `None` if it is missing, mismatched or for another host.
     pub leaf: Option<Leaf>,
@@ -59,36 +59,35 @@ pub struct Secrets {
 /// Who issues the certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// The controller, with its Secrets if both could be read.
+    /// The controller issues them. Holds the contents of its two Secrets, or `None` if either could not be read.
     SelfManaged(Option<Box<Secrets>>),
-    /// An external issuer, which writes `caBundle` too.
+    /// An external issuer, such as cert-manager, issues them and also writes `caBundle`.
     External,
 }
 
-/// The MutatingWebhookConfiguration for injection.
+/// The result of reading the optional MutatingWebhookConfiguration that injects variables into Pods.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Injection {
-    /// The component is not installed.
+    /// The configuration does not exist, or the controller is not allowed to read it.
     Absent,
-    /// It could not be read.
+    /// The read failed, so the configuration may or may not exist.
     Unread,
-    /// It was read.
+    /// The configuration exists.
     Found(Configuration),
 }
 
-/// Certificate lifetimes, and the propagation delay of a bundle.
+/// Certificate lifetimes, and the time that API servers may need to pick up a new `caBundle`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifetimes {
-    /// A CA. It is replaced when a third of this is left.
+    /// The lifetime of a CA. It is replaced when a third of this time is left.
     pub authority: SignedDuration,
-    /// The webhook's certificate. It is replaced when a third of this is left.
+    /// The lifetime of the webhook's serving certificate. It is replaced when a third of this time is left.
     pub leaf: SignedDuration,
     /// How long a bundle must be unchanged before all API servers are assumed to have it.
     pub seen_after: SignedDuration,
 }
 
 impl Default for Lifetimes {
-    /// A year, 90 days, one minute.
     fn default() -> Self {
         Self {
             authority: SignedDuration::from_hours(365 * 24),
@@ -107,12 +106,12 @@ pub struct Observed {
     pub lifetimes: Lifetimes,
     /// Who issues the certificates.
     pub mode: Mode,
-    /// The entries as `manifests/webhook` ships them, with the Service in this installation's namespace.
+    /// The webhook entries from `manifests/webhook`, with the Service in this installation's namespace.
     pub shipped: Vec<Entry>,
-    /// The configuration, if it could be read.
+    /// The ValidatingWebhookConfiguration, if it could be read.
     pub configuration: Option<Configuration>,
     /// What earlier reconciles observed of the configuration.
     pub memory: Memory,
-    /// The configuration for injection.
+    /// The MutatingWebhookConfiguration that injects variables into Pods.
     pub injection: Injection,
 }

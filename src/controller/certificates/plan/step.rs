@@ -12,9 +12,9 @@ pub struct Decision {
     pub step: Step,
     /// A problem that an administrator has to fix.
     pub problem: Option<Problem>,
-    /// Every entry's `caBundle` is as it should be: the metric `covenant_ca_bundle_in_sync`.
+    /// Whether every webhook entry has the correct `caBundle`. Exported as the metric `covenant_ca_bundle_in_sync`.
     pub is_in_sync: bool,
-    /// Whether all managed fields of all entries are correct.
+    /// Whether the ValidatingWebhookConfiguration was read and needs no repair.
     pub is_right: bool,
     /// For an idle step, the time until the next step becomes due.
     pub due_in: Option<SignedDuration>,
@@ -23,13 +23,13 @@ pub struct Decision {
 /// A problem that an administrator has to fix. The text names the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// Entries are missing, and no remaining entry points to the webhook's Service.
+    /// Webhook entries were removed, and cannot be recreated because no remaining entry points to the webhook's Service.
     #[error(
         "ValidatingWebhookConfiguration \"covenant\" lacks entries that cannot be made again, so that the webhook is not \
          asked about all; apply the manifests of this installation again"
     )]
     NoEntries,
-    /// An external issuer must write the bundle, and has not.
+    /// An external issuer is in use, and has not written the `caBundle` yet.
     #[error(
         "ValidatingWebhookConfiguration \"covenant\" has no caBundle, so that API servers do not trust the webhook; have the \
          issuer of its certificate write it there"
@@ -37,45 +37,46 @@ pub enum Problem {
     NoBundle,
 }
 
-/// The one step of a reconcile.
+/// The single action that a reconcile decided to take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Nothing to do now.
     Idle,
-    /// Create a new signing CA, and drop any announced CA.
+    /// Create a new signing CA, and discard any CA that was prepared as the next one.
     MakeAuthority(Validity, Former),
-    /// Create the next CA, and store it beside the signing CA.
+    /// Start a CA rotation: create the next CA and store it in the CA Secret. It does not sign yet.
     AnnounceAuthority(Validity),
-    /// Make the announced CA the signing CA.
+    /// Make the prepared next CA the signing CA.
     PromoteAuthority(Former),
-    /// Update the stored list of former CAs: add the current leaf's issuer, or drop CAs that are no longer
-    /// needed.
+    /// Update the list of former CAs in the CA Secret: add the issuer of the current serving certificate, or remove CAs that
+    /// are no longer needed.
     RecordAuthorities(Former),
-    /// Issue the webhook a key pair from the signing CA.
+    /// Issue a new serving certificate for the webhook, signed by the signing CA.
     IssueLeaf(Validity),
-    /// Replace the entries of the configuration. The changes list the drift that this corrects.
+    /// Replace the entries of the ValidatingWebhookConfiguration. The list names the edits by other clients that this
+    /// undoes.
     ApplyConfiguration(Configuration, Vec<Change>),
-    /// Replace the entries of the configuration for injection by these, which have the right `caBundle`.
+    /// Update the `caBundle` of the MutatingWebhookConfiguration by writing these entries.
     ApplyInjectionBundle(Configuration),
-    /// Send the canary: a dry run that the webhook must refuse.
+    /// Check that the API server reaches the webhook, by sending a dry-run request that the webhook must deny.
     SendCanary,
 }
 
-/// The former CAs that stay trusted beside the signing CA.
+/// CAs that no longer sign, but must stay trusted for a while.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Former {
-    /// The CAs whose leaves may still be served.
+    /// The CAs whose certificates a webhook replica may still be serving.
     pub authorities: Vec<Certificate>,
-    /// When the last of their leaves expires.
+    /// When the last serving certificate from these CAs expires.
     pub until: Option<Timestamp>,
 }
 
 /// A validity period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Validity {
-    /// The first instant: an hour ago, for clients whose clocks are behind.
+    /// The start of the period. It is backdated by up to an hour, for clients whose clocks are behind.
     pub not_before: Timestamp,
-    /// The last instant.
+    /// The end of the period, inclusive.
     pub not_after: Timestamp,
 }
 

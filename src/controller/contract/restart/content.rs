@@ -1,5 +1,6 @@
-//! Detects changes of a Secret. Only two differing readings of the same keys count as a change; readings that
-//! cannot be compared start a new record.
+//! Detects changes in a Secret's data by comparing its *fingerprint*, an HMAC of the declared keys and their values, with
+//! the one in the contract's `status.content`. If the two cannot be compared, for example because the HMAC key was lost,
+//! tracking starts again and no change is reported.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -9,30 +10,33 @@ use crate::api::secret_contract::{Content, EffectiveContract, SecretContractStat
 use crate::format::rfc3339;
 use crate::rules::facts::SecretFacts;
 
-/// A message authentication code under a secret key. A plain hash would let readers of the status test guesses of a password.
+/// Computes a keyed message authentication code (MAC) for fingerprints. With a plain hash, anyone who can read a contract's
+/// status could test password guesses against it.
 pub trait Mac {
-    /// The code of a list of byte strings. Different lists have different codes.
+    /// Computes the MAC of `parts`. The boundaries between parts count: `["ab", "c"]` and `["a", "bc"]` give different
+    /// results.
     fn of(&self, parts: &[&[u8]]) -> String;
 }
 
-/// One reading of a contract's Secret.
+/// A contract and its Secret, as one reconcile read them.
 pub struct Reading<'a> {
-    /// The contract.
+    /// The contract that refers to the Secret.
     pub contract: &'a EffectiveContract<'a>,
     /// The contract's UID.
     pub uid: &'a str,
-    /// The Secret.
+    /// The Secret's metadata and data.
     pub secret: &'a SecretFacts,
-    /// The last write to the Secret that the API server noted.
+    /// When the Secret was last written, according to the API server.
     pub written: Option<Timestamp>,
-    /// A time after the reading.
+    /// The current time, taken after the Secret was read.
     pub now: Timestamp,
 }
 
 impl Reading<'_> {
-    /// Computes the new content record from the previous one in `stored`.
+    /// Computes the new `status.content` by comparing the Secret with the fingerprint in the `stored` status.
     pub fn record(&self, stored: &SecretContractStatus, mac: &impl Mac) -> Content {
-        // Only fingerprints with the same prefix can be compared: same key, same contract, same name of the Secret.
+        // The prefix identifies the HMAC key, the contract and the Secret's name. Fingerprints are comparable only if it
+        // matches.
         let prefix = mac.of(&[self.uid.as_bytes(), self.secret.name.as_bytes()]);
         let fingerprint = |content: &Content| format!("{prefix}:{}", self.code(content, mac));
         let written = self.written.map_or(self.now, |written| written.min(self.now));
@@ -41,11 +45,11 @@ impl Reading<'_> {
             None => Content { known_since: written, ..Content::default() },
             Some(last) if last.fingerprint == fingerprint(last) => last.clone(),
             Some(last) => {
-                // Removing a key updates no time in `managedFields`, so `written` may be from an earlier
-                // write.
+                // Use the Secret's write time only if it is after the last check. Removing a key does not update the times
+                // in `managedFields`, so `written` may belong to an earlier write.
                 let checked = stored.last_checked_time.as_ref().and_then(|time| time.parse().ok());
                 let time = if Some(written) > checked { written } else { self.now };
-                // The time identifies the change.
+                // Restarts identify a change by its time, so make it at least a second later than the previous one.
                 let time = time.max(after(last.known_since, SignedDuration::from_secs(1)));
                 Content {
                     known_since: time,
@@ -71,14 +75,16 @@ impl Reading<'_> {
         content
     }
 
-    /// When the Secret's previous credential was revoked. A year before 0 could not be stored in the status.
+    /// The time in the Secret's `revoked-at` annotation. Times before 1970 are ignored, because the API server would reject
+    /// a status with a negative year.
     fn revoked_time(&self) -> Option<Timestamp> {
         let annotation = self.secret.annotations.get(REVOKED_AT_ANNOTATION)?;
         rfc3339::parse(str::from_utf8(annotation.expose()).ok()?)
             .filter(|time| *time >= Timestamp::UNIX_EPOCH)
     }
 
-    /// Includes the UID and the time, so that the result cannot be compared with the MAC of a known value.
+    /// The MAC of the Secret's tracked keys and values. The contract's UID and `known_since` are mixed in, so that equal
+    /// values give different MACs in another contract or after another change.
     fn code(&self, content: &Content, mac: &impl Mac) -> String {
         let since = content.known_since.as_second().to_be_bytes();
         let mut parts = vec![self.uid.as_bytes(), self.secret.name.as_bytes(), &since];
@@ -91,7 +97,7 @@ impl Reading<'_> {
     }
 }
 
-/// Whether the sorted `keys` include `others`. An empty list stands for all keys.
+/// Whether the sorted list `keys` includes all of `others`. An empty list means all keys of the Secret.
 fn covers(keys: &[String], others: &[String]) -> bool {
     keys.is_empty() || (!others.is_empty() && others.iter().all(|key| keys.binary_search(key).is_ok()))
 }

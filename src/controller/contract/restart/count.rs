@@ -1,4 +1,4 @@
-//! Which Pods of a workload started before the Secret changed.
+//! Counts the *outdated* Pods of a workload: those that started before the Secret changed, and so still use its old content.
 
 use std::collections::HashMap;
 
@@ -13,16 +13,16 @@ use crate::api::secret_contract::{Content, EffectiveContract};
 use crate::rules::facts::{Container, EnvSource, PodTemplate, Taken, Via};
 use crate::rules::secret_contract::state::selected_containers;
 
-/// The time between two counts of Pods that are changing.
+/// The shortest interval between two counts of a workload's Pods. It applies while the Pods are changing.
 pub const SHORTEST: SignedDuration = SignedDuration::from_secs(5);
 /// How often outdated Pods are counted again while their workload is unchanged.
 const LONGEST: SignedDuration = SignedDuration::from_hours(1);
 /// How long a kubelet may take to report that a container has started.
 const REPORT_DELAY: SignedDuration = SignedDuration::from_secs(10);
-/// The length of the prefix of a Deployment's name that its ReplicaSets' names always keep.
+/// How many bytes of a Deployment's name are sure to appear in the names of its ReplicaSets. Longer names are truncated.
 const REPLICA_SET_PREFIX: usize = 242;
 
-/// What is read of a Pod.
+/// The fields of a Pod that are needed to tell whether it is outdated.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Pod {
@@ -68,24 +68,25 @@ struct Annotations {
     restarted_for: Option<String>,
 }
 
-/// The Pods of one workload.
+/// The number of Pods of one workload, in total and by whether they have the Secret's current content.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Count {
     /// All Pods that have not succeeded or failed.
     pub pods: i64,
-    /// Those that started before the content changed.
+    /// Pods that started before the Secret last changed.
     pub outdated: i64,
-    /// Of the outdated ones, those that are being deleted.
+    /// Outdated Pods that are being deleted.
     pub terminating: i64,
-    /// Those that started before the record of the content begins.
+    /// Pods that started before `status.content.knownSince`, so it is unknown which content they read.
     pub unknown: i64,
-    /// Those that lack a variable that the contract injects now. No rollout follows a change of the contract.
+    /// Pods that lack a variable that the contract now injects. This happens because editing a contract triggers no rollout.
     pub uninjected: i64,
-    /// When to count again even if the workload does not change. Never if all are current: later Pods are current too.
+    /// When to count again even if the workload does not change. `None` if all Pods are current, because new Pods will be
+    /// too.
     pub expires: Option<Timestamp>,
 }
 
-/// The selected containers that keep using the content that they read at startup.
+/// The names of the containers that need a restart to see a changed Secret, among those that `reference` selects.
 pub fn holders<'a>(
     contract: &EffectiveContract<'_>,
     reference: &EffectiveWorkload<'a>,
@@ -93,7 +94,8 @@ pub fn holders<'a>(
 ) -> Vec<&'a str> {
     let mut selected = selected_containers(reference, template);
     if selected.is_empty() {
-        // A misspelt name must not make every Pod current.
+        // The reference matches no container, perhaps by a typo. Check all containers rather than report every Pod as
+        // current.
         selected.extend(&template.containers);
     }
     let holding: HashMap<&str, bool> = template
@@ -101,15 +103,17 @@ pub fn holders<'a>(
         .filter_map(|(container, taken)| Some((container.name.as_str(), holds(contract, &taken)?)))
         .collect();
     let mut names: Vec<&str> = selected.into_iter().map(|container| container.name.as_str()).collect();
-    // If none of them refers to the Secret, trust the contract: they may read it from the API.
+    // If no selected container refers to the Secret, keep them all: they may read it through the Kubernetes API.
     if names.iter().any(|name| holding.contains_key(name)) {
         names.retain(|name| holding.get(name) == Some(&true));
     }
     names
 }
 
-/// `None` if the container takes nothing from the Secret. The kubelet refreshes a mounted file unless it has a `subPath`;
-/// `restartOnChange` says that the program does not read it again.
+/// Whether a container needs a restart to see a changed Secret; `None` if it does not use the Secret.
+///
+/// A volume mount without `subPath` needs no restart, because the kubelet refreshes the file. But if the contract sets
+/// `restartOnChange`, assume that the program does not reread the file.
 fn holds(contract: &EffectiveContract<'_>, taken: &[Taken<'_>]) -> Option<bool> {
     let secret = contract.secret_name?;
     let seen = taken.iter().filter(|taken| taken.shows(secret));
@@ -117,7 +121,8 @@ fn holds(contract: &EffectiveContract<'_>, taken: &[Taken<'_>]) -> Option<bool> 
 }
 
 impl Pod {
-    /// Whether the workload made it. A selector can match the Pods of other workloads and of Jobs too.
+    /// Whether this workload owns the Pod. Labels are not enough: a selector can also match Pods of other workloads and
+    /// Jobs.
     pub fn belongs_to(&self, workload: &EffectiveWorkload<'_>) -> bool {
         let name = workload.name.unwrap_or_default();
         self.metadata.owner_references.iter().any(|owner| match workload.kind {
@@ -134,7 +139,8 @@ impl Pod {
         matches!(self.status.phase.as_deref(), Some("Succeeded" | "Failed"))
     }
 
-    /// Whether it has each variable from `secret` that this container of the injected template has.
+    /// Whether the Pod has every variable that `container` takes from `secret`. `container` is from the template after
+    /// injection.
     fn has_variables_of(&self, container: &Container, secret: &str) -> bool {
         let own = self.spec.containers.iter().chain(&self.spec.init_containers);
         let env = own.filter(|own| own.name == container.name).flat_map(|own| &own.env);
@@ -148,15 +154,15 @@ impl Pod {
         })
     }
 
-    /// When a container read the Secret. A finished init container counts too, because its output is still in
-    /// use.
+    /// When the container started, which is when it read the Secret. A finished init container counts too, because the Pod
+    /// still uses its output.
     fn started(&self, container: &str) -> Option<Timestamp> {
         let [regular, init] = [&self.status.container_statuses, &self.status.init_container_statuses]
             .map(|all| all.iter().flatten().find(|status| status.name == container)?.state.as_ref());
         let running = |state: &ContainerState| Some(state.running.as_ref()?.started_at.as_ref()?.0);
         let finished = |state: &ContainerState| Some(state.terminated.as_ref()?.started_at.as_ref()?.0);
         if regular.or(init).is_none() && self.status.phase.as_deref() == Some("Running") {
-            // The Pod is of an earlier template, in which the container had another name.
+            // The Pod has no such container, so it comes from an older template. Fall back to its creation time.
             return Some(self.metadata.creation_timestamp);
         }
         regular.or(init).and_then(running).or_else(|| init.and_then(finished))
@@ -164,14 +170,14 @@ impl Pod {
 }
 
 impl Count {
-    /// Counts a Pod, considering only the containers in `holders`.
+    /// Adds a Pod to the count. Only the start times of the containers named in `holders` decide whether it is outdated.
     pub fn add(&mut self, pod: &Pod, holders: &[&str], content: &Content, now: Timestamp) {
         if pod.has_ended() {
             return;
         }
         self.pods += 1;
         let Metadata { creation_timestamp, deletion_timestamp, annotations, .. } = &pod.metadata;
-        // The restart annotation proves that the Pod is current, regardless of the node's clock.
+        // A Pod that was created by the restart for this change is current, even if its node's clock is wrong.
         let restarted_for =
             annotations.restarted_for.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
         if restarted_for.is_some_and(|time| (content.known_since..=now).contains(&time)) {
@@ -212,7 +218,8 @@ impl Count {
         now: Timestamp,
     ) {
         let valid = match deletion_timestamp {
-            // A workload's status does not show when a terminating Pod is gone. On a lost node that can take for ever.
+            // Poll for a terminating Pod, because the workload's status does not show when it is gone. Back off once it is
+            // overdue: on a lost node it may never go away.
             Some(deadline) => now.duration_since(deadline).clamp(SHORTEST, LONGEST),
             None if may_be_unreported => SHORTEST,
             None => LONGEST,

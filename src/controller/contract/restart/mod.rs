@@ -1,7 +1,8 @@
-//! Follows a changed Secret to its Pods. Pure: facts and `now` are arguments.
+//! Decides which workloads to restart after a Secret has changed. Except for `execute`, these modules do no I/O and read no
+//! clock.
 //!
-//! [`content`] finds out whether the Secret changed, [`count`] which Pods started before that, and [`plan`] what to report
-//! and which workload to restart. [`progress`] follows a restart to its end.
+//! [`content`] detects that the Secret changed. [`count`] counts the Pods that started before the change. [`plan`] decides
+//! what to report and which workload to restart. [`progress`] tracks the rollout of a restart.
 
 pub mod content;
 pub mod count;
@@ -14,7 +15,7 @@ mod tests;
 
 use jiff::{SignedDuration, Timestamp};
 
-/// `time + duration`. Times come from objects, so the sum can overflow.
+/// `time + duration`, saturating. The times come from API objects that users can edit, so the sum can overflow.
 fn after(time: Timestamp, duration: SignedDuration) -> Timestamp {
     time.checked_add(duration).unwrap_or(Timestamp::MAX)
 }

@@ -1,4 +1,4 @@
-//! What to report of each workload of a contract, and which one to restart now.
+//! Computes the status of each workload of a contract, and chooses the workload to restart next.
 
 use std::fmt;
 
@@ -13,18 +13,18 @@ use crate::rules::conditions::Wanted;
 use crate::rules::facts::{Obstacle, Rollout};
 use crate::rules::text;
 
-/// What an installation sets for restarts.
+/// The controller-wide settings for restarts.
 #[derive(Clone, Copy, Debug)]
 pub struct Settings {
-    /// How many workloads of the cluster restart at a time.
+    /// The maximum number of concurrent restarts in the cluster. Zero disables restarts.
     pub at_once: usize,
-    /// How long the content must stay the same before a restart.
+    /// How long a changed Secret must stay unchanged before its workloads are restarted.
     pub delay: SignedDuration,
     /// The shortest time between two restarts of a workload by one contract.
     pub interval: SignedDuration,
 }
 
-/// A reason and its message.
+/// The reason and the message for a workload's entry in `status.workloads`.
 pub type Verdict = (PodsReason, String);
 
 /// Why `restartOnChange` has no effect on a workload.
@@ -46,33 +46,34 @@ impl fmt::Display for RestartsOff {
     }
 }
 
-/// What is known of one workload.
+/// The planner's input for one workload.
 #[derive(Clone, Debug)]
 pub struct Workload<'a> {
-    /// Its kind.
+    /// The workload's kind, such as `Deployment`.
     pub kind: &'a str,
-    /// Its name.
+    /// The workload's name.
     pub name: &'a str,
-    /// `None` if it was not read.
+    /// The state of the workload's rollout. `None` if the workload is missing, is being deleted, or could not be read.
     pub rollout: Option<&'a Rollout>,
-    /// Its Pods, or why they were not counted.
+    /// The counts of the workload's Pods, or the reason why they could not be counted.
     pub count: Result<Count, Verdict>,
     /// Whether the Secret satisfies the contract and has every key that the Pods need to start.
     pub is_secret_usable: bool,
-    /// Its last restart, as it is recorded.
+    /// The workload's last restart, from the contract's status.
     pub restart: Option<Restart>,
-    /// Why it would not be restarted although the contract asks for that.
+    /// Set if the contract has `restartOnChange`, but the controller cannot restart this workload.
     pub restarts_off: Option<RestartsOff>,
 }
 
-/// The outcome for one contract.
+/// The planner's result for all workloads of one contract.
 #[derive(Debug, Default)]
 pub struct Plan {
-    /// `status.workloads`.
+    /// The new value of `status.workloads`.
     pub workloads: Vec<WorkloadStatus>,
-    /// The index of the workload that waits for nothing but a slot, and the record of its restart.
+    /// The restart to start as soon as the limit on concurrent restarts allows: the workload's index, and the status to
+    /// record.
     pub due: Option<(usize, Restart)>,
-    /// When the outcome will change through time alone.
+    /// When to plan again even if no object changes, because a delay or deadline ends.
     pub next_change: Option<Timestamp>,
 }
 
@@ -82,7 +83,7 @@ const ALLOW_RESTARTS: &str =
 /// The separator between a message and its note.
 const NOTE: &str = ". Note: ";
 
-/// Decides for all workloads of a contract. They restart one after the other, in their order.
+/// Plans the status and the next restart for a contract's workloads. They restart one at a time, in the order given.
 pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Settings, now: Timestamp) -> Plan {
     for workload in &mut workloads {
         if let Some(rollout) = workload.rollout {
@@ -91,7 +92,7 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
     }
     let is_under_way = |restart: Restart| match restart.state {
         RestartState::Running => true,
-        // The content may be the cause.
+        // The Secret's current content may be why the rollout is stuck, so hold back the other workloads until it changes.
         RestartState::Stuck => Some(restart.for_change) == content.changed_time,
         RestartState::Done | RestartState::Reverted => false,
     };
@@ -211,19 +212,20 @@ impl Planner<'_> {
             return (PodsReason::RestartBlocked, off.to_string());
         }
         let index = self.plan.workloads.len();
-        // Do not wait for our own earlier rollout: it has outdated content, and may be stuck because of that.
+        // If the running rollout is Covenant's restart for an earlier change, do not wait for it. Its Pods have outdated
+        // content, which may be why it has not finished.
         let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
         let waits = [
             Some((after(changed, self.settings.delay), "for further changes")),
             workload.restart.map(|last| {
                 (after(last.start_time, self.settings.interval), "because the last one was recent")
             }),
-            // A running rollout may replace the Pods anyway. Limit the wait, because it may be stuck
-            // without the new content.
+            // Wait for a rollout that someone else started, because it may replace the Pods anyway. Stop at its progress
+            // deadline, because it may be stuck on the Secret's old content.
             (rollout.is_running && !is_superseded)
                 .then(|| (progress::deadline(rollout, changed), "for a rollout to end")),
         ];
-        // Pods with a revoked credential fail already, so every wait would be an outage.
+        // Skip all waits if the old credential was revoked: the Pods already fail to log in, so waiting prolongs the outage.
         let wait = waits.into_iter().flatten().max().filter(|_| !self.content.replaced_revoked);
         let message = match wait.filter(|(until, _)| self.now < *until) {
             Some((until, why)) => {
@@ -257,7 +259,8 @@ fn stuck(restart: Restart) -> String {
     format!("the rollout has made no progress since {}", restart.progress_time)
 }
 
-/// Unlike the other kinds, a StatefulSet waits for ever for an old Pod that is not ready, also with a new template.
+/// Adds advice to `message` for a StatefulSet. Its rollout waits indefinitely for an old Pod that is not ready, so the user
+/// has to delete that Pod.
 fn with_rollout_advice(kind: &str, message: &str) -> String {
     if kind == "StatefulSet" {
         format!("{message}; delete the old Pods that stay unready, because a StatefulSet waits for them")
@@ -278,7 +281,7 @@ const fn advice(blocker: Obstacle) -> &'static str {
 }
 
 impl Plan {
-    /// Records that the next restart starts.
+    /// Marks the restart in `self.due` as running in its workload's status.
     pub fn start(&mut self) {
         let Some((index, restart)) = self.due else { return };
         let Some(workload) = self.workloads.get_mut(index) else { return };
@@ -287,7 +290,8 @@ impl Plan {
         workload.message = with_rollout_advice(&workload.kind, REPLACING);
     }
 
-    /// Records that the API server would not accept the next restart. It then needs no slot.
+    /// Reports that the API server rejected the dry run of the restart in `self.due`, and removes that restart from the
+    /// plan.
     pub fn refuse(&mut self, answer: &str, is_forbidden: bool) {
         let Some(workload) = self.due.take().and_then(|(index, _)| self.workloads.get_mut(index)) else {
             return;

@@ -1,4 +1,4 @@
-//! Follows one restart from its record to the end of the rollout.
+//! Tracks a restart in a contract's status until the workload's rollout ends.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -6,24 +6,26 @@ use super::after;
 use crate::api::secret_contract::{Restart, RestartState, WorkloadStatus};
 use crate::rules::facts::Rollout;
 
-/// How long a rollout without progress keeps its slot, so that a bad value in many Secrets breaks only a few workloads.
+/// How long a rollout without progress still counts against the limit on concurrent restarts. Holding up other restarts is
+/// deliberate: if many Secrets get a bad value, only a few workloads break.
 const SLOT_KEPT: SignedDuration = SignedDuration::from_hours(1);
-/// The default of a Deployment, for the kinds that have no such field.
+/// The progress deadline for kinds without `progressDeadlineSeconds`. It equals the default of a Deployment.
 const PROGRESS_DEADLINE: SignedDuration = SignedDuration::from_mins(10);
 
-/// When a rollout that last made progress at `time` is stuck.
+/// The time from which a rollout counts as stuck, if it last made progress at `time`.
 pub(super) fn deadline(rollout: &Rollout, time: Timestamp) -> Timestamp {
     after(time, rollout.progress_deadline.map_or(PROGRESS_DEADLINE, SignedDuration::from_secs).min(SLOT_KEPT))
 }
 
-/// Updates a recorded restart from its rollout. `None` if the workload was never patched, so the restart is
-/// still due.
+/// Updates the state of a recorded restart from the workload's rollout. Returns `None` if the restart was recorded but the
+/// workload was never patched, so that the restart is planned again.
 pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) -> Option<Restart> {
     if !restart.state.is_unfinished() {
         return Some(restart);
     }
     if rollout.restarted_for < Some(restart.for_change) {
-        // Adding the annotation and removing it again takes two generations.
+        // The workload lacks the restart annotation. If it was added and then removed, the generation has grown by at least
+        // 2.
         let was_patched = rollout.generation.saturating_sub(restart.generation) >= 2;
         return was_patched.then_some(Restart { state: RestartState::Reverted, ..restart });
     }
@@ -40,7 +42,7 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
     Some(restart)
 }
 
-/// Until when a contract with these workloads occupies one of the cluster's slots for restarts; `None` if it does not.
+/// Until when the unfinished restarts in `workloads` count against the limit on concurrent restarts. `None` if they do not.
 pub fn slot_until(workloads: &[WorkloadStatus], now: Timestamp) -> Option<Timestamp> {
     let restarts = workloads.iter().filter_map(|workload| workload.restart);
     let unfinished = restarts.filter(|restart| restart.state.is_unfinished());

@@ -28,7 +28,7 @@ impl Mac for FakeMac {
     }
 }
 
-/// Readings of one contract's Secret, 100 seconds apart.
+/// Simulates reconciles that read one contract's Secret every 100 seconds.
 #[derive(Default)]
 struct Readings {
     status: SecretContractStatus,
@@ -37,7 +37,7 @@ struct Readings {
     restart_on_change: bool,
     immutable: bool,
     revoked_at: Option<&'static str>,
-    /// How long before a reading the Secret was last written.
+    /// How many seconds before each read the Secret was last written.
     age: i64,
 }
 
@@ -231,12 +231,12 @@ fn planned(workloads: &[Workload<'_>], changed: i64, now: i64) -> Plan {
     plan::plan(workloads.to_vec(), &changed_at(changed), SETTINGS, at(now))
 }
 
-/// The reason of the condition, and which workload is due.
+/// The reason of the `PodsCurrent` condition, and the index of the workload to restart next.
 fn outcome(plan: &Plan) -> (&'static str, Option<usize>) {
     (plan::condition(&plan.workloads).unwrap().reason, plan.due.map(|(index, _)| index))
 }
 
-/// The record of a restart at 130 for the change at 100.
+/// The status of a restart that started at second 130, for a Secret that changed at second 100.
 fn recorded() -> Option<Restart> {
     let mut plan = planned(&[outdated(&idle(1), None)], 100, 130);
     plan.start();

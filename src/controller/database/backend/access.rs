@@ -12,7 +12,7 @@ use crate::controller::database::postgres::Login;
 use crate::controller::database::provision::Endpoint;
 use crate::rules::facts::Lookup;
 
-/// Everything that a connection needs.
+/// The endpoint of a PostgreSQL server, and the administrator's credentials for it.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Access {
     pub(super) endpoint: Endpoint,
@@ -23,7 +23,8 @@ pub(super) struct Access {
 }
 
 impl Access {
-    /// Reads it from the API server, so a changed Secret takes effect at the next inspection.
+    /// Builds the settings from the Instance and its administrator Secret. The Secret is not cached, so a change takes
+    /// effect the next time the server is inspected.
     pub(super) async fn read(
         client: &Client,
         namespace: &str,
@@ -68,7 +69,7 @@ impl Access {
         let address = is_pinned.then(|| endpoint.hostaddr.parse()).transpose().map_err(|_| {
             not_found(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
         })?;
-        // An unknown value gets the strictest mode.
+        // Fall back to `verify-full`, the strictest mode, if `sslMode` has an unknown value.
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
         let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);
         Ok(Self {
@@ -85,7 +86,7 @@ impl Access {
         })
     }
 
-    /// The administrator's login to this database.
+    /// The parameters for logging in to `database` as the administrator.
     pub(super) fn administrator<'a>(&'a self, database: &'a str) -> Login<'a> {
         Login { user: &self.user, password: self.password.expose(), database }
     }

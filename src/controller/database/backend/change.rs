@@ -1,20 +1,20 @@
-//! What the backend has changed on a server or in a Tenant's namespace, for the log, the metrics and Events.
+//! Describes the changes that the backend makes on a server or in a Tenant's namespace, for the log, the metrics and Events.
 
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// The kinds of change. Each is a label of `covenant_database_changes_total`, and some are reasons of Events.
+    /// The kinds of change. Each is a label value of `covenant_database_changes_total`. Some are also used as Event reasons.
     pub enum ChangeKind {
         /// A login role was created.
         RoleCreated,
-        /// A role that was created for a former UID got the marker of the present one, or a twin was given back to its
-        /// owner.
+        /// A Database took over the role of an earlier Database, or the second login role for rotation was made a member of
+        /// the owner role again.
         RoleAdopted,
         /// A database was created.
         DatabaseCreated,
-        /// A new database was opened to its owner.
+        /// A new database was set to accept connections from its owner.
         DatabaseOpened,
-        /// A new database's role was granted the schema `public`.
+        /// The owner of a new database was allowed to create tables in the schema `public`.
         SchemaGranted,
         /// A role's connection limit was set or removed.
         ConnectionLimitSet,
@@ -22,13 +22,14 @@ closed_words! {
         AdminOptionGranted,
         /// An extension was installed.
         ExtensionCreated,
-        /// A new password came into use.
+        /// A new password became the current one.
         PasswordRotated,
-        /// The login that is not in use was opened: with a new password, or without any for scheduled jobs.
+        /// A role that is not the current login was allowed to log in: with a new password, or without one for scheduled
+        /// jobs.
         LoginOpened,
-        /// A login was closed, and its sessions were ended.
+        /// A role's login was disabled, and its sessions were terminated.
         LoginClosed,
-        /// A role and its database were taken out of use and renamed, to be dropped.
+        /// A role and its database were renamed in preparation for dropping them.
         RenamedForDrop,
         /// A database was dropped.
         DatabaseDropped,
@@ -40,7 +41,7 @@ closed_words! {
 }
 
 impl ChangeKind {
-    /// Whether it gets an Event. The others are only steps on the way to one of these.
+    /// Whether this kind of change is recorded as a Kubernetes Event. Intermediate steps are only logged and counted.
     pub const fn has_event(self) -> bool {
         matches!(
             self,
@@ -53,20 +54,20 @@ impl ChangeKind {
     }
 }
 
-/// One change.
+/// One change that the backend made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// Its kind.
+    /// The kind of change, for the metric and the Event's reason.
     pub kind: ChangeKind,
     /// What was changed, as a sentence. It never holds a password.
     pub message: String,
 }
 
-/// An action's result and the changes that it made, even if it then failed.
+/// The result of a backend call, and the changes that it made. A failed call may have made changes too.
 #[derive(Clone, Debug)]
 pub struct Report<T> {
-    /// The result.
+    /// The call's return value.
     pub result: T,
-    /// The changes, in their order.
+    /// The changes, in the order in which they were made.
     pub changes: Vec<Change>,
 }

@@ -1,4 +1,5 @@
-//! Delivers a Tenant's Secret. It needs no server: the credential that was verified is the one that is delivered.
+//! Writes a Tenant's Secret from the stored credential, once a login with it has been verified. This does not connect to the
+//! PostgreSQL server.
 
 use super::access::Access;
 use super::requests::current_rotation;
@@ -37,7 +38,8 @@ impl PostgresBackend {
             Err(error) if self.lacks_secret(tenant).await => {
                 return failed(TenantReason::DeliveryFailed, error.to_string());
             }
-            // The Database's reconcile has not seen this error, so it will not enqueue the Tenant when the error clears.
+            // Return an error, so that the Tenant is retried. The Database's reconcile has not seen this failure, so it will
+            // not enqueue the Tenant when the credential store recovers.
             Err(error) if is_verified => return unavailable(error.to_string()),
             Ok(None) if tenant.status.binding.is_some() && self.lacks_secret(tenant).await => {
                 let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
@@ -83,8 +85,8 @@ impl PostgresBackend {
     ) -> Result<bool, DeliveryError> {
         if let Some(entry) = stored.entry() {
             external.deliver(&self.client, entry).await?;
-            // The operator writes the Secret between two reconciles. The status shows whether the previous one was waiting for
-            // it.
+            // External Secrets Operator writes the Secret asynchronously, so this call cannot see the change. Report one if
+            // the Tenant's status shows that it was still waiting for the Secret.
             let pending = TenantReason::DeliveryPending.as_str();
             let was_pending = tenant.status.conditions.iter().any(|condition| condition.reason == pending);
             return Ok(was_pending || tenant.status.binding.is_none());
@@ -97,7 +99,7 @@ impl PostgresBackend {
         Ok(has_changed)
     }
 
-    /// Fails unless the admission policy was seen to restrict this controller to its own Secrets.
+    /// Fails if the admission policy that limits which Secrets this controller may write is missing. A success is cached.
     pub(crate) async fn check_guard(&self) -> Result<(), DeliveryError> {
         self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await.copied()
     }
@@ -109,7 +111,7 @@ impl PostgresBackend {
         matches!(stored_secret::read(&self.client, namespace, &delivered.name).await, Lookup::Absent)
     }
 
-    /// The credential of a database whose login has been verified at least once.
+    /// Reads the database's stored credential. `None` if there is none, or if no login with it has been verified yet.
     async fn verified_credential(&self, database: &Database) -> Result<Option<Stored>, StoreError> {
         if database.is_import() {
             return match (&database.credential, &database.status.identity) {
@@ -124,7 +126,7 @@ impl PostgresBackend {
     }
 }
 
-/// Builds the Tenant's delivery into the named Secret.
+/// Collects everything that is needed to write the Tenant's Secret, which has the name `secret`.
 pub(super) fn delivery_to<'a>(
     tenant: &'a Tenant,
     secret: &'a str,
@@ -155,14 +157,16 @@ pub(super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
         .unwrap_or_else(|| delivery_name(&instance.metadata.name, &tenant.metadata.name))
 }
 
-/// The rotation fields of the Tenant's status: the requests that the credential fulfils, and `status.login`.
+/// Computes the rotation fields of the Tenant's status: the values of the Database's `rotate` and `revoke` annotations that
+/// the current password satisfies, and `status.login`.
 fn rotation_status(
     tenant: &Tenant,
     database: &Database,
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
     let rotation = current_rotation(&credential.rotation, database, Some(tenant));
-    // A reset records its requests when it begins. Until it ends, the password fulfils only the earlier ones.
+    // A password reset stores the values of its `rotate` and `revoke` requests when it begins. Until it has finished, keep
+    // reporting the previous values from the Tenant's status.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {
         (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),
         _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),

@@ -1,7 +1,8 @@
-//! Drops a database. [`Worker::drop_database`] is the only way in, and it demands a [`DropCause`].
+//! Drops a database. Every drop goes through [`Worker::drop_database`], which requires a [`DropCause`].
 //!
-//! A database that Covenant created loses its logins first, so access ends even if a later step is blocked. It is then renamed,
-//! with its role, so that the drop cannot hit a successor. An imported one is dropped by the login of its own role.
+//! For a database that Covenant created, the logins are disabled first, so that access ends even if a later step is blocked.
+//! The database and its role are then renamed, so that the drop cannot hit a new database with the same name. An imported
+//! database is dropped by logging in as its owner.
 
 use super::ChangeKind;
 use super::job::Worker;
@@ -14,11 +15,11 @@ use crate::controller::database::provision::{
 };
 use crate::controller::database::rotation::twin_name;
 
-/// The most steps: a drop takes five, one more with a twin, and one may be repeated.
+/// The limit on iterations of the drop loop. A drop takes five, plus one if there is a second login role, plus one retry.
 const MAX_STEPS: usize = 8;
 
 impl Worker<'_> {
-    /// Drops the database, after checking that `cause` is true.
+    /// Drops the database, after checking that `cause` really applies to it.
     pub(super) async fn drop_database(&self, cause: DropCause) -> Result<Observation, Stop> {
         match cause {
             DropCause::Deletion if !self.database.is_to_be_dropped() => Err(unrequested()),
@@ -27,7 +28,7 @@ impl Worker<'_> {
         }
     }
 
-    /// Drops until nothing is left, then removes the credential.
+    /// Drops a database that Covenant created, and its roles, one step at a time. Then removes the stored credential.
     async fn drop_provisioned(&self, cause: DropCause) -> Result<Observation, Stop> {
         let uid = self.uid();
         let Database { database: name, login_role: role, status, .. } = self.database;
@@ -54,7 +55,7 @@ impl Worker<'_> {
             }
             let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
             let step = async {
-                // An earlier try may have stopped between closing the logins and ending their sessions.
+                // Terminate leftover sessions: an earlier attempt may have disabled the logins and stopped before doing so.
                 if !has_ended_sessions && action != DropAction::CloseLogins {
                     session.end_sessions_of_closed(&roles).await?;
                 }
@@ -67,11 +68,11 @@ impl Worker<'_> {
             if session.is_closed() {
                 return Err(error.into());
             }
-            // The step may have closed the database before it failed.
+            // Inspect the server again for an accurate report, because the failed step may have been partly applied.
             let found = session.inspect(name, role, uid).await?;
             let remains = Remains::of_provisioned(uid, name, role, &found);
             let blockers = session.drop_blockers(&remains).await?;
-            // The session that was in the way may have ended just now.
+            // The database was in use, but no session blocks the drop now. That session probably just ended, so retry once.
             if error.kind == PgErrorKind::InUse && blockers.all.is_empty() && !has_repeated {
                 has_repeated = true;
                 continue;
@@ -95,7 +96,8 @@ impl Worker<'_> {
         match action {
             DropAction::CloseLogins => {
                 let mut closed = session.close_for_drop(roles, uid).await;
-                // A team's open transaction can hold the lock on its own role for ever.
+                // An application's open transaction can lock its own role indefinitely. Terminate its sessions and try
+                // again.
                 if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
                     session.end_sessions(roles).await?;
                     closed = session.close_for_drop(roles, uid).await;
@@ -164,7 +166,7 @@ fn unrequested() -> Stop {
     Stop::Failed(DatabaseReason::ConflictOnDelete, message.to_owned())
 }
 
-/// Explains a step that has failed.
+/// Converts the error of a drop step into a failure that says how far the drop got and what blocks it.
 fn blocked(remains: &Remains, blockers: &DropBlockers, error: PgError) -> Stop {
     let is_mismatch = matches!(error.kind, PgErrorKind::Exists | PgErrorKind::Missing);
     match Stop::from(error) {

@@ -35,7 +35,8 @@ impl Worker<'_> {
                      PostgreSQLDatabase"
                 ));
             };
-            // It may be another team's database by now, which reclaimPolicy Delete would drop.
+            // The name now belongs to a different database, possibly another team's, which `reclaimPolicy: Delete` would
+            // drop. Require an administrator to confirm its OID.
             if database.confirmed_database.as_ref() != Some(&oid) {
                 return lost(format!(
                     "the imported database {name:?} was dropped and created again. If it was restored from a dump, an \
@@ -62,7 +63,7 @@ impl Worker<'_> {
             return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
         }
         let verification = self.log_in(&mut connection, credential, &found).await?.verification;
-        // The login has worked, so a failure here only delays the note until the next verification.
+        // The table owners are only needed for a note in the status, so ignore errors. The next verification tries again.
         let owners = match connection.login_session() {
             Some(session) => session.foreign_owners(&database.login_role).await.unwrap_or_default(),
             None => Vec::new(),

@@ -31,7 +31,8 @@ impl PostgresBackend {
         Report { result: Inspection { endpoint, result }, changes }
     }
 
-    /// Keeps the roles that earlier releases created manageable through `pg_upgrade` to PostgreSQL 16 or later.
+    /// Grants the administrator ADMIN OPTION on roles that earlier Covenant releases created without it. Otherwise the
+    /// administrator could not manage them after a `pg_upgrade` to PostgreSQL 16 or later.
     async fn grant_admin_options(
         &self,
         instance: &Instance,
@@ -50,7 +51,7 @@ impl PostgresBackend {
                     kind: ChangeKind::AdminOptionGranted,
                     message: format!("Granted the administrator the ADMIN OPTION on role {role:?}."),
                 }),
-                // The server is usable without it, and the next inspection tries again.
+                // Only warn: the server is usable without this grant, and the next inspection tries again.
                 Err(error) => tracing::warn!(instance = name, %error, "not manageable after pg_upgrade"),
             }
         }
@@ -69,7 +70,7 @@ async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unus
     Err(Unusable::new(reason, format!("The server cannot be used: {}.", texts.join("; "))))
 }
 
-/// Why the administrator's session could not be opened, with what to do.
+/// Converts an error of the administrator's connection into a reason and a message with a remedy, for the Instance's status.
 fn refused(error: PgError) -> Unusable {
     let (reason, remedy) = match error.kind {
         PgErrorKind::Certificate => {

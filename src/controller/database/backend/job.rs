@@ -1,4 +1,4 @@
-//! What provisioning and dropping one database share.
+//! [`Worker`], and the helpers that provisioning, rotating and dropping a database have in common.
 
 use std::sync::Arc;
 
@@ -18,7 +18,8 @@ pub(crate) struct Worker<'a> {
     pub(crate) database: &'a Database,
     pub(super) instance: &'a Instance,
     pub(crate) tenant: Option<&'a Tenant>,
-    /// The requests that the statuses show as fulfilled. Used if the credential is lost.
+    /// The `rotate` and `revoke` requests that the Database's and the Tenant's status report as done. This is the fallback
+    /// if the stored credential, which normally tracks them, is lost.
     reported: Rotation,
     pool: Arc<Pool>,
     changes: Mutex<Vec<Change>>,
@@ -60,7 +61,8 @@ impl<'a> Worker<'a> {
         credential.username != self.database.login_role
     }
 
-    /// The rotation planner for a credential. Without a credential, it takes the fulfilled requests from the statuses.
+    /// Builds the rotation planner for `credential`. If that is `None`, the status of the Database and of the Tenant says
+    /// which `rotate` and `revoke` requests are done.
     pub(crate) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
         RotationPlanner {
             database: &self.database.requests,
@@ -74,7 +76,7 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Waits for a connection, and calls [`Self::find`].
+    /// Waits for a connection from the pool, and looks up the database and its roles with [`Self::find`].
     pub(crate) async fn inspect(&self) -> Result<(Connection<'_>, Found), Stop> {
         let connection = self.pool.connection(self.instance, self.database.tenant_namespace()).await;
         let mut connection = connection.map_err(Stop::Unreachable)?;
@@ -82,8 +84,8 @@ impl<'a> Worker<'a> {
         Ok((connection, found))
     }
 
-    /// Finds out what the server has under the database's names. The server must be the one that the Instance has recorded, or
-    /// that an administrator has confirmed.
+    /// Looks up the database and its roles in the server's catalogs. Fails if the server's system identifier differs from
+    /// the one in the Instance's status, unless an administrator has confirmed the new server.
     pub(crate) async fn find(&self, connection: &mut Connection<'_>) -> Result<Found, Stop> {
         let Database { database, login_role, .. } = self.database;
         let found = connection.administrator().await?.inspect(database, login_role, self.uid()).await?;
@@ -103,12 +105,12 @@ impl<'a> Worker<'a> {
         Err(Stop::Unreachable("this controller does not lead any more".to_owned()))
     }
 
-    /// Records a change on the server. `what` is a sentence that does not name the Instance.
+    /// Records a change on the server. `what` is the start of the message; the Instance's name is appended to it.
     pub(crate) fn changed(&self, kind: ChangeKind, what: impl AsRef<str>) {
         self.changed_with_advice(kind, what.as_ref(), "");
     }
 
-    /// The same, followed by more sentences.
+    /// Like [`Self::changed`], but appends `advice` to the message.
     pub(crate) fn changed_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
         let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
         self.changes.lock().push(Change { kind, message });

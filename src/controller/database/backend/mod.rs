@@ -1,7 +1,10 @@
-//! The work outside Covenant's objects: on PostgreSQL servers, in the credential store, and in the Tenant's namespace.
+//! The database controller's side effects on PostgreSQL servers, in the credential store, and in the Tenant's namespace.
 //!
-//! [`Backend`] is the interface, and [`PostgresBackend`] the implementation. Each method takes objects and returns a result; it
-//! knows neither the store nor the queue, and is safe to repeat.
+//! [`Backend`] is the interface, and [`PostgresBackend`] the implementation. Each method gets copies of the objects that it
+//! needs, does not use the controller's cache or work queue, and is safe to repeat.
+//!
+//! A role's *marker* is a comment on it with the UID of its Database. The *twin* is a second login role that alternates with
+//! the owner role during password rotation. *Requests* are values of the `rotate` and `revoke` annotations.
 
 mod access;
 mod change;
@@ -40,19 +43,20 @@ use crate::cluster::fence::Fence;
 use crate::cluster::request::RequestError;
 use crate::rules::Installation;
 
-/// What a reconcile can do outside Covenant's objects.
+/// The operations of a reconcile on PostgreSQL servers, stored credentials and Tenants' Secrets.
 #[async_trait]
 pub trait Backend: Send + Sync + 'static {
-    /// Connects to the server of an Instance, and finds out what it is and what it permits.
+    /// Connects to the server of an Instance, and reads its identity, its settings and the administrator's privileges.
     async fn inspect(&self, instance: &Instance) -> Report<Inspection>;
 
-    /// Creates what is missing of a database, and verifies its login. An import is only verified.
+    /// Creates the database and its role if they are missing, and verifies the login. An imported database is only verified.
     async fn provision(&self, job: &Job) -> Report<Observation>;
 
-    /// Drops a database.
+    /// Drops the database, provided that its Database is being deleted with the reclaim policy Delete.
     async fn drop_database(&self, job: &Job) -> Report<Observation>;
 
-    /// Makes the Tenant's Secret hold the verified credential. `None` if there is no such credential to compare with.
+    /// Writes the verified credential to the Tenant's Secret. The result is `None` if that credential is not available, so
+    /// that the Secret could not be checked.
     async fn deliver(
         &self,
         tenant: &Tenant,
@@ -67,21 +71,21 @@ pub trait Backend: Send + Sync + 'static {
     fn disconnect(&self, instance: &str);
 }
 
-/// A database to work on.
+/// The objects that the backend needs to work on one database.
 #[derive(Clone, Debug)]
 pub struct Job {
-    /// The Database.
+    /// The Database to provision, deliver or drop.
     pub database: Database,
-    /// Its Instance.
+    /// The Instance that the Database is on.
     pub instance: Instance,
-    /// The Tenant that it is bound to, if that exists.
+    /// The Tenant that the Database is bound to, if that Tenant exists.
     pub tenant: Option<Tenant>,
 }
 
 /// The result of [`Backend::inspect`].
 #[derive(Clone, Debug)]
 pub struct Inspection {
-    /// How the server is reached; `None` if the administrator's Secret could not be read.
+    /// The server's address and TLS settings. `None` if the administrator's Secret could not be read.
     pub endpoint: Option<Endpoint>,
     /// The server's details, or why it cannot be used.
     pub result: Result<ServerInfo, Unusable>,
@@ -99,29 +103,30 @@ pub struct Unusable {
 }
 
 impl Unusable {
-    /// A cause that need not affect applications.
+    /// Creates a failure that is not about the server's certificate, so applications may still be able to connect.
     pub const fn new(reason: InstanceReason, message: String) -> Self {
         Self { reason, message, is_certificate_refused: false }
     }
 }
 
-/// Works on real PostgreSQL servers. Each has a pool of its own, so a slow or dead one delays only the databases on it.
+/// The [`Backend`] for real PostgreSQL servers. Each server has a separate connection pool, so a slow or dead server delays
+/// only its own databases.
 pub struct PostgresBackend {
     client: Client,
     /// The controller's own namespace, which has the administrators' Secrets.
     namespace: String,
-    /// Closed once this process has lost its Lease.
+    /// Says whether this process is still the leader. It is checked before changes to a server.
     fence: Fence,
     pub(super) credentials: CredentialStore,
     installation: Arc<Installation>,
-    /// By the name of the Instance.
+    /// The connection pool of each Instance, by the Instance's name.
     pools: Mutex<HashMap<String, Arc<Pool>>>,
-    /// Set once the admission policy was seen to restrict this controller to its own Secrets.
+    /// Set once a check has found the admission policy that limits which Secrets this controller may write.
     guarded: OnceCell<()>,
 }
 
 impl PostgresBackend {
-    /// A backend without connections.
+    /// Creates a backend. It connects to a server only when it first needs to.
     pub fn new(client: Client, namespace: &str, fence: Fence, credentials: CredentialStore) -> Self {
         Self {
             client,
@@ -134,7 +139,7 @@ impl PostgresBackend {
         }
     }
 
-    /// The same backend for an installation with other API versions of ExternalSecrets than the default.
+    /// Sets the installation's settings, which say which API versions of ExternalSecrets to use.
     pub(crate) fn with_installation(self, installation: Arc<Installation>) -> Self {
         Self { installation, ..self }
     }

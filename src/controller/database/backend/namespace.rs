@@ -28,7 +28,7 @@ impl DeliveredLogin {
 }
 
 impl Worker<'_> {
-    /// The login that the application gets, if the Secret can be read.
+    /// Reads the username and password from the Tenant's Secret. `None` if they cannot be read.
     pub(crate) async fn delivered_login(&self) -> Option<DeliveredLogin> {
         let tenant = self.tenant?;
         let name = secret_name(tenant, self.instance);
@@ -63,13 +63,16 @@ impl Worker<'_> {
         Ok(consumers)
     }
 
-    /// An error that came before the login was verified says nothing about the application. So this logs in with the delivered
-    /// Secret itself, and makes the error one that the Tenant shows if the server refuses it.
+    /// Refines the error `stop` by trying to log in with the credentials in the Tenant's Secret. If the server refuses them,
+    /// returns `CredentialRefused`, which the Tenant reports too. Otherwise returns `stop` unchanged.
+    ///
+    /// This is needed because an error early in provisioning does not show whether the application can still log in.
     pub(super) async fn with_delivered_login_checked(&self, stop: Stop) -> Stop {
         let Stop::Failed(reason, cause) = &stop else { return stop };
         let may_be_refused = match reason {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
-            // An outage of the store hits all databases at once, and changes a password only in the middle of a reset.
+            // An outage of the credential store affects all databases at once, so avoid a test login for each. The delivered
+            // password can only have become invalid if a password reset was requested.
             DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
             _ => true,
         };
@@ -84,9 +87,10 @@ impl Worker<'_> {
         let (user, password) = (delivered.username.as_str(), delivered.password.expose());
         let is_refused =
             match connection.log_in(&Login { user, password, database: &self.database.database }).await {
-                // The owner may have a setting `role` of its own.
+                // For the owner, a successful login is enough. Its `role` setting is not checked, because it may be
+                // customized.
                 Ok(_) if user == owner => false,
-                // A twin that cannot act as its owner can log in, but has no permissions.
+                // The second login role (twin) has no privileges itself, so count it as refused unless it acts as the owner.
                 Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
                 Err(error) => is_refusal(error.kind),
             };

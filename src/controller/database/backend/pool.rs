@@ -1,4 +1,5 @@
-//! The connections to one server: never more than two, whichever role they log in as.
+//! A connection pool for one PostgreSQL server. It allows two connections in total, for the administrator and all other
+//! roles.
 
 use std::sync::Arc;
 
@@ -11,10 +12,11 @@ use crate::controller::runtime::fair::{FairSemaphore, Permit};
 
 /// The most connections to a server at once.
 const MAX_CONNECTIONS: usize = 2;
-/// Inspections have their own queue, under a name that no namespace can have.
+/// The queue in which server inspections wait for a connection. Other work is queued by namespace, so this is deliberately
+/// not a valid namespace name.
 const INSPECTIONS: &str = "/inspections";
 
-/// The connections to one server. Namespaces take turns.
+/// The connections to one server. They are handed out round-robin between the namespaces that are waiting.
 pub(super) struct Pool {
     permits: FairSemaphore,
     state: Mutex<State>,
@@ -24,7 +26,7 @@ pub(super) struct Pool {
 struct State {
     /// The administrator's sessions that are not in use.
     idle: Vec<AdminSession>,
-    /// How the server was last reached.
+    /// The endpoint and administrator credentials that were last read for this server.
     access: Option<Arc<Access>>,
     /// The UID of the Instance that was last inspected.
     instance_uid: String,
@@ -37,13 +39,13 @@ struct AdminSession {
     access: Arc<Access>,
 }
 
-/// The permit for one connection, with the session that uses it.
+/// One of the pool's connection permits, with the session that is currently open under it.
 pub(crate) struct Connection<'a> {
     pool: &'a Pool,
     pub(super) access: Arc<Access>,
     administrator: Option<AdminSession>,
     other: Option<Session>,
-    // Last, so that it is released after the sessions are dropped.
+    // Keep this field last, so that the permit is released after the sessions are dropped.
     _permit: Permit<'a>,
 }
 
@@ -54,7 +56,8 @@ impl Default for Pool {
 }
 
 impl Pool {
-    /// Waits for a connection, for work on behalf of `namespace`. Fails if the server of this Instance is not usable by then.
+    /// Waits for a connection in the queue of `namespace`. Fails if the server was not inspected yet, or its last inspection
+    /// failed.
     pub(super) async fn connection(
         &self,
         instance: &Instance,
@@ -71,7 +74,7 @@ impl Pool {
         Ok(self.with_permit(permit, access))
     }
 
-    /// Waits for a connection to inspect the server, whatever the last inspection found.
+    /// Waits for a connection to inspect the server. Unlike [`Self::connection`], this works after a failed inspection.
     pub(super) async fn connection_to_inspect(&self, access: Arc<Access>) -> Connection<'_> {
         self.with_permit(self.permits.acquire(INSPECTIONS).await, access)
     }
@@ -89,14 +92,14 @@ impl Pool {
         state.error = error;
     }
 
-    /// How the server was last reached.
+    /// The endpoint and administrator credentials that were last read for this server.
     pub(super) fn access(&self) -> Option<Arc<Access>> {
         self.state.lock().access.clone()
     }
 }
 
 impl Connection<'_> {
-    /// The administrator's session, which is opened if there is no usable one.
+    /// Returns the administrator's session. Reconnects if it is closed, or if the endpoint or credentials have changed.
     pub(crate) async fn administrator(&mut self) -> Result<&Session, PgError> {
         let admin = match self.administrator.take() {
             Some(admin) if !admin.session.is_closed() && admin.access == self.access => admin,
@@ -112,7 +115,8 @@ impl Connection<'_> {
         Ok(&self.administrator.insert(admin).session)
     }
 
-    /// The administrator's session that was last used. A new one might lead to another server.
+    /// Returns the current administrator session without reconnecting, because a new connection might reach a different
+    /// server.
     pub(super) fn session(&self) -> Option<&Session> {
         self.administrator.as_ref().map(|admin| &admin.session)
     }
@@ -130,7 +134,7 @@ impl Connection<'_> {
         }
     }
 
-    /// Opens another session in place of the administrator's.
+    /// Closes the current session and opens one with `login`, so that only one connection is in use.
     pub(crate) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
         self.close().await;
         Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))

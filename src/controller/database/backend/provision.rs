@@ -1,5 +1,5 @@
-//! Creates a database and its role, or what is missing of them, and verifies the login. Each step inspects the server, asks
-//! the planner for one action, and carries it out, so it continues wherever a crash has interrupted it.
+//! Creates a database and its role if they are missing, and verifies the login. Each step inspects the server, asks the
+//! planner for one action, and carries it out. So after a crash, provisioning resumes where it stopped.
 
 use super::ChangeKind;
 use super::job::Worker;
@@ -17,11 +17,11 @@ use crate::controller::database::rotation::twin_name;
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
-/// The most steps: a new database takes six, a reset two more.
+/// The limit on iterations of the provisioning loop. A new database takes six, and a password reset two more.
 const MAX_STEPS: usize = 12;
 
 impl Worker<'_> {
-    /// Creates a database and verifies it.
+    /// Creates the role and the database if they are missing, carries out pending password changes, and verifies the login.
     pub(super) async fn ensure(&self) -> Result<Observation, Stop> {
         let (store, database) = (&self.backend.credentials, self.database);
         let Database { database: name, login_role: role, .. } = database;
@@ -36,7 +36,8 @@ impl Worker<'_> {
                 created =
                     found.database.as_ref().map(|found| DropCause::Creation { database_oid: found.oid });
             }
-            // After a restore, only the role's marker still has the UID that the Database had.
+            // A Database that is being returned to a recreated Tenant may come from a backup, and so have a new UID. Read
+            // its former UID from the comment on its role.
             if database.is_being_handed_back() {
                 let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
@@ -62,7 +63,8 @@ impl Worker<'_> {
                 }
                 (Action::TakeOver, _) => {
                     stored = self.take_over(former_uid.unwrap_or_default(), stored).await?;
-                    // The owner comes last, because its marker says whether this step is done.
+                    // Update the owner role's comment last, because the planner checks that comment to see if the takeover
+                    // is done.
                     let twin = found.own_twin().map(|_| twin_name(role));
                     for role in twin.iter().chain([role]) {
                         connection.administrator().await?.set_marker(role, &marker(self.uid())).await?;
@@ -122,8 +124,8 @@ impl Worker<'_> {
         ))
     }
 
-    /// Stores the first credential, unless the Database is being deleted: the deletion has already looked for a credential, so
-    /// this one would never be removed.
+    /// Stores the first credential of a database. If the Database turns out to be deleted, removes the credential again and
+    /// fails, because the deletion's own cleanup may already have run.
     pub(crate) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
         let store = &self.backend.credentials;
         let stored = store.create(&self.owner(), credential).await?;
@@ -134,7 +136,8 @@ impl Worker<'_> {
         Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
     }
 
-    /// Whether another leader has carried out the Database's deletion. Then nothing else would drop what this call has created.
+    /// Whether another leader has finished deleting the Database during this call. If so, the caller must drop the database
+    /// that it has just created, because nothing else will.
     async fn was_dropped_meanwhile(&self) -> Result<bool, Stop> {
         Ok(self.backend.credentials.read(self.uid()).await?.is_none() && self.is_deleted().await)
     }
@@ -152,7 +155,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Takes over the credential that was stored under the former UID, unless a Database with that UID exists.
+    /// Copies the credential of the earlier Database `former_uid` to this one, unless this one already has a credential
+    /// (`own`). Fails if the earlier Database still exists.
     async fn take_over(&self, former_uid: &str, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
         let former = self.backend.credentials.read(former_uid).await?;
         if let Some(name) = self.backend.credentials.database_with(former_uid, former.as_ref()).await? {
@@ -162,7 +166,8 @@ impl Worker<'_> {
             );
             return Err(Stop::Failed(DatabaseReason::Conflict, text));
         }
-        // A restored Database keeps its name. Adopting the role of any other takes the annotation former-uid.
+        // A Database that was restored from a backup has the same name as before. To adopt the role of a Database with
+        // another name, an administrator must set the `former-uid` annotation.
         if let Some((name, _)) = former.as_ref().and_then(Stored::owner)
             && name != self.database.metadata.name
             && self.database.former_uid.as_deref() != Some(former_uid)
@@ -189,7 +194,7 @@ impl Worker<'_> {
             has_credential: credential.is_some(),
             reset: self.reset_planner(credential, found).reset(),
             is_rotating: self.planner(credential).is_rotating(),
-            // The identity in the status outlives the loss of the credential.
+            // If the stored credential is lost, fall back to the server identity and OIDs in the Database's status.
             evidence: credential.and_then(|credential| credential.evidence.as_ref()).or(self
                 .database
                 .status
@@ -198,7 +203,7 @@ impl Worker<'_> {
         }
     }
 
-    /// A credential with a new password, which fulfils all current requests.
+    /// Generates a credential with a new password. All current `rotate` and `revoke` requests are marked as done in it.
     pub(crate) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
         Ok(Credential {
             username: self.database.login_role.clone(),

@@ -1,4 +1,5 @@
-//! Tracks which requests the stored credential fulfils, and whether a former Tenant knows its password.
+//! Tracks which *requests* (values of the `rotate` and `revoke` annotations) the stored password already satisfies, and
+//! whether a former Tenant still knows that password.
 
 use super::deliver::{delivery_to, secret_name};
 use super::job::Worker;
@@ -12,7 +13,8 @@ use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{ResetPlanner, Rotation};
 use crate::format::rfc3339;
 
-/// The stored rotation state without a former Tenant's fulfilled requests. A Released Database keeps them for a hand-back.
+/// Returns the `stored` rotation state without the `rotate` and `revoke` values that a former Tenant requested. A Released
+/// Database keeps those values, because it may be returned to a recreated Tenant with the same annotations.
 pub(super) fn current_rotation(stored: &Rotation, database: &Database, tenant: Option<&Tenant>) -> Rotation {
     match tenant {
         Some(tenant) => stored
@@ -27,7 +29,8 @@ fn tenant_uid(release: &Release) -> Option<&str> {
 }
 
 impl Worker<'_> {
-    /// Stores the [`current_rotation`], so that a new Tenant can use a value that a former one has used.
+    /// Removes a former Tenant's `rotate` and `revoke` values from the stored credential. Otherwise a new Tenant that
+    /// requests the same value would find it already marked as done.
     pub(super) async fn drop_foreign_answers(&self, stored: Option<Stored>) -> Result<Option<Stored>, Stop> {
         let Some(stored) = stored else { return Ok(None) };
         let rotation = current_rotation(&stored.credential.rotation, self.database, self.tenant);
@@ -47,7 +50,8 @@ impl Worker<'_> {
         let former_tenant = status.release.as_ref().or(status.last_release.as_ref()).and_then(tenant_uid);
         ResetPlanner {
             rotation,
-            // An unbound Database may have lost the record of its release in a restore. Its own UID stands in for the Tenant's.
+            // An unbound Database that was restored from a backup may have had a Tenant that its status no longer shows.
+            // Assume that it had one, and use the Database's UID as a placeholder.
             former_tenant: former_tenant.or_else(|| (!rotation.is_taken).then(|| self.uid())),
             has_twin: found.own_twin().is_some(),
             is_open: found.is_open(rotation.uses_twin),
@@ -55,19 +59,20 @@ impl Worker<'_> {
         }
     }
 
-    /// Whether the Database was re-opened and still has the password of its former Tenant. A Tenant of the same namespace and
-    /// name counts as the same team.
+    /// Whether the Database was made available again after a release, and still has the password that its former Tenant
+    /// knows. False if the new Tenant has the same namespace and name, because that is the same team.
     pub(crate) fn is_password_inherited(&self, credential: &Credential) -> bool {
         let status = &self.database.status;
         let Some(release) = &status.last_release else { return false };
-        // The time of a release is stored in whole seconds.
+        // Compare whole seconds, because `releasedAt` is stored without fractions.
         let released_at = release.released_at.as_deref().and_then(rfc3339::parse);
         let is_newer = released_at.is_some_and(|at| credential.changed_at.as_second() > at.as_second());
         let is_replaced = is_newer || credential.rotation.locked_out.as_deref() == tenant_uid(release);
         !is_replaced && status.release.is_none() && self.database.former_tenant_uid().is_none()
     }
 
-    /// Fails if a new password could not be delivered now: the reset would lock the application out.
+    /// Fails if a new password could not be written to the Tenant's Secret now. Changing the password would then lock the
+    /// application out.
     pub(crate) async fn check_delivery(&self, credential: &Credential) -> Result<(), Stop> {
         let backend = self.backend;
         backend.credentials.check_delivery().await?;

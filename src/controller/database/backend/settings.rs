@@ -10,7 +10,8 @@ use crate::controller::database::provision::{Found, needs_connection_limit};
 use crate::controller::database::rotation::twin_name;
 
 impl Worker<'_> {
-    /// Fails before the role is created if the database could not be created after it.
+    /// Checks that the server supports the requested locale. This runs before the role is created, so that a bad locale
+    /// leaves nothing behind.
     pub(super) async fn check_locale(
         &self,
         connection: &mut Connection<'_>,
@@ -34,7 +35,8 @@ impl Worker<'_> {
         })
     }
 
-    /// Sets the connection limit of each login if it differs.
+    /// Applies the Database's connection limit to the owner role and, if it exists, to the second login role used for
+    /// rotation.
     pub(super) async fn apply_connection_limit(
         &self,
         connection: &mut Connection<'_>,
@@ -55,7 +57,8 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Makes the twin a member of the owner again. Recreating the owner removes its members.
+    /// Makes the second login role (twin) a member of the owner role again. The membership is lost if the owner is
+    /// recreated.
     pub(super) async fn restore_twin_membership(
         &self,
         connection: &mut Connection<'_>,
@@ -72,7 +75,8 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Lets the role of a new database create tables, or fails with the statement that would.
+    /// Grants the owner of a new database the privileges on the schema `public`. If the administrator may not do so, the
+    /// error contains the GRANT statement to run by hand.
     pub(super) async fn grant_public_schema(&self, connection: &mut Connection<'_>) -> Result<(), Stop> {
         self.check_leadership()?;
         let (access, role) = (connection.access.clone(), &self.database.login_role);

@@ -1,4 +1,4 @@
-//! Why work on a server ended early, and what that means for the database.
+//! The error type for work on one database, and its conversions from PostgreSQL and credential store errors.
 
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
@@ -8,17 +8,17 @@ use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
 use crate::controller::database::postgres::{PgError, PgErrorKind};
 use crate::controller::database::provision::Blocker;
 
-/// Why work ended early.
+/// The error that ends an attempt to provision, verify or drop a database.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// The server cannot be used now. The database's last observation is kept.
+    /// The server cannot be used right now. This says nothing about the database, so its last known state is kept.
     Unreachable(String),
     /// The database has a problem, or a change to it failed.
     Failed(DatabaseReason, String),
 }
 
 impl From<PgError> for Stop {
-    /// An error of the administrator's session.
+    /// Classifies an error from the administrator's session. For a failed login as the database's role, use [`Stop::login`].
     fn from(error: PgError) -> Self {
         match error.kind {
             PgErrorKind::NotPermitted
@@ -46,7 +46,7 @@ impl From<StoreError> for Stop {
 }
 
 impl Stop {
-    /// Converts a planner's blocker into a failure.
+    /// Converts the planner's reason for not provisioning into a reason and message for the Database's Ready condition.
     pub(super) fn blocker(blocker: Blocker, database: &Database) -> Self {
         match blocker {
             Blocker::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
@@ -63,13 +63,14 @@ impl Stop {
         }
     }
 
-    /// Explains a failed login with the stored credential. If the password was accepted, the database refused the connection.
+    /// Converts the error of a login with the stored credential into a reason and a message, with a remedy where one is
+    /// known.
     pub(super) fn login(error: PgError, database: &Database) -> Self {
         let text = error.message;
         match error.kind {
             PgErrorKind::PasswordRefused => {
                 let remedy = match &database.credential {
-                    // Covenant never sets the password of an imported database.
+                    // For an imported database, tell the user to correct the stored password: Covenant never changes it.
                     Some(place) if place.mount != CLUSTER_MOUNT => format!(
                         "Put the right one into {}/{} in OpenBao; it is tried again by itself",
                         place.mount, place.path

@@ -10,17 +10,18 @@ use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session
 use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::twin_name;
 
-/// The result of a login.
+/// What logging in as the database's role has shown.
 #[derive(Default)]
 pub(super) struct LoginCheck {
-    /// The wanted extensions that are installed, a message about the others, and a note.
+    /// The findings for the status, such as which of the requested extensions are installed.
     pub(super) verification: Verification,
     /// Whether the role was seen to lack the permission to create a table.
     cannot_create_tables: bool,
 }
 
 impl Worker<'_> {
-    /// Logs in, adds what extensions are missing, and records what identifies the database.
+    /// Applies the role's settings, logs in, and installs missing extensions. Then stores the server's identifier and the
+    /// OIDs with the credential, so that a replaced database is detected later.
     pub(super) async fn verify(
         &self,
         connection: &mut Connection<'_>,
@@ -42,7 +43,8 @@ impl Worker<'_> {
             *stored = self.store(stored, credential).await?;
         }
         if let Some(former) = former_uid.filter(|former| *former != self.uid()) {
-            // What cannot be removed now is removed at the next verification.
+            // Remove the credential stored under the Database's former UID. Ignore errors: the next verification tries
+            // again.
             let _ = self.backend.credentials.forget_former(former, &stored.credential).await;
         }
         Ok(Verification {
@@ -65,7 +67,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Logs in with the credential, and checks what the application needs there. An import is not changed.
+    /// Logs in with the credential, checks that the role can create tables, and installs missing extensions. An imported
+    /// database is only checked.
     pub(super) async fn log_in(
         &self,
         connection: &mut Connection<'_>,
@@ -76,7 +79,8 @@ impl Worker<'_> {
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
         let has_limit = found.has_connection_limit() || self.database.connection_limit.is_some();
         let session = match connection.log_in(&login).await {
-            // This is the normal state of a busy pool. Without a limit, it is the server that is full.
+            // An application's pool may use up the role's or database's connection limit, which is not a failure. If no
+            // limit is set, this error means that the whole server is full.
             Err(error) if error.is_connection_limit() && has_limit => return Ok(self.at_connection_limit()),
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };
@@ -97,7 +101,8 @@ impl Worker<'_> {
         Ok(LoginCheck { verification, cannot_create_tables })
     }
 
-    /// Installs the wanted extensions that are missing, and returns those that still are.
+    /// Installs the missing extensions as the database's own role. Returns the extensions that were not installed, with
+    /// their errors.
     async fn create_extensions_as_role<'e>(
         &self,
         session: &Session,
@@ -120,7 +125,8 @@ impl Worker<'_> {
         Ok(errors)
     }
 
-    /// The team controls what runs inside its database, so the administrator logs in only for what the role may not do.
+    /// Retries, as the administrator, the extensions that the role was not permitted to install. The administrator avoids
+    /// logging in otherwise, because the application team controls the code that runs inside its database.
     async fn create_extensions_as_administrator<'e>(
         &self,
         connection: &mut Connection<'_>,
@@ -147,7 +153,8 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// The result when the connection limit prevents a session. It keeps the extensions that were last seen.
+    /// The result to report when the connection limit prevents the login. It repeats the extensions from the Tenant's
+    /// status.
     fn at_connection_limit(&self) -> LoginCheck {
         let extensions = self.tenant.map(|tenant| tenant.status.installed_extensions.clone());
         let note = "The password was accepted, but the role or its database is at its connection limit.";

@@ -1,7 +1,7 @@
-//! Claims: Leases that reserve the name of a database or role on an Instance for one Database. Creating an object with a fixed
-//! name is atomic; checking a list of Databases is not.
+//! A *claim* is a Lease that reserves a database name or a role name on an Instance for one Database. Leases are used
+//! because creating an object with a fixed name is atomic, while searching the existing Databases for the name is not.
 //!
-//! The database's name is always claimed before the role's, so two Databases cannot deadlock with one claim each.
+//! The database name is always claimed before the role name, so two Databases cannot deadlock with one claim each.
 
 use std::fmt::Write as _;
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -26,7 +26,7 @@ pub(super) enum ClaimKind {
 }
 
 impl ClaimKind {
-    /// The word in the Lease's label and in the hash of its name.
+    /// The string for this kind that is used in the Lease's label, and hashed into the Lease's name.
     pub(super) const fn as_str(self) -> &'static str {
         match self {
             Self::Database => names::CLAIM_DATABASE,
@@ -34,7 +34,7 @@ impl ClaimKind {
         }
     }
 
-    /// The name that a Database claims.
+    /// The database name or the role name of `database`, depending on this kind.
     fn name_of(self, database: &Database) -> &str {
         match self {
             Self::Database => &database.database,
@@ -43,7 +43,8 @@ impl ClaimKind {
     }
 }
 
-/// `covenant-claim-` and the first 40 hexadecimal digits of the SHA-256 of `v1\0<what>\0<Instance UID>\0<name>`.
+/// The name of a claim's Lease: `covenant-claim-` and the first 40 hex digits of the SHA-256 of `v1\0<kind>\0<Instance
+/// UID>\0<name>`.
 pub(super) fn lease_name(kind: ClaimKind, instance_uid: &str, name: &str) -> String {
     const BYTES: usize = 20;
     let digest = Sha256::digest(format!("v1\0{}\0{instance_uid}\0{name}", kind.as_str()));
@@ -54,10 +55,10 @@ pub(super) fn lease_name(kind: ClaimKind, instance_uid: &str, name: &str) -> Str
     lease
 }
 
-/// The Lease of a claim, as it is stored.
+/// A Lease that reserves a database name or a role name, as read from the API server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lease {
-    /// Its metadata.
+    /// The Lease's metadata.
     pub metadata: Metadata,
     /// `holderIdentity`: the UID of the Database that holds it.
     pub holder: String,
@@ -76,35 +77,37 @@ impl Lease {
     }
 }
 
-/// The state of a claim, as seen by the Database that needs it. That Database may not exist yet.
+/// Who holds the Lease that reserves a name, from the viewpoint of a Database that needs the name. That Database may not
+/// exist yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ClaimState {
     /// No Lease exists.
     Free,
     /// This Database holds the Lease.
     Held,
-    /// Its holder is gone.
+    /// The Lease exists, but the Database that held it has been deleted.
     Stale(Metadata),
-    /// Another Database holds it or is entitled to it. An existing holder keeps a claim, even one that was written by hand.
+    /// The name is reserved for someone else. A Lease is never taken from an existing Database, even if it was created by
+    /// hand.
     Taken(Holder),
 }
 
-/// The holder of a claim.
+/// Who has reserved a name that this Database needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Holder {
-    /// The named Database, which needs the same claim.
+    /// The Database of this name, which uses the same database name or role name on the server.
     Rival(String),
-    /// The named Database, which uses other names on the server and so cannot have created the Lease.
+    /// The Database of this name, which does not use the reserved name. So Covenant cannot have created this Lease for it.
     Stranger(String),
-    /// The Lease does not name its Database.
+    /// The holder is unknown, because the Lease lacks the annotation with its Database's name.
     Nameless,
 }
 
-/// A claim on one name.
+/// A database name or role name that a Database needs to reserve, and the state of the Lease that reserves it.
 #[derive(Debug)]
 pub(super) struct Claim<'a> {
     pub(super) kind: ClaimKind,
-    /// The name on the server.
+    /// The name of the database or role in PostgreSQL.
     pub(super) name: &'a str,
     /// The name of the Instance.
     pub(super) instance: &'a str,
@@ -136,7 +139,8 @@ impl Graph {
         }
     }
 
-    /// `own` is the Database that needs the claims, if it exists.
+    /// Looks up the Leases that reserve these database and role names on `instance`. `own` is the Database that needs the
+    /// names, if it exists. Returns `None` if the Instance does not exist.
     fn claims<'a>(
         &self,
         instance: &'a str,
@@ -150,7 +154,8 @@ impl Graph {
             let lease = lease_name(kind, instance_uid, name);
             let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
             let rival = |other: &Database| ClaimState::Taken(Holder::Rival(other.metadata.name.clone()));
-            // A claim without a holder goes back to the Database that had it, not to the first that asks.
+            // If the Lease is missing or stale, prefer a Database that was already bound or verified with this name over a
+            // new one.
             let unless_reserved = |state| {
                 if own.is_some_and(Database::keeps_its_names) {
                     return state;
@@ -173,7 +178,8 @@ impl Graph {
     }
 }
 
-/// Breaks with the next step towards holding both claims. If none is left, continues with the claim that is taken, if any.
+/// Plans how to acquire the Leases for both names. Returns `Break` with the next write, `Continue(None)` if both are held,
+/// or `Continue(Some(..))` with a claim that someone else holds.
 pub(super) fn hold<'a>(
     claims: &'a Claims<'a>,
     database: &Database,
@@ -189,7 +195,7 @@ pub(super) fn hold<'a>(
     Continue(None)
 }
 
-/// Creates the Lease; its namespace is the controller's.
+/// Plans the creation of the claim's Lease, in the controller's namespace.
 fn take(claim: &Claim<'_>, database: &Database) -> Step {
     let owner = Kind::PostgreSQLDatabase;
     let body = json!({
@@ -217,7 +223,7 @@ mod tests {
 
     #[test]
     fn lease_name_is_the_documented_hash() {
-        // printf 'v1\0database\0uid\0orders' | sha256sum
+        // The expected hash is from: printf 'v1\0database\0uid\0orders' | sha256sum
         let database = lease_name(ClaimKind::Database, "uid", "orders");
         assert_eq!(database, "covenant-claim-943b921764ddd54836afdf4e577d932862442dd8");
         let role = lease_name(ClaimKind::Role, "uid", "orders");

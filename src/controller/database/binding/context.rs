@@ -1,4 +1,4 @@
-//! What a reconcile knows besides the [`Graph`](super::Graph).
+//! The planners' input other than the cached objects in the [`Graph`](super::Graph).
 
 use super::observation::{Crds, Delivery, Observation, Withdrawal};
 use super::outcome::{Outcome, Tried};
@@ -7,13 +7,13 @@ use super::step::StepName;
 /// The results that one reconcile of a Tenant or Database has gathered so far.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
-    /// The last observation of the database. For a Tenant, this is the database that it names.
+    /// What the backend last found out about the database on the server. For a Tenant, this is about the Tenant's database.
     pub observation: Observation,
     /// The state of the Tenant's Secret.
     pub delivery: Delivery,
     /// Whether the ExternalSecrets of a Tenant that is being deleted were removed.
     pub withdrawal: Withdrawal,
-    /// The state of the CRDs.
+    /// Whether Covenant's CRDs are being deleted, if this reconcile has checked.
     pub crds: Crds,
     /// Whether the Tenant's namespace is being deleted.
     pub is_terminating: bool,

@@ -1,8 +1,8 @@
-//! The newest known version of each object, from watches, live reads and the responses to our own writes, and the references
-//! between them.
+//! A cache of Instances, Databases, Tenants and Leases, indexed by the references between them. It holds the newest version
+//! of each object that a watch, a direct read or the response to a write has returned.
 //!
-//! The graph may be stale. That is harmless for a plan that writes nothing, because the next change enqueues the object again.
-//! Before a write, [`LiveReads`](super::LiveReads) says what to read again.
+//! The cache may be stale. That is harmless for a plan that writes nothing, because the next change enqueues the object
+//! again. Before a write, [`LiveReads`](super::LiveReads) says which objects to read again from the API server.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -14,7 +14,7 @@ use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, 
 use crate::controller::ObjectName;
 use crate::rules::{Installation, shape, spec_of};
 
-/// An object of the protocol.
+/// An object of one of the four kinds that take part in binding Tenants to Databases.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Object {
     /// A Tenant.
@@ -23,7 +23,7 @@ pub enum Object {
     Database(Box<Database>),
     /// An Instance.
     Instance(Box<Instance>),
-    /// The Lease of a claim.
+    /// A Lease that reserves a database name or a role name.
     Lease(Box<Lease>),
 }
 
@@ -39,7 +39,7 @@ impl Object {
         })
     }
 
-    /// Its metadata.
+    /// The object's metadata, regardless of its kind.
     pub fn metadata(&self) -> &Metadata {
         match self {
             Self::Tenant(tenant) => &tenant.metadata,
@@ -85,16 +85,16 @@ impl Object {
 }
 
 impl Database {
-    /// Whether it has one of these names on the server.
+    /// Whether this Database is on `instance` and uses the same database name or the same role name.
     fn shares_names(&self, instance: &str, database: &str, login_role: &str) -> bool {
         self.instance == instance && (self.database == database || self.login_role == login_role)
     }
 }
 
-/// How many deleted objects are remembered. It exceeds the number of requests that can be in flight.
+/// How many UIDs of deleted objects are remembered. This must exceed the number of requests that can be in flight.
 const GONE: usize = 256;
 
-/// All known objects.
+/// The cache of Instances, Databases, Tenants and Leases that the planners read.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     objects: BTreeMap<ObjectKey, Object>,
@@ -104,13 +104,13 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// Whether this version is newer than the known one, and its object is not known to be gone.
+    /// Whether `version` is newer than the cached version, and the object is not known to be deleted.
     pub fn is_unseen(&self, version: &Metadata) -> bool {
         let known = self.objects.get(&version.key());
         known.is_none_or(|known| version.is_newer_than(known.metadata())) && !self.gone.contains(&version.uid)
     }
 
-    /// Stores a version of an object, unless a newer one is known. Returns the others whose plans may change.
+    /// Caches `object`, unless this or a newer version is already known. Returns the related objects to enqueue.
     pub fn put(&mut self, mut object: Object) -> BTreeSet<ObjectKey> {
         if !self.is_unseen(object.metadata()) {
             return BTreeSet::new();
@@ -121,7 +121,8 @@ impl Graph {
             object.inherit_requests(before);
         }
         let concerned = match (&object, before) {
-            // The name of a Lease is a hash, which does not tell which objects need it.
+            // A Lease changed its holder. Enqueue all objects, because its name is a hash and does not show which ones need
+            // it.
             (Object::Lease(lease), Some(Object::Lease(before))) if lease.holder != before.holder => {
                 self.keys()
             }
@@ -133,7 +134,7 @@ impl Graph {
         concerned
     }
 
-    /// Removes the object with this UID. Returns the others whose plans may change.
+    /// Removes the cached object if it has this UID. Returns the related objects to enqueue.
     pub fn remove(&mut self, key: &ObjectKey, uid: &str) -> BTreeSet<ObjectKey> {
         self.gone.push_front(uid.to_owned());
         self.gone.truncate(GONE);
@@ -143,7 +144,8 @@ impl Graph {
         let removed = self.objects.remove(key);
         self.index.replace(key, removed.as_ref(), None);
         match removed {
-            // If its holder is gone too, that deletion has enqueued the affected objects.
+            // A reserved name has become free, so enqueue all objects. Skip that if the Lease's Database was deleted too,
+            // because that deletion has already enqueued the affected ones.
             Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
                 self.keys()
             }
@@ -152,7 +154,7 @@ impl Graph {
         }
     }
 
-    /// All objects except Leases, whose keys sort last.
+    /// All objects except Leases, which are not reconciled. The range relies on Lease keys sorting last.
     fn planned(&self) -> impl Iterator<Item = (&ObjectKey, &Object)> {
         self.objects.range(..Resource::Lease.key(""))
     }
@@ -173,7 +175,7 @@ impl Graph {
         concerned
     }
 
-    /// The objects of one kind that have this link, by name.
+    /// The objects of one kind that are indexed under `link`, sorted by name.
     pub(super) fn linked<'a>(
         &'a self,
         resource: Resource,
@@ -182,7 +184,7 @@ impl Graph {
         self.index.keys(resource, link).filter_map(|key| self.objects.get(key))
     }
 
-    /// The Tenants that have this link.
+    /// The Tenants that are indexed under `link`.
     pub(super) fn tenants_by(&self, link: Link) -> impl Iterator<Item = &Tenant> {
         self.linked(Resource::Tenant, &link).filter_map(|object| match object {
             Object::Tenant(tenant) => Some(tenant.as_ref()),
@@ -190,7 +192,7 @@ impl Graph {
         })
     }
 
-    /// The Databases that have this link.
+    /// The Databases that are indexed under `link`.
     pub(super) fn databases_by(&self, link: Link) -> impl Iterator<Item = &Database> {
         self.linked(Resource::Database, &link).filter_map(|object| match object {
             Object::Database(database) => Some(database.as_ref()),
@@ -203,7 +205,7 @@ impl Graph {
         self.databases_by(Link::Instance(instance.to_owned()))
     }
 
-    /// Every object that has a plan.
+    /// The keys of all Instances, Databases and Tenants.
     pub fn keys(&self) -> BTreeSet<ObjectKey> {
         self.planned().map(|(key, _)| key.clone()).collect()
     }
@@ -214,12 +216,12 @@ impl Graph {
         from_first.take_while(move |(key, _)| key.0 == resource).map(|(_, object)| object)
     }
 
-    /// The object of this key.
+    /// Looks up a cached object by its kind, namespace and name.
     pub fn get(&self, key: &ObjectKey) -> Option<&Object> {
         self.objects.get(key)
     }
 
-    /// Every Database, by name.
+    /// All Databases, sorted by name.
     pub fn databases(&self) -> impl Iterator<Item = &Database> {
         self.objects(Resource::Database).filter_map(|object| match object {
             Object::Database(database) => Some(database.as_ref()),
@@ -268,8 +270,8 @@ impl Graph {
         names.filter(|name| *name != database.metadata.name).collect()
     }
 
-    /// The Tenants whose `status.databaseRef` names this Database, including terminating ones. A status can be forged, so it may
-    /// block a step but never grants access.
+    /// The Tenants whose `status.databaseRef` has this Database's UID, including terminating ones. A status can be forged,
+    /// so use the result only to block a step, never to grant access.
     pub(super) fn referrers(&self, database: &Database) -> impl Iterator<Item = &Tenant> {
         self.tenants_by(Link::DatabaseUid(database.metadata.uid.clone()))
     }
@@ -280,13 +282,14 @@ impl Graph {
             || self.referrers(database).any(|tenant| tenant.metadata.uid != uid)
     }
 
-    /// Whether other records contradict the Tenant in `spec.tenantRef`. If that Tenant records the Database too, the two outweigh
-    /// all other records.
+    /// Whether some status assigns the Database to a Tenant other than `tenant`, the one in `spec.tenantRef`. Always false
+    /// if the `status.databaseRef` of `tenant` points back to the Database, because a mutual reference overrides all others.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
 
-    /// The Database that a Tenant names, or that was created for it or handed back to it.
+    /// The Tenant's Database: the one that it refers to, that was created for it, or that it got back from a former Tenant
+    /// of the same name.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
         let handed_back = || {
             let carrying = self.carrying(&tenant.metadata.uid);
@@ -295,7 +298,8 @@ impl Graph {
         self.database(&tenant.named_database()?).or_else(handed_back)
     }
 
-    /// The Tenant at the namespace and name that a Database has recorded. It may have another UID.
+    /// The Tenant with the namespace and name that the Database's spec or status gives. The UID is not compared, so this may
+    /// be a recreated Tenant.
     pub(super) fn tenant_of(&self, database: &Database) -> Option<&Tenant> {
         let (namespace, name) = database.named_tenant()?;
         self.tenant(namespace, name)
@@ -306,12 +310,13 @@ impl Graph {
         self.tenant_of(database).filter(|tenant| database.carries(&tenant.metadata.uid))
     }
 
-    /// The Database that holds a Lease, unless it is gone or the Lease names none.
+    /// The Database that holds a Lease. `None` if that Database was deleted, or if the Lease lacks the annotation with its
+    /// name.
     pub(super) fn holder(&self, lease: &Lease) -> Option<&Database> {
         self.database(lease.database.as_ref()?).filter(|found| found.metadata.uid == lease.holder)
     }
 
-    /// The names of the Leases that this Database holds. They outlast a lost status.
+    /// The names of the Leases that this Database holds. They can be found even if the Database's status was lost.
     pub(super) fn leases_of(&self, database: &Database) -> impl Iterator<Item = &str> {
         let leases = self.linked(Resource::Lease, &Link::DatabaseUid(database.metadata.uid.clone()));
         leases.map(|lease| lease.metadata().name.as_str())

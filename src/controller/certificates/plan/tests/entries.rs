@@ -1,8 +1,8 @@
-//! The entries' bundle and failurePolicy, and the problems that need an administrator.
+//! Tests how the planner sets `caBundle` and `failurePolicy`, and which problems it reports to an administrator.
 
 use super::*;
 
-/// What is applied: each entry's bundle and failurePolicy.
+/// The `caBundle` and `failurePolicy` that the planned step writes to each webhook entry.
 fn applied(observed: &Observed) -> Vec<(String, String)> {
     let (entries, _) = observed.applied();
     entries.into_iter().map(|entry| (entry.pem(), entry.failure_policy)).collect()

@@ -1,4 +1,4 @@
-//! The `caBundle` of the configuration for injection.
+//! Tests that the `caBundle` of the MutatingWebhookConfiguration is kept up to date.
 
 use super::*;
 

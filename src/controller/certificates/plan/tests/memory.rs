@@ -1,4 +1,4 @@
-//! What a process remembers of the configuration, and when it forgets.
+//! Tests which changes of the webhook configuration reset `Memory`.
 
 use super::*;
 

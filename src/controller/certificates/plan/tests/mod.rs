@@ -43,7 +43,7 @@ fn leaf(issuer: &Certificate, made: Timestamp) -> Leaf {
     Leaf { not_before: made - SignedDuration::from_hours(1), not_after, issuer: Some(issuer.clone()) }
 }
 
-/// The entries in the manifest.
+/// The webhook entries as the manifest defines them.
 fn shipped() -> Vec<Entry> {
     static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
         let text = include_str!("../../../../../manifests/webhook/validating-webhook-configuration.yaml");
@@ -53,7 +53,8 @@ fn shipped() -> Vec<Entry> {
     ENTRIES.clone()
 }
 
-/// The shipped entries with this bundle and this policy of the validating ones.
+/// The manifest's configuration, with `bundle` as every `caBundle` and `validating` as the `failurePolicy` of the two
+/// validating entries.
 fn configuration(bundle: &str, validating: &str) -> Configuration {
     let mut entries = shipped();
     for entry in &mut entries {
@@ -75,7 +76,8 @@ impl Entry {
     }
 }
 
-/// A converged state: the CA `a` and its leaf were both issued at noon.
+/// A state in which there is nothing to do. The CA `a` and the serving certificate were both issued a day earlier, at
+/// `noon()`.
 fn settled() -> Observed {
     let a = ca("a", noon());
     Observed {
@@ -122,14 +124,15 @@ impl Observed {
         plan(self).step
     }
 
-    /// The entries and corrected drift of the planned step, which must be `ApplyConfiguration`.
+    /// The entries that the planned step writes, and the edits that it undoes. Panics unless the step is
+    /// `ApplyConfiguration`.
     fn applied(&self) -> (Vec<Entry>, Vec<Change>) {
         let Step::ApplyConfiguration(wanted, changes) = self.step() else { panic!("{:?}", self.step()) };
         assert_eq!(wanted.version, version(3));
         (wanted.entries, changes)
     }
 
-    /// The name of the step.
+    /// The name of the planned step; `None` if there is nothing to do.
     fn name(&self) -> Option<&'static str> {
         self.step().name()
     }

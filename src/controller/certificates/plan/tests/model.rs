@@ -1,15 +1,16 @@
-//! A model of two controllers, API servers that see bundles late, and webhooks that keep serving old leaves.
+//! A simulated cluster with two controller processes. Its API servers pick up a new `caBundle` late, and its webhook
+//! replicas keep serving old certificates (*leaves*) until they expire.
 
 use super::*;
 
-/// How late an API server may learn of a bundle.
+/// The longest time that an API server takes to pick up a new `caBundle`.
 const LAG: SignedDuration = SignedDuration::from_secs(50);
 
 /// A step that is planned but not yet executed.
 struct Pending {
     read: Timestamp,
     step: Step,
-    /// The versions of the CA's and the leaf's Secret that were read.
+    /// The versions of the CA Secret and of the webhook's TLS Secret when the step was planned.
     versions: (u64, u64),
     signing: Option<Certificate>,
     bundles: Vec<String>,
@@ -30,9 +31,9 @@ pub(super) struct Model {
     made: u32,
     /// Every bundle with the time at which it was written.
     bundles: Vec<(Timestamp, String)>,
-    /// Every leaf that was stored.
+    /// Every serving certificate that was stored. A webhook replica may still serve any that has not expired.
     leaves: Vec<Leaf>,
-    /// A leaf expired before it was replaced, so the invariant no longer applies.
+    /// Whether a serving certificate expired before it was replaced. From then on, `check` asserts nothing.
     pub is_lost: bool,
 }
 
@@ -72,9 +73,11 @@ impl Model {
         self.processes[process] = Default::default();
     }
 
-    /// A user wipes the CA's Secret, including the record of former CAs. The model assumes that no webhook
-    /// still serves a leaf of a former CA, and that no leaf write is in flight. Such a write would overwrite
-    /// the last evidence of the CA in use, and no precondition can span two Secrets.
+    /// Simulates a user who empties the CA Secret, including the list of former CAs.
+    ///
+    /// The model assumes that no webhook still serves a certificate from a former CA, and that no write of a new certificate
+    /// is in flight. The controller cannot handle such a write: it would replace the only certificate that shows which CA is
+    /// in use, and a precondition cannot cover two Secrets.
     pub fn wipe_ca(&mut self) {
         for (_, pending) in &mut self.processes {
             if pending.as_ref().is_some_and(|pending| matches!(pending.step, Step::IssueLeaf(_))) {
@@ -119,7 +122,7 @@ impl Model {
         }
     }
 
-    /// A process reads everything and decides.
+    /// Lets a controller process read the cluster and plan a step, which `execute` carries out later.
     pub fn read(&mut self, process: usize) -> Step {
         let step = plan(&self.observed(process)).step;
         let signing = self.ca.signing.clone();
@@ -130,13 +133,13 @@ impl Model {
         step
     }
 
-    /// A process executes its planned step, unless another write came first.
+    /// Lets a controller process execute its planned step. A write has no effect if its object has changed since the read.
     pub fn execute(&mut self, process: usize) {
         let Some(Pending { read, versions, step, signing, bundles }) = self.processes[process].1.take()
         else {
             return;
         };
-        // After this long, the fence rejects the write.
+        // Discard a plan this old: a real controller that stalls for so long loses its leadership and stops writing.
         if self.now.duration_since(read) > SignedDuration::from_secs(15) {
             return;
         }
@@ -217,7 +220,8 @@ impl Model {
         panic!("it never comes to rest: {:?}", self.read(process));
     }
 
-    /// Asserts that every leaf that may still be served is trusted by every bundle that may still be in use.
+    /// Asserts that every unexpired serving certificate is trusted by every `caBundle` that an API server may still be
+    /// using.
     pub fn check(&self) {
         let Some(first) = self.bundles.first() else { return };
         if self.is_lost || self.now <= first.0 + LAG {

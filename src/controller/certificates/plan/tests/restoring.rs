@@ -1,15 +1,16 @@
-//! Drift in the entries is corrected in one write and reported by field. Customizations are
-//! preserved.
+//! Tests that edits to the managed fields of the webhook entries are undone in one write and reported by field, and that
+//! other customizations are preserved.
 
 use super::*;
 
-/// Applies `edit` to the converged configuration, and returns the written entries and the reported drift.
+/// Applies `edit` to a correct configuration. Returns the entries that the planner writes back, and its description of the
+/// repair.
 fn restored(edit: impl FnOnce(&mut Vec<Entry>)) -> (Vec<Entry>, String) {
     let (entries, changes) = settled().with(|observed| edit(observed.entries())).applied();
     (entries, describe(&changes))
 }
 
-/// Sets `field` of the entry `at` to `value`.
+/// Sets `field` of the entry at index `at` to `value`.
 fn changed(entries: &mut [Entry], at: usize, field: &str, value: Value) {
     let mut entry = json!(entries[at]);
     entry[field] = value;

@@ -1,4 +1,4 @@
-//! Bootstrap, renewal, damaged Secrets, and the two-phase CA rotation.
+//! Tests the first issuance of certificates, their renewal, recovery from damaged Secrets, and the two-phase CA rotation.
 
 use super::*;
 
@@ -154,7 +154,8 @@ fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
     let observed = settled().with(|observed| observed.secrets().0.signing = None);
     let Step::MakeAuthority(_, former) = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!((former.authorities, former.until), (vec![a.clone()], Some(noon() + days(90))));
-    // The old CA now exists only as the current leaf's issuer in the bundle.
+    // The CA Secret no longer has the old CA `a`. It remains only in the `caBundle`, and the serving certificate still needs
+    // it.
     let b = ca("b", noon() + days(1));
     let observed = observed.with(|observed| {
         let (stored_ca, _) = observed.secrets();

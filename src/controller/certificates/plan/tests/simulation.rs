@@ -1,4 +1,4 @@
-//! For any interleaving of events, TLS verification never fails and the state converges.
+//! Checks that, for random sequences of events, API servers always trust the webhook's certificate and the state converges.
 
 use proptest::prelude::*;
 
@@ -62,7 +62,7 @@ proptest! {
             model.check();
         }
         model.webhook_is_up = true;
-        // Outlast every leaf, so that former CAs are dropped.
+        // Run until all current serving certificates have expired, so that the former CAs can be removed.
         advance(&mut model, 20);
         let signing = model.ca.signing.clone().unwrap();
         prop_assert!(model.configuration.entries[0].pem().contains(&signing.pem));
@@ -86,7 +86,7 @@ fn over_a_year_cas_and_leaves_are_replaced_and_forgotten() {
         leaves.insert(model.leaf.clone().unwrap().not_after);
         assert!(model.ca.trusted.len() <= 2);
     }
-    // A CA is replaced after 20 of its 30 days, and a leaf after two of its three.
+    // A CA is replaced after 20 of its 30 days, and a serving certificate after 2 of its 3 days.
     assert!((17..=20).contains(&authorities.len()), "{}", authorities.len());
     assert!(leaves.len() > 150, "{}", leaves.len());
 }

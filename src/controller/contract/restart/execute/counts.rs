@@ -1,4 +1,5 @@
-//! Counts Pods, and lists them only if the last count can be wrong. Pods are not watched: most of them never matter.
+//! Counts a workload's outdated Pods, and caches the result until it may be stale. Pods are listed on demand rather than
+//! watched, because most Pods in a cluster are irrelevant to contracts.
 
 use jiff::Timestamp;
 use kube::Client;
@@ -12,7 +13,8 @@ use crate::cluster::workloads;
 use crate::controller::contract::restart::count::{self, Count, Pod};
 use crate::rules::facts::{ReadFailure, WorkloadFacts};
 
-/// The last counts of those workloads of a contract that have old Pods. They belong to the stored status.
+/// Cached Pod counts for those workloads of one contract that have outdated Pods. They are valid only together with the
+/// status that was written from them.
 #[derive(Debug, Default)]
 pub(crate) struct Counts(Vec<Counted>);
 
@@ -77,14 +79,16 @@ impl Counts {
         {
             return None;
         }
-        // New Pods get the current content, but they miss injection while its component is not installed.
+        // If all Pods were current, they still are, because new Pods read the current Secret. With injection, count again: a
+        // Pod that is created while the injection webhook is not installed lacks its variables.
         if stored.reason == PodsReason::AllPodsCurrent.as_str() && !observed.contract.injects() {
             return Some(Count::default());
         }
         let last = self.0.iter().find(|counted| counted.index == reference.index)?;
         let mut count = last.count;
         if last.resource_version != workload.rollout.resource_version {
-            // A count that is a few seconds old will do for a report, but not to decide on a restart.
+            // The workload has changed. A count that is a few seconds old is fine for the status, but count again if it
+            // could trigger a restart.
             if content.restarts && count.outdated > count.terminating && !workload.rollout.is_running {
                 return None;
             }

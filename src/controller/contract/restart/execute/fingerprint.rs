@@ -1,4 +1,5 @@
-//! The key of the fingerprints in contracts. It is random, and kept in a Secret of the controller's namespace.
+//! Manages the HMAC key for the fingerprints with which contracts detect a changed Secret. The key is random, and is stored
+//! in a Secret in the controller's namespace.
 
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ const CODE_BYTES: usize = 16;
 /// The pause after a failed attempt to restore the key.
 const RETRY: Duration = Duration::from_secs(10);
 
-/// The key, loaded when the first contract needs it.
+/// Holds the HMAC key, and loads it when the first contract needs it.
 pub(crate) struct KeyStore {
     client: Client,
     /// The controller's own namespace.
@@ -37,7 +38,7 @@ impl KeyStore {
         Self { client, namespace, key: OnceCell::new(), loaded: Notify::new() }
     }
 
-    /// The key. The first call reads it, or stores a new one if the Secret has none.
+    /// Returns the HMAC key. The first call reads it from its Secret, or generates and stores one if the Secret has none.
     pub(super) async fn get(&self) -> Result<&FingerprintKey, ReadFailure> {
         let load = async || {
             let mut random = Zeroizing::new([0; KEY_BYTES]);
@@ -49,8 +50,11 @@ impl KeyStore {
         Ok(key)
     }
 
-    /// Writes the key back whenever the Secret loses it, as it does under `kubectl replace` or Argo CD's `Replace=true`. With a
-    /// new key, the next controller would miss the changes of Secrets that happen while none runs. Never returns.
+    /// Watches the key's Secret, and writes the key back if it is removed, as by `kubectl replace` or Argo CD's
+    /// `Replace=true`. Never returns.
+    ///
+    /// Otherwise the next controller process would generate a new key. It could not compare the stored fingerprints, and
+    /// would miss Secrets that changed while no controller was running.
     pub(crate) async fn restore_when_emptied(&self) {
         self.loaded.notified().await;
         let secrets = ApiResource::erase::<Secret>(&());
@@ -59,7 +63,7 @@ impl KeyStore {
         while let (Some(()), Some(key)) = (changes.next().await, self.key.get()) {
             loop {
                 match self.read_or_store(&key.bytes).await {
-                    // The watch reports when a deleted Secret is back.
+                    // No need to retry if the Secret is missing: the watch fires when it is recreated.
                     Ok(_) | Err(ReadFailure::Status(404)) => break,
                     Err(failure) => {
                         tracing::warn!(
@@ -72,10 +76,10 @@ impl KeyStore {
         }
     }
 
-    /// The key in the Secret. If it has none, `fallback` is stored there.
+    /// Returns the HMAC key from its Secret. If the Secret has no key, stores `fallback` there and returns that.
     async fn read_or_store(&self, fallback: &[u8]) -> Result<FingerprintKey, ReadFailure> {
         match self.try_read_or_store(fallback).await {
-            // A controller for other namespaces was faster.
+            // Another controller, which serves other namespaces, stored a key first. Try again to read that key.
             Err(ReadFailure::Status(409)) => self.try_read_or_store(fallback).await,
             result => result,
         }
@@ -125,7 +129,8 @@ impl Mac for FingerprintKey {
 mod tests {
     use super::*;
 
-    /// Stored fingerprints must stay comparable. The value is from Python's `hmac`.
+    /// Pins the algorithm, because stored fingerprints must stay comparable after an upgrade. The expected value was
+    /// computed with Python's `hmac`.
     #[test]
     fn the_code_is_an_hmac_of_the_parts_with_their_lengths() {
         let key = FingerprintKey::new(&[1; KEY_BYTES]);

@@ -1,7 +1,8 @@
-//! The part of a contract's reconcile that is about Pods: gathers what [`crate::controller::contract::restart`] decides on, and restarts a workload.
+//! The I/O for restarts: gathers the input for the planner in [`crate::controller::contract::restart`], and patches the
+//! workload that it chooses.
 //!
-//! [`Pods::prepare`] comes before the status is written and [`Pods::finish`] after it, so every restart is recorded before
-//! it happens.
+//! A reconcile calls [`Pods::prepare`] before it writes the contract's status, and [`Pods::finish`] afterwards. So every
+//! restart is recorded in the status before it happens.
 
 mod counts;
 mod fingerprint;
@@ -32,11 +33,11 @@ use crate::controller::metrics::Metrics;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts, WorkloadFacts};
 use crate::rules::secret_contract::state::Report;
 
-/// When to try again after a refusal, and after a request that failed otherwise.
+/// The delays before a retry: after the API server refused a request, and after any other error.
 const REFUSED: SignedDuration = SignedDuration::from_mins(2);
 const FAILED: SignedDuration = SignedDuration::from_secs(10);
 
-/// What the reconciles of all contracts share.
+/// Counts outdated Pods and restarts workloads. One instance is shared by the reconciles of all contracts.
 pub(crate) struct Pods {
     client: Client,
     settings: Settings,
@@ -53,11 +54,11 @@ pub(crate) struct Observation<'a> {
     pub(crate) contract: &'a EffectiveContract<'a>,
     pub(crate) stored: &'a SecretContractStatus,
     pub(crate) report: &'a Report,
-    /// `None` for an invalid spec.
+    /// The objects that the contract refers to. `None` if its spec is invalid.
     pub(crate) facts: Option<&'a ContractFacts>,
-    /// The Secret, if its content may be evaluated.
+    /// The contract's Secret. `None` if it was not found, or if the controller is not allowed to evaluate it.
     pub(crate) secret: Option<&'a SecretFacts>,
-    /// A time after the reads, in whole seconds like the times in objects.
+    /// The current time, taken after the reads. It is truncated to seconds, like Kubernetes timestamps.
     pub(crate) now: Timestamp,
 }
 
@@ -71,7 +72,7 @@ pub(crate) struct Prepared {
 }
 
 impl Pods {
-    /// `lists` is the number of watches of contracts.
+    /// `lists` is the number of SecretContract watches. No restart begins until each has finished its initial list.
     pub(crate) fn new(
         client: Client,
         namespace: String,
@@ -85,8 +86,8 @@ impl Pods {
         Self { client, settings, events, metrics, fingerprint_key, slots }
     }
 
-    /// Plans the status and the next restart. Failures are reported in `PodsCurrent`, and do not block
-    /// the other conditions.
+    /// Plans the Pod-related part of the status, and the next restart. An error is reported in the `PodsCurrent` condition
+    /// rather than returned, so that the other conditions are still updated.
     pub(crate) async fn prepare(
         &self,
         observed: &Observation<'_>,
@@ -117,12 +118,12 @@ impl Pods {
             let mut workload = observed.plan_input(reference, count);
             workload.restarts_off = self.restarts_off(observed, &workload).await;
             if workload.restarts_off == Some(RestartsOff::NoPermission) {
-                // Permissions are not watched.
+                // Check again later, because no watch reports a change of RBAC permissions.
                 prepared.retry.get_or_insert(REFUSED);
             }
             workloads.push(workload);
         }
-        // The record outlasts a missing Secret: the next one is compared with it.
+        // If the Secret cannot be fingerprinted now, keep the stored fingerprint, so that a later change is still detected.
         prepared.content = recorded.ok().or_else(|| observed.stored.content.clone());
         prepared.plan =
             plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, observed.now);
@@ -152,7 +153,8 @@ impl Pods {
         Ok(reading.record(observed.stored, key))
     }
 
-    /// Finds out before any change of the Secret whether a restart would be possible.
+    /// Returns why `restartOnChange` cannot work for this workload, if it cannot. This runs even while the Secret is
+    /// unchanged, so that users find out early.
     async fn restarts_off(&self, observed: &Observation<'_>, workload: &Workload<'_>) -> Option<RestartsOff> {
         if !observed.contract.restart_on_change || workload.rollout.is_none() || workload.count.is_err() {
             return None;
@@ -160,17 +162,20 @@ impl Pods {
         if self.settings.at_once == 0 {
             return Some(RestartsOff::ByFlag);
         }
-        // Skip the check during a restart: it causes many reconciles, and already proves the permission.
+        // Skip the permission check during a restart. The restart proves the permission, and its rollout causes many
+        // reconciles.
         if workload.restart.is_some_and(|restart| restart.state == RestartState::Running) {
             return None;
         }
         let allowed =
             workloads::may_restart(&self.client, &observed.key.namespace, workload.kind, workload.name);
-        // An error must not hold up a restart, which has a dry run of its own.
+        // If the permission check itself fails, assume that restarts are allowed. The patch is dry-run before it is sent
+        // anyway.
         (allowed.await == Ok(false)).then_some(RestartsOff::NoPermission)
     }
 
-    /// Puts the next restart into the plan, if there is a slot and the API server would accept it.
+    /// Marks the due restart as started in the plan, if a dry run of its patch succeeds and the limit on concurrent restarts
+    /// allows it.
     async fn start(&self, observed: &Observation<'_>, prepared: &mut Prepared, waker: &Waker) {
         let Some((index, restart)) = prepared.plan.due else { return };
         let workload =
@@ -266,7 +271,8 @@ impl Prepared {
             .min()
     }
 
-    /// Whether a change in the status of a workload can change the outcome.
+    /// Whether a status-only update of a workload should enqueue the contract. True while some workload's Pods are not all
+    /// current.
     pub(crate) fn follows_status(&self) -> bool {
         self.plan.workloads.iter().any(|workload| {
             workload.outdated_pods.is_some() && workload.reason != PodsReason::AllPodsCurrent.as_str()
@@ -279,7 +285,7 @@ fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
 }
 
 impl<'a> Observation<'a> {
-    /// The workloads that `status.workloads` lists, in its order.
+    /// The contract's workloads of a kind that can be restarted, in the order of `status.workloads`.
     fn restartable(&self) -> impl Iterator<Item = &'a EffectiveWorkload<'a>> {
         self.contract.workloads.iter().filter(|workload| workload.is_restartable())
     }

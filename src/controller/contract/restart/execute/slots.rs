@@ -1,8 +1,8 @@
-//! Limits how many contracts restart a workload at a time. Waiting contracts get slots in FIFO order, and are
-//! then enqueued.
+//! Limits how many contracts restart a workload at a time. A contract needs a *slot* to restart one. Waiting contracts get
+//! slots in FIFO order, and are then enqueued.
 //!
-//! Slots are recorded in the contracts' status, so after startup none is granted until every contract has
-//! been read.
+//! A contract's status shows whether it holds a slot. So after startup, no slot is granted until every contract has been
+//! read.
 
 use std::collections::{HashSet, VecDeque};
 
@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 use crate::controller::ObjectName;
 
-/// Enqueues a contract.
+/// A channel that adds a contract to the work queue.
 pub(crate) type Waker = UnboundedSender<ObjectName>;
 
 pub(crate) struct Slots {
@@ -21,7 +21,7 @@ pub(crate) struct Slots {
 
 #[derive(Default)]
 struct State {
-    /// How many initial lists of contracts are incomplete.
+    /// How many SecretContract watches have not finished their initial list yet.
     unlisted: usize,
     unread: HashSet<ObjectName>,
     holders: HashSet<ObjectName>,
@@ -34,19 +34,20 @@ impl Slots {
         Self { limit, state: Mutex::new(State { unlisted: lists, ..State::default() }) }
     }
 
-    /// Records a contract from an initial list, which must be read before any slot is granted.
+    /// Registers a contract that was found at startup. No restart slot is granted until [`Self::read`] has been called for
+    /// it.
     pub(crate) fn expect(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.insert(contract.clone());
         });
     }
 
-    /// Records that an initial list is complete.
+    /// Records that one SecretContract watch has finished its initial list.
     pub(crate) fn listed(&self) {
         self.change(|state| state.unlisted = state.unlisted.saturating_sub(1));
     }
 
-    /// Records that the contract was read, and whether its status holds a slot.
+    /// Records that the contract was read. `has_slot` says whether its status shows a restart that occupies a slot.
     pub(crate) fn read(&self, contract: &ObjectName, has_slot: bool) {
         self.change(|state| {
             state.unread.remove(contract);
@@ -56,7 +57,8 @@ impl Slots {
         });
     }
 
-    /// Whether the contract has a slot now. If not, it is enqueued when it has one.
+    /// Requests a restart slot, and returns whether the contract holds one now. If not, `waker` enqueues it when it gets
+    /// one.
     pub(crate) fn acquire(&self, contract: &ObjectName, waker: &Waker) -> bool {
         self.change(|state| {
             if !state.holders.contains(contract)
@@ -86,7 +88,7 @@ impl Slots {
             && let Some((contract, waker)) = state.waiting.pop_front()
         {
             state.holders.insert(contract.clone());
-            // The receiver is gone during shutdown.
+            // Ignore a send error, which only happens during shutdown.
             let _ = waker.unbounded_send(contract);
         }
     }

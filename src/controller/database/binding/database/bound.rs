@@ -1,4 +1,5 @@
-//! A Database with a `spec.tenantRef`: Bound while that Tenant exists, then Released or deleted.
+//! Plans for a Database that has a `spec.tenantRef`. It is Bound while that Tenant exists. After the Tenant is deleted, the
+//! Database is Released or deleted, depending on its reclaim policy.
 
 use std::ops::ControlFlow::Break;
 
@@ -22,13 +23,13 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     }
     planner.protected()?;
     match (tenant_state, planner.database.release_of(&tenant.uid)) {
-        // A release that names a live Tenant is wrong, and is removed from the status.
+        // The Tenant is alive, so any `status.release` for it is wrong. `bound` clears that field.
         (TenantState::Live(live), _) => bound(planner, tenant, live),
         (TenantState::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, planner.database);
             Break(planner.stay(phase, ready))
         }
-        // The Tenant's own reconcile records the release.
+        // The Tenant still has its finalizer, so its own reconcile will write this Database's `status.release`.
         (TenantState::Deleting(terminating), None)
             if terminating.metadata.has_finalizer(names::TENANT_FINALIZER) =>
         {
@@ -43,13 +44,15 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
             };
             released(planner, tenant, policy, Some(terminating.records(planner.database)))
         }
-        // A missing Tenant was not necessarily deleted: after a restore it has a new UID, or has not been restored yet.
+        // Always retain the data if the Tenant's deletion was not observed. During a restore from backup, the Tenant may
+        // have a new UID or may not exist yet.
         (TenantState::Gone, None) => released(planner, tenant, ReclaimPolicy::Retain, None),
         (TenantState::Gone, Some(release)) => gone(planner, tenant, release),
     }
 }
 
-/// Records the release for a Tenant that cannot do so itself. A restored Database first claims its names.
+/// Writes `status.release` for a Tenant that is gone or has lost its finalizer. First reserves the database and role names,
+/// because a Database that was restored from a backup may lack their Leases.
 fn released(
     planner: &Planner<'_>,
     tenant: &TenantRef,
@@ -60,7 +63,7 @@ fn released(
     Break(record_release(planner.graph, planner.database, tenant, policy, completed, planner.now))
 }
 
-/// Whether other records contradict `spec.tenantRef`.
+/// Whether `spec.tenantRef` is incomplete, or the status of this Database or of a Tenant contradicts it.
 fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &TenantState<'_>) -> bool {
     if tenant.uid.is_empty() || tenant.name.is_empty() || tenant.namespace.is_empty() {
         return true;
@@ -68,7 +71,8 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &Tenant
     let (graph, database) = (planner.graph, planner.database);
     match tenant_state {
         TenantState::Live(found) | TenantState::Deleting(found) => graph.contradicts(database, found),
-        // A Tenant with this UID may exist under another name than `spec.tenantRef` gives.
+        // No Tenant with this UID has the name in `spec.tenantRef`. So any Tenant that refers to this Database is a
+        // contradiction, even one with the same UID.
         TenantState::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }
@@ -112,12 +116,12 @@ fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
     Break(planner.database.report(StepName::RecordBinding, DatabasePhase::Bound, fields, ready, planner.now))
 }
 
-/// Whether the Tenant has recorded another Database.
+/// Whether the Tenant's `status.databaseRef` points to a different Database.
 fn has_another(planner: &Planner<'_>, live: &Tenant) -> bool {
     live.recorded_database().is_some() && !live.records(planner.database)
 }
 
-/// Whether the status describes this generation and this binding, so that it can stay until the next observation.
+/// Whether the stored status is for the current generation and Tenant, and so can be kept until the server is checked again.
 fn is_current(planner: &Planner<'_>) -> bool {
     planner.database.is_currently(DatabasePhase::Bound)
         && planner.database.status.release.is_none()
@@ -141,11 +145,11 @@ const fn is_about_the_server(reason: DatabaseReason) -> bool {
     )
 }
 
-/// The Tenant is gone and the release is recorded. The Database is deleted only if both the release and the spec say Delete, so a
-/// forged status deletes nothing.
+/// Plans for a Database whose Tenant is gone and whose `status.release` is set. The Database is deleted only if both
+/// `status.release` and the spec have the policy Delete, so a forged status cannot delete anything.
 fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided {
     let database = planner.database;
-    // Any other value keeps the database.
+    // Treat a missing or unknown policy as Retain.
     let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
     let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
     if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
@@ -170,7 +174,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
     let step =
         planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
-    // A requested rotation is the only change made to a Released database.
+    // Call the backend for a Released database only if a new password was requested.
     let asks = is_served && planner.wants_rotation() && planner.context.observation == Observation::Due;
     Break(if asks && database.reason() == Some(DatabaseReason::Released) {
         Step::Act(Act::Provision)

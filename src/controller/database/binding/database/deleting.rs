@@ -1,5 +1,5 @@
-//! A Database that is being deleted. It stays while a Tenant uses it. Then its data is dropped if the policy says so, and the
-//! finalizer is removed.
+//! Plans for a Database that is being deleted. The finalizer stays while a Tenant uses the Database. After that, the data is
+//! dropped if the reclaim policy says so, and the finalizer is removed.
 
 use super::{Planner, TenantState, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
@@ -45,7 +45,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     }
 }
 
-/// Reports that a Tenant uses the Database, or may use it.
+/// Reports that the deletion is blocked, because a Tenant uses or may use the Database.
 fn blocked(planner: &Planner<'_>) -> Step {
     let mut tenants: Vec<TenantRef> =
         planner.graph.referrers(planner.database).map(Tenant::identity).collect();
@@ -58,8 +58,10 @@ fn blocked(planner: &Planner<'_>) -> Step {
     )
 }
 
-/// Whether the Tenant is bound to this Database, or may have been before its record was emptied. A Pending Tenant counts as bound
-/// if the Database holds both claims and is not superseded: its phase may be forged.
+/// Whether the Tenant is bound to this Database, or may have been bound before its `status.databaseRef` was cleared.
+///
+/// The phase Pending can be forged. So a Pending Tenant counts as bound if the Database holds the Leases for both its names,
+/// unless the Database is an unused duplicate (see `is_superseded`).
 fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
         return tenant.records(planner.database);
@@ -72,21 +74,23 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant has acknowledged the deletion, or is not binding at all. That write changes its resourceVersion, so a
-/// CompleteBinding in flight fails, and no Tenant ends up bound to a Database that is gone.
+/// Whether the Tenant has reported `DatabaseDeleting` in its status, or is not in the phase Binding. That status write
+/// changes the Tenant's resourceVersion, so an in-flight `CompleteBinding` write fails and cannot bind the Tenant to a
+/// deleted Database.
 ///
-/// Only the Tenant's status can tell a crash just before CompleteBinding from a complete binding. So forging it to Binding lets
-/// the Database object be deleted, and the Tenant binds again. No data is lost that way: once provisioning has begun, the
-/// Database stays until its Tenant is gone.
+/// This check has to trust the Tenant's status. Forging the phase Binding can therefore get the Database object deleted, and
+/// the Tenant then binds again. No data is lost that way: once provisioning has begun, the Database stays until its Tenant
+/// is gone.
 fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }
 
 impl Database {
-    /// Whether a person has asked for its data to be dropped: it is being deleted, and both its spec and the release, if there
-    /// is one, have the policy Delete. So a forged status drops nothing.
+    /// Whether the database must be dropped on the server: this object is being deleted, and its spec has the policy Delete.
+    /// If `status.release` has a policy, that must be Delete too. A forged status alone therefore cannot cause a drop.
     ///
-    /// It is false if provisioning never began, an import was never verified, or an administrator has abandoned the database.
+    /// Always false if provisioning never began, if an import was never verified, or if an administrator has abandoned the
+    /// database.
     pub fn is_to_be_dropped(&self) -> bool {
         self.metadata.is_deleting && self.has_policy_delete() && self.has_data() && !self.is_abandoned
     }
@@ -103,7 +107,8 @@ impl Database {
     }
 }
 
-/// Drops the data if that was asked for, then removes the finalizer. Deleting the CRDs is never such a request.
+/// Drops the database if the reclaim policy asks for it, then removes the finalizer. Nothing is dropped while the CRDs are
+/// being deleted.
 fn finalize(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let step =
@@ -111,7 +116,7 @@ fn finalize(planner: &Planner<'_>) -> Step {
     if database.is_to_be_dropped() && planner.context.crds != Crds::Deleted {
         return dropped(planner, step);
     }
-    // With the policy Delete, an earlier attempt may have dropped part of it.
+    // With the policy Delete, do not report the data as retained: an earlier attempt may have dropped part of it.
     let message = if database.has_policy_delete() && database.has_data() {
         texts::drop_given_up(database)
     } else if database.status.attempt.is_some() || database.is_import() {
@@ -122,7 +127,7 @@ fn finalize(planner: &Planner<'_>) -> Step {
     step.with_event(EventReason::DatabaseRetained, message)
 }
 
-/// Drops the database, and returns `end` once that is done.
+/// Plans the drop, or reports why it cannot proceed. Returns the step `end` once the drop has finished.
 fn dropped(planner: &Planner<'_>, end: Step) -> Step {
     let database = planner.database;
     let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));

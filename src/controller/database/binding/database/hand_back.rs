@@ -1,10 +1,10 @@
-//! A Database with the hand-back annotation: an administrator gives a kept database to the Tenant that has the namespace and name
-//! of its former one.
+//! Plans a *hand-back*. An administrator requests it by annotating a Released Database, to return the data to a recreated
+//! Tenant with the same namespace and name as the former one.
 //!
-//! `spec.tenantRef` cannot change from one Tenant to another, so this takes three writes:
+//! `spec.tenantRef` cannot change directly from one Tenant to another, so this takes three writes:
 //!
-//! 1. `BeginHandBack` records the new Tenant in the status. That is the decision; the other two only carry it out.
-//! 2. `ReopenDatabase` removes `spec.tenantRef`. The release stays recorded, so the Database does not become Available.
+//! 1. `BeginHandBack` records the new Tenant in the status. After this write, the other two follow without further checks.
+//! 2. `ReopenDatabase` removes `spec.tenantRef`. `status.release` stays set, so the Database does not become Available.
 //! 3. `EndHandBack` sets `spec.tenantRef` and removes the annotation. The Tenant then completes the binding as usual.
 
 use super::{Planner, on_record};
@@ -37,7 +37,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
-    // A hand-back adopts the role on the server. If this Database never created one, that role is another team's.
+    // Skip a Database that was never provisioned. A hand-back adopts the role on the server, and a role with this name would
+    // then belong to another team.
     if let Some(tenant) = waiting_tenant(planner)
         && is_released(planner)
         && !database.was_never_provisioned()
@@ -45,14 +46,15 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         return begin(planner, &tenant.identity());
     }
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
-    // `kubectl annotate --all` also reaches the Databases that are in use.
+    // Remove the annotation without an Event if the Database is in use: `kubectl annotate --all` hits those too.
     if planner.has_referrers() {
         return ignore;
     }
     ignore.with_event(EventReason::HandBackIgnored, texts::hand_back_ignored(database))
 }
 
-/// The Tenant that the Database can be handed back to: it asks for this database and has no other.
+/// The recreated Tenant that can get this Database back. It has the former Tenant's namespace and name, its spec matches the
+/// Database, and it is not bound to another one.
 pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     planner.graph.tenant_of(planner.database).filter(|tenant| {
         planner.database.is_kept_for(tenant)
@@ -63,9 +65,11 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     })
 }
 
-/// Whether the controller has released this object, rather than one that it was restored from. A backup can contain the status,
-/// but not claims with the new UID, and no claim is taken while the annotation is set. So the annotation has no effect on an
-/// object that was created with it.
+/// Whether this controller has marked this very object as Released, as opposed to the status coming from a backup.
+///
+/// The proof is that the Database holds the Leases for its names under its current UID. A backup cannot contain those, and
+/// no Lease is acquired while the hand-back annotation is set. So the annotation has no effect on an object that was created
+/// with it.
 fn is_released(planner: &Planner<'_>) -> bool {
     let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)
@@ -74,7 +78,8 @@ fn is_released(planner: &Planner<'_>) -> bool {
         && claims.is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
 }
 
-/// The Tenant of a hand-back that has begun and has not set `spec.tenantRef` yet.
+/// The new Tenant of a hand-back in progress: `BeginHandBack` has recorded it in the status, but `spec.tenantRef` does not
+/// name it yet.
 fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     let (new, former) = (database.recorded_tenant()?, database.status.release.as_ref()?.tenant_ref.as_ref()?);
     let is_under_way = database.is_being_handed_back()
@@ -87,7 +92,8 @@ fn begin(planner: &Planner<'_>, tenant: &TenantRef) -> Step {
     let database = planner.database;
     let mut fields =
         PostgreSQLDatabaseStatus { hand_back_pending: Some(true), ..on_record(database, tenant) };
-    // A restored Instance has a new UID. It needs no confirmation of its own if it has found the recorded server.
+    // An Instance that was restored from a backup has a new UID. Accept it without an administrator's confirmation if its
+    // server has the system identifier that this Database recorded.
     if let Some((instance, identity)) =
         planner.graph.instance(&database.instance).zip(fields.identity.as_ref())
         && instance.status.system_identifier.as_ref() == Some(&identity.system_identifier)

@@ -1,7 +1,7 @@
-//! Records a deleted Tenant on a Database that has lost both `spec.tenantRef` and `status.tenantRef`.
+//! Handles the deletion of a Tenant whose Database has lost both `spec.tenantRef` and `status.tenantRef`.
 //!
-//! The Tenant's `status.databaseRef` is then the last record of the binding. Without this write, deleting the Tenant would make
-//! the Database Available, although it was never released.
+//! The Tenant's `status.databaseRef` is then the only trace of the binding, so the Tenant is written to the Database's
+//! status before it disappears. Otherwise the Database would become Available to other Tenants without ever being released.
 
 use jiff::Timestamp;
 
@@ -15,21 +15,22 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 
-/// Plans that write for `database`, which the deleted Tenant's status names. It sets the phase and condition that the Database's
-/// own reconcile would set, which saves a write.
+/// Plans the write that sets `status.tenantRef` of `database` to the Tenant that is being deleted, if that is needed. It
+/// also sets the phase and condition that the Database's own reconcile would set, which saves a second write.
 pub(crate) fn binding_left(
     database: &Database,
     tenant: &TenantRef,
     graph: &Graph,
     now: Timestamp,
 ) -> Option<Step> {
-    // A Database that is being deleted cannot be bound again anyway.
+    // Skip a Database that is being deleted, because no other Tenant can bind it anyway.
     if database.metadata.is_deleting || records_a_tenant(database, tenant) {
         return None;
     }
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
-        // Either it carries this Tenant, or it and another Tenant name each other, so this Tenant's record is wrong.
+        // The Database and a Tenant refer to each other. If that is this Tenant, nothing was lost. If it is another, this
+        // Tenant's status is wrong. Neither case needs a write.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };
@@ -39,7 +40,7 @@ pub(crate) fn binding_left(
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))
 }
 
-/// Whether the status records any Tenant as bound, or this one as released.
+/// Whether the Database has any `status.tenantRef`, or names `tenant` in `status.release` or `status.lastRelease`.
 fn records_a_tenant(database: &Database, tenant: &TenantRef) -> bool {
     let status = &database.status;
     let mut releases = [&status.release, &status.last_release].into_iter().flatten();

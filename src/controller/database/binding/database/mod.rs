@@ -1,11 +1,14 @@
-//! Plans the next step for a Database. Its state picks the module:
+//! Plans the next step for a Database. Each submodule handles one state:
 //!
-//! - `deleting`: it is being deleted.
-//! - `hand_back`: it has the hand-back annotation.
+//! - `deleting`: the Database is being deleted.
+//! - `hand_back`: an administrator has annotated it, to return it to a recreated Tenant.
 //! - `bound`: it has a `spec.tenantRef`.
-//! - `unbound`: it has none.
+//! - `unbound`: it has no `spec.tenantRef`.
 //!
 //! `left` plans a write that a deleted Tenant's reconcile makes to its Database.
+//!
+//! A *claim* is a Lease that reserves the database name or the role name on an Instance. A *release* is `status.release`,
+//! which records that the Database's Tenant was deleted.
 
 mod bound;
 mod deleting;
@@ -55,11 +58,11 @@ enum TenantState<'a> {
     Live(&'a Tenant),
     /// It is being deleted.
     Deleting(&'a Tenant),
-    /// There is none, or one with another UID.
+    /// No Tenant has that name, or the Tenant with that name has a different UID.
     Gone,
 }
 
-/// The inputs of a plan.
+/// The inputs for planning one Database.
 struct Planner<'a> {
     database: &'a Database,
     graph: &'a Graph,
@@ -83,8 +86,8 @@ impl<'a> Planner<'a> {
         self.graph.referrers(self.database).next().is_some()
     }
 
-    /// The policy to record after an observed deletion. If another Database names the same Tenant, it is unclear which was its
-    /// own, so both are retained.
+    /// The reclaim policy to store in `status.release` when the Tenant is deleted. If several Databases name that Tenant, it
+    /// is unclear which one it used, so the policy is Retain.
     fn policy_of_release(&self) -> ReclaimPolicy<'static> {
         if self.graph.siblings(self.database).is_empty() {
             self.database.reclaim_policy
@@ -105,8 +108,10 @@ impl<'a> Planner<'a> {
         ))
     }
 
-    /// The Instance, unless it is missing or was replaced. A replacement shows in `status.instanceUID` or, if the status was
-    /// lost, in the claims, whose names depend on the Instance's UID.
+    /// Returns the Database's Instance, or the Ready condition to report if the Instance is missing or was replaced.
+    ///
+    /// A recreated Instance is detected by `status.instanceUID`. If the status was lost, it is detected by the Database's
+    /// Leases, whose names are derived from the Instance's UID.
     fn instance(&self) -> Result<&'a Instance, Ready<DatabaseReason>> {
         let instance = self.graph.instance(&self.database.instance).ok_or_else(|| self.no_instance())?;
         let (database, uid) = (self.database, &instance.metadata.uid);
@@ -141,15 +146,16 @@ impl<'a> Planner<'a> {
         self.graph.leases_of(self.database).filter(|lease| !is_needed(lease)).collect()
     }
 
-    /// Whether an Instance is recorded, which comes with the first verification or with the binding.
+    /// Whether `status.instanceUID` is set. It is written when the Database is first provisioned, verified or bound.
     fn was_verified(&self) -> bool {
         self.database.status.instance_uid.as_deref().is_some_and(|uid| !uid.is_empty())
     }
 
-    /// Takes the next missing claim. Claims are also taken on a recreated Instance, to reserve the names until an administrator
-    /// has confirmed the server.
+    /// Reserves the database and role names: returns `Break` with the next step until both Leases are held. This is also
+    /// done on a recreated Instance, so that the names stay reserved until an administrator has confirmed it.
     ///
-    /// Continues with the blocker, if there is one: a claim that another Database holds, or a missing or untrusted Instance.
+    /// Returns `Continue(Some(..))` with the condition to report if another Database holds a name, or if the Instance is
+    /// missing or was replaced.
     fn claimed(&self) -> ControlFlow<Step, Option<Ready<DatabaseReason>>> {
         let instance = self.graph.instance(&self.database.instance);
         let Some((instance, claims)) = instance.zip(self.graph.database_claims(self.database)) else {
@@ -157,7 +163,8 @@ impl<'a> Planner<'a> {
         };
         match (hold(&claims, self.database), self.instance().err()) {
             (_, Some(blocker)) if instance.is_another_server() => Continue(Some(blocker)),
-            // The binding Tenant's reconcile takes the claims. Its next status write enqueues this Database.
+            // While a Tenant is binding, its reconcile creates the Leases. Wait: its next status write enqueues this
+            // Database.
             (Break(_), _) if self.is_being_bound() => Break(Step::Idle),
             (Break(step), _) => Break(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
@@ -171,21 +178,21 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Whether its Tenant is binding it right now and is not blocked.
+    /// Whether the Tenant in `spec.tenantRef` is in the phase Binding and reports no problem.
     fn is_being_bound(&self) -> bool {
         let bound = self.database.tenant_ref.as_ref();
         matches!(bound.map(|bound| self.tenant_state(&bound.uid)), Some(TenantState::Live(tenant))
             if tenant.phase() == Some(TenantPhase::Binding) && tenant.reason() == Some(TenantReason::Binding))
     }
 
-    /// Reports that a quota or a policy refuses a claim's Lease.
+    /// Reports that the API server refused to create a Lease for this Database, for example because of a quota or a policy.
     fn unclaimed(&self, message: &str) -> Step {
         let text = texts::claim_refused(&self.database.metadata.name, message);
         let phase = taken_phase(self.database, DatabasePhase::Pending);
         self.stay(phase, Ready::no(DatabaseReason::Conflict, text)).or_wait()
     }
 
-    /// A Conflict because the records disagree on which Tenant has the Database.
+    /// The Conflict condition for when the Database and the Tenants disagree about which Tenant it is bound to.
     fn contradiction(&self) -> Ready<DatabaseReason> {
         Ready::no(DatabaseReason::Conflict, texts::records_of_database(self.database, self.graph))
     }
@@ -219,7 +226,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Records `status.attempt` before anything is created on the server. Once it is recorded, provisions.
+    /// Starts provisioning. First writes `status.attempt`, so that the status shows that objects may exist on the server.
+    /// Once that is set, calls the backend.
     fn begin(&self, step: StepName, phase: DatabasePhase, fields: PostgreSQLDatabaseStatus) -> Step {
         if fields.attempt.is_some() {
             return Step::Act(Act::Provision);
@@ -229,13 +237,14 @@ impl<'a> Planner<'a> {
         self.database.report(step, phase, PostgreSQLDatabaseStatus { attempt, ..fields }, ready, self.now)
     }
 
-    /// Whether a new password was asked for and not set yet.
+    /// Whether a `rotate` or `revoke` request for a new password is still pending.
     fn wants_rotation(&self) -> bool {
         self.database.requests.is_pending(&self.database.status.answered())
             || self.database.status.login_was_open
     }
 
-    /// Appends notes to a message: from the verification, on an inherited password, and on why a requested rotation is pending.
+    /// Appends up to three notes to a condition's message: the note from the last verification, a warning that a former
+    /// Tenant knows the password, and the reason why a requested rotation has not happened.
     fn with_rotation(&self, message: &str) -> String {
         let mut message = self.context.observation.with_note(message);
         if let Observation::Verified { verification, .. } = &self.context.observation
@@ -255,7 +264,8 @@ impl<'a> Planner<'a> {
         format!("{message} Note: {note}.")
     }
 
-    /// A verified Database stays Ready while its server is unreachable. Only a pending rotation is reported.
+    /// Keeps a verified Database Ready while its server is unreachable. The status is written only to say that a requested
+    /// rotation has to wait.
     fn stay_ready(&self, phase: DatabasePhase, reason: DatabaseReason, message: &str) -> Step {
         if self.wants_rotation() {
             self.stay(phase, Ready::yes(reason, self.with_rotation(message)))
@@ -264,13 +274,14 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Writes phase and Ready, and keeps the other status fields.
+    /// Plans a status write that sets the phase and the Ready condition, and keeps the other fields.
     fn stay(&self, phase: DatabasePhase, ready: Ready<DatabaseReason>) -> Step {
         self.database.report(StepName::ReportStatus, phase, self.database.status.clone(), ready, self.now)
     }
 }
 
-/// The stored phase if it shows the Database as taken, else `otherwise`. A forged phase must not make a Database look free.
+/// Returns the current phase if it is Bound, Releasing or Released, and `otherwise` if not. This keeps a Database that has
+/// or had a Tenant from being reported as free.
 fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     match database.phase() {
         Some(phase @ (DatabasePhase::Bound | DatabasePhase::Releasing | DatabasePhase::Released)) => phase,
@@ -278,7 +289,8 @@ fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     }
 }
 
-/// The phase of a Database whose records disagree. Never Releasing: that would not end, and it forbids removing `spec.tenantRef`.
+/// The phase to report when it is disputed which Tenant a Database is bound to. Releasing is avoided, because the Database
+/// would be stuck: in that phase an administrator may not remove `spec.tenantRef`.
 fn contested_phase(database: &Database) -> DatabasePhase {
     match taken_phase(database, DatabasePhase::Bound) {
         DatabasePhase::Released => DatabasePhase::Released,
@@ -286,8 +298,10 @@ fn contested_phase(database: &Database) -> DatabasePhase {
     }
 }
 
-/// Records a release. Phase and condition are those that the Database's own reconcile would write, which saves a write.
-/// `completed` says whether the Tenant had recorded this Database, if that is known.
+/// Plans the write of `status.release`, which records that the Tenant was deleted. It also sets the phase and condition that
+/// the Database's own reconcile would set, which saves a second write.
+///
+/// `completed` says whether the Tenant's `status.databaseRef` named this Database, or is `None` if that is unknown.
 pub(super) fn record_release(
     graph: &Graph,
     database: &Database,
@@ -312,14 +326,14 @@ pub(super) fn record_release(
     database.report(StepName::RecordRelease, phase, fields, ready, now)
 }
 
-/// The phase and condition of a Database whose release is recorded while its Tenant is terminating.
+/// The phase and Ready condition of a Database that has `status.release` set while its Tenant is still terminating.
 fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<DatabaseReason>) {
     let phase =
         if database.metadata.is_deleting { DatabasePhase::Deleting } else { DatabasePhase::Releasing };
     (phase, Ready::no(DatabaseReason::Releasing, texts::releasing(tenant)))
 }
 
-/// The status with this Tenant recorded.
+/// A copy of the Database's status, with `tenantRef` and `tenant` set to this Tenant.
 fn on_record(database: &Database, tenant: &TenantRef) -> PostgreSQLDatabaseStatus {
     PostgreSQLDatabaseStatus {
         tenant_ref: Some(TenantIdentity::from(tenant)),

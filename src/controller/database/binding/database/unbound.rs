@@ -1,6 +1,8 @@
-//! A Database without a `spec.tenantRef`: it was never bound, was re-opened, or was tampered with.
+//! Plans for a Database without a `spec.tenantRef`. Either it was never bound, or an administrator *re-opened* it by
+//! removing that field after its Tenant was deleted, or the field was removed improperly.
 //!
-//! It becomes Available only if this process has verified it, it records no binding, and no Tenant records it.
+//! The Database becomes Available only if this process has verified it on the server, its status names no Tenant, and no
+//! Tenant's status names it.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -40,7 +42,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     let instance = match planner.instance() {
         Ok(instance) => instance,
         Err(blocker) => {
-            // A Database that was verified once keeps its claims, even on a recreated Instance.
+            // If the Database was verified before, keep its database and role names reserved, even on a recreated Instance.
             if planner.was_verified() {
                 let _ = planner.claimed()?;
             }
@@ -57,7 +59,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
 fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
     match &planner.context.observation {
         Observation::Due => Break(Step::Act(Act::Provision)),
-        // Nothing exists on the server yet. Recording the attempt freezes the names.
+        // The database and role do not exist yet. Reserve their names and write `status.attempt`, after which the names in
+        // the spec cannot change.
         Observation::Clear => Break(planner.begin(
             StepName::ReportStatus,
             DatabasePhase::Validating,
@@ -67,7 +70,8 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
         Observation::Unreachable { .. } if is_current(planner, instance) => {
             Break(planner.stay_ready(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
-        // After a restart the status stays as it is. Binding still waits for a new verification.
+        // Keep the status until the database is verified again, as after a controller restart. No Tenant can bind before
+        // that.
         Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
             Break(Step::Idle)
         }
@@ -75,7 +79,8 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
     }
 }
 
-/// Adds the finalizer and takes both claims. Continues with a status that records the Instance.
+/// Adds the finalizer and acquires the Leases for the database and role names. When that is done, returns `Continue` with a
+/// copy of the status that has `instanceUID` set.
 fn reserve(planner: &Planner<'_>, instance: &Instance) -> ControlFlow<Step, PostgreSQLDatabaseStatus> {
     planner.protected()?;
     if let Some(ready) = planner.claimed()? {
@@ -107,8 +112,9 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     ))
 }
 
-/// Whether a Tenant's CompleteBinding may still be in flight, which can happen if `spec.tenantRef` was removed without admission.
-/// No read shows such a write, but it fails once the Tenant is back in Pending.
+/// Whether a Tenant's `CompleteBinding` write for this Database may still be in flight. That can happen if `spec.tenantRef`
+/// was removed while admission was bypassed. Such a write cannot be observed, so this is true until the Tenant leaves the
+/// phase Binding, which makes the write fail.
 fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     let name = &planner.database.metadata.name;
     let mut asking =
@@ -116,8 +122,9 @@ fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     asking.any(|tenant| !tenant.metadata.is_deleting && tenant.phase() == Some(TenantPhase::Binding))
 }
 
-/// A release without a `spec.tenantRef` means that an administrator has re-opened the Database. The webhook's checks are
-/// repeated, because its cache may have been stale. `status.instanceUID` is kept, to detect a recreated Instance.
+/// Handles a Database that has `status.release` but no `spec.tenantRef`: an administrator removed that field to make the
+/// Database available again. This repeats the webhook's checks of that edit, because the webhook's cache may have been
+/// stale. `status.instanceUID` is kept, so that a recreated Instance is still detected.
 fn reopened(planner: &Planner<'_>, release: &Release) -> Step {
     let released = release.tenant_ref.as_ref();
     let is_free = released.is_some_and(|tenant| {
