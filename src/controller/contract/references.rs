@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn follows_every_change_of_a_contract() {
+    fn index_tracks_added_changed_and_removed_references() {
         let index = References::default();
         let key = |namespace: &str, name: &str| ObjectName::new(namespace, name);
         let set = |namespace, name, referents: &[Referent]| {

@@ -134,8 +134,8 @@ impl StoredCertificates<'_> {
         if !is_published || memory.held_for < enough {
             return None;
         }
-        let is_seen = memory.canary_after.is_some_and(|after| after >= enough);
-        Some(if is_seen { step } else { Step::SendCanary })
+        let has_propagated = memory.canary_after.is_some_and(|after| after >= enough);
+        Some(if has_propagated { step } else { Step::SendCanary })
     }
 
     /// Returns a step that creates or renews a CA or the serving certificate, if one is missing, invalid or close to expiry.

@@ -195,14 +195,14 @@ impl Configuration {
                 entries.insert(at.min(entries.len()), entry);
             }
         }
-        let goes_to_fail = memory.is_verified || memory.canary_after.is_some();
+        let should_fail_closed = memory.is_verified || memory.canary_after.is_some();
         for entry in &mut entries {
             if let Some(bundle) = bundle {
                 entry.client_config.bundle = ByteString(bundle.into());
             }
             if entry.name == names::PROTECT_ENTRY {
                 IGNORE.clone_into(&mut entry.failure_policy);
-            } else if entry.is_validating() && goes_to_fail {
+            } else if entry.is_validating() && should_fail_closed {
                 FAIL.clone_into(&mut entry.failure_policy);
             }
         }
@@ -216,17 +216,17 @@ impl Configuration {
             let Some(found) = self.entry(&wanted.name) else {
                 return Change { entry: wanted.name.clone(), fields: vec!["entry"] };
             };
-            let right = last_correct.and_then(|right| right.entry(&wanted.name));
+            let correct = last_correct.and_then(|correct| correct.entry(&wanted.name));
             let is_changed = |field: &&str| match *field {
                 "caBundle" => {
                     found.bundle() != wanted.bundle()
-                        && right.is_some_and(|right| right.bundle() == wanted.bundle())
+                        && correct.is_some_and(|correct| correct.bundle() == wanted.bundle())
                 }
                 // The entry that guards deletions must always be Ignore, so any other value is another client's edit.
                 "failurePolicy" => {
                     found.failure_policy != wanted.failure_policy
                         && (wanted.name == names::PROTECT_ENTRY
-                            || right.is_some_and(|right| right.failure_policy == wanted.failure_policy))
+                            || correct.is_some_and(|correct| correct.failure_policy == wanted.failure_policy))
                 }
                 "service" => found.client_config.service != wanted.client_config.service,
                 field => found.other.get(field) != wanted.other.get(field),

@@ -121,7 +121,7 @@ fn change_records_the_settings_at_its_time() {
 }
 
 #[test]
-fn only_the_change_that_comes_with_a_new_revocation_time_replaces_a_revoked_credential() {
+fn change_counts_as_revocation_only_with_a_new_revoked_at_time() {
     let mut readings = Readings::default();
     let (first, second, third) = ("2026-01-01T00:00:00Z", "2026-01-01T00:00:00.5Z", "2026-01-03T00:00:00Z");
     for (revoked_at, value, expected, case) in [
@@ -172,7 +172,7 @@ fn a_pod_is_outdated_while_a_container_from_before_the_change_runs() {
 }
 
 #[test]
-fn only_the_workloads_own_pods_and_the_containers_that_keep_content_count() {
+fn only_owned_pods_and_containers_that_need_a_restart_are_counted() {
     let workload = WorkloadFacts::of_object(&json!({"spec": {"template": {"spec": {
         "volumes": [{"name": "v", "secret": {"secretName": "web"}}],
         "containers": [
@@ -286,7 +286,7 @@ fn stateful_set_message_advises_deleting_old_pods() {
 }
 
 #[test]
-fn restarts_that_are_off_are_noted_before_a_change_and_block_without_delay_after_it() {
+fn missing_restart_permission_is_a_note_before_a_change_and_blocks_after_it() {
     let rollout = idle(1);
     let denied = Workload { restarts_off: Some(RestartsOff::NoPermission), ..outdated(&rollout, None) };
     assert_eq!(outcome(&planned(std::slice::from_ref(&denied), 100, 100)), ("RestartBlocked", None));
@@ -304,7 +304,7 @@ fn restarts_that_are_off_are_noted_before_a_change_and_block_without_delay_after
 }
 
 #[test]
-fn a_recorded_restart_is_repeated_only_if_it_cannot_have_happened() {
+fn recorded_restart_is_retried_only_if_the_workload_was_never_patched() {
     let after_crash = |rollout| outcome(&planned(&[outdated(&rollout, recorded())], 100, 140));
     assert_eq!(after_crash(idle(1)), ("RestartPending", Some(0)));
     assert_eq!(after_crash(idle(2)), ("RestartPending", Some(0)), "it was scaled meanwhile");
@@ -327,7 +327,7 @@ fn stuck_rollout_blocks_its_contract_and_keeps_a_slot_for_an_hour() {
 }
 
 #[test]
-fn a_correction_replaces_our_own_unfinished_rollout_after_the_interval() {
+fn new_change_supersedes_an_unfinished_restart_after_the_interval() {
     let (first, second) = (idle(1), restarted());
     let settings = Settings { interval: SignedDuration::from_mins(2), ..SETTINGS };
     let due = |now| {

@@ -31,22 +31,22 @@ impl Access {
         instance: &Instance,
     ) -> Result<Self, Unusable> {
         let name = &instance.spec.admin_credential_ref.name;
-        let place = format!("Secret {namespace}/{name}, which spec.adminCredentialRef names,");
+        let description = format!("Secret {namespace}/{name}, which spec.adminCredentialRef names,");
         match stored_secret::read(client, namespace, name).await {
-            Lookup::Found(secret) => Self::of(instance, &secret, &place),
+            Lookup::Found(secret) => Self::of(instance, &secret, &description),
             Lookup::Absent => {
                 let keys = &instance.spec.admin_credential_ref;
                 let text = format!(
-                    "{place} does not exist: create it with the administrator's name in {} and its password in {}",
+                    "{description} does not exist: create it with the administrator's name in {} and its password in {}",
                     keys.username_key, keys.password_key
                 );
                 Err(not_found(text))
             }
-            _ => Err(not_found(format!("{place} cannot be read now"))),
+            _ => Err(not_found(format!("{description} cannot be read now"))),
         }
     }
 
-    fn of(instance: &Instance, secret: &StoredSecret, place: &str) -> Result<Self, Unusable> {
+    fn of(instance: &Instance, secret: &StoredSecret, description: &str) -> Result<Self, Unusable> {
         let (endpoint, keys) = (&instance.spec.endpoint, &instance.spec.admin_credential_ref);
         let mut missing = Vec::new();
         let mut text = |key: &str| {
@@ -63,7 +63,7 @@ impl Access {
             None => secret.value(DEFAULT_CA_KEY).map(|value| String::from_utf8_lossy(value).into_owned()),
         };
         if !missing.is_empty() {
-            return Err(not_found(format!("{place} has no text in {}", missing.join(" and "))));
+            return Err(not_found(format!("{description} has no text in {}", missing.join(" and "))));
         }
         let is_pinned = endpoint.address_policy.as_deref() != Some(AddressPolicy::Resolve.as_str());
         let address = is_pinned.then(|| endpoint.hostaddr.parse()).transpose().map_err(|_| {

@@ -115,8 +115,8 @@ impl PostgresBackend {
     async fn verified_credential(&self, database: &Database) -> Result<Option<Stored>, StoreError> {
         if database.is_import() {
             return match (&database.credential, &database.status.identity) {
-                (Some(place), Some(_)) => {
-                    self.credentials.imported(&place.mount, &place.path).await.map(Some)
+                (Some(location), Some(_)) => {
+                    self.credentials.imported(&location.mount, &location.path).await.map(Some)
                 }
                 _ => Ok(None),
             };

@@ -133,7 +133,7 @@ impl Worker<'_> {
 
     async fn drop_imported(&self) -> Result<Observation, Stop> {
         let database = self.database;
-        let (Some(place), Some(evidence)) = (&database.credential, &database.status.identity) else {
+        let (Some(location), Some(evidence)) = (&database.credential, &database.status.identity) else {
             return Err(unrequested());
         };
         let dropped = |kept_database| {
@@ -144,7 +144,7 @@ impl Worker<'_> {
         if found.oid != evidence.database_oid || found.owner != database.login_role {
             return dropped(true);
         }
-        let credential = self.backend.credentials.imported(&place.mount, &place.path).await?.credential;
+        let credential = self.backend.credentials.imported(&location.mount, &location.path).await?.credential;
         self.check_leadership()?;
         let (user, password) = (credential.username.as_str(), credential.password.expose());
         let login = Login { user, password, database: &connection.access.database.clone() };

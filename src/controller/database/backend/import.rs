@@ -14,10 +14,10 @@ impl Worker<'_> {
     pub(super) async fn import(&self) -> Result<Observation, Stop> {
         let database = self.database;
         let refused = |text: String| Stop::Failed(DatabaseReason::ImportRefused, text);
-        let Some(place) = &database.credential else {
+        let Some(location) = &database.credential else {
             return Err(refused("spec.credentialRef is needed to import a database".to_owned()));
         };
-        let stored = match self.backend.credentials.imported(&place.mount, &place.path).await {
+        let stored = match self.backend.credentials.imported(&location.mount, &location.path).await {
             Err(StoreError::Refused(text)) => return Err(refused(text)),
             stored => stored?,
         };
@@ -51,16 +51,16 @@ impl Worker<'_> {
             let text = reassigned(&database.database, &database.login_role, found);
             return Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
         }
-        let mut faults =
+        let mut errors =
             import_faults(&database.database, &database.login_role, &connection.access.user, &found);
         if credential.username != database.login_role {
-            faults.push(format!(
+            errors.push(format!(
                 "the credential is for the role {:?}, and spec.loginRole is {:?}",
                 credential.username, database.login_role
             ));
         }
-        if !faults.is_empty() {
-            return Err(refused(format!("It cannot be imported: {}.", faults.join("; "))));
+        if !errors.is_empty() {
+            return Err(refused(format!("It cannot be imported: {}.", errors.join("; "))));
         }
         let verification = self.log_in(&mut connection, credential, &found).await?.verification;
         // The table owners are only needed for a note in the status, so ignore errors. The next verification tries again.

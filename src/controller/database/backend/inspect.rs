@@ -64,9 +64,9 @@ async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unus
     connection.close().await;
     let session = connection.administrator().await.map_err(refused)?;
     let info = session.server_info().await.map_err(refused)?;
-    let faults = server_faults(&info);
-    let Some(&(reason, _)) = faults.first() else { return Ok(info) };
-    let texts: Vec<String> = faults.into_iter().map(|(_, text)| text).collect();
+    let errors = server_faults(&info);
+    let Some(&(reason, _)) = errors.first() else { return Ok(info) };
+    let texts: Vec<String> = errors.into_iter().map(|(_, text)| text).collect();
     Err(Unusable::new(reason, format!("The server cannot be used: {}.", texts.join("; "))))
 }
 

@@ -71,14 +71,14 @@ impl Stop {
             PgErrorKind::PasswordRefused => {
                 let remedy = match &database.credential {
                     // For an imported database, tell the user to correct the stored password: Covenant never changes it.
-                    Some(place) if place.mount != CLUSTER_MOUNT => format!(
+                    Some(location) if location.mount != CLUSTER_MOUNT => format!(
                         "Put the right one into {}/{} in OpenBao; it is tried again by itself",
-                        place.mount, place.path
+                        location.mount, location.path
                     ),
-                    Some(place) => format!(
+                    Some(location) => format!(
                         "Put the right one into Secret {}/{}; it is tried again by itself",
                         names::CREDENTIALS_NAMESPACE,
-                        place.path
+                        location.path
                     ),
                     None => set_a_new_one(&database.metadata.name),
                 };

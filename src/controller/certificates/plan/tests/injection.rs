@@ -11,7 +11,7 @@ fn installed(bundle: &str) -> Configuration {
 }
 
 #[test]
-fn it_gets_the_bundle_of_the_validating_configuration_in_every_mode() {
+fn injection_gets_the_validating_bundle_in_every_mode() {
     for mode in [settled().mode, Mode::SelfManaged(None), Mode::External] {
         let with = |bundle| Observed {
             mode: mode.clone(),
@@ -27,7 +27,7 @@ fn it_gets_the_bundle_of_the_validating_configuration_in_every_mode() {
 }
 
 #[test]
-fn it_keeps_its_bundle_while_no_other_is_known() {
+fn injection_bundle_is_kept_if_the_validating_bundle_is_unknown() {
     for configuration in [None, Some(configuration("", "Fail"))] {
         let injection = Injection::Found(installed("a;"));
         assert_eq!(

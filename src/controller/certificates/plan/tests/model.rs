@@ -64,8 +64,8 @@ impl Model {
 
     pub fn tick(&mut self, time: SignedDuration) {
         self.now += time;
-        let shown = self.leaf.as_ref();
-        self.is_lost |= shown.is_some_and(|leaf| leaf.not_after < self.now);
+        let served = self.leaf.as_ref();
+        self.is_lost |= served.is_some_and(|leaf| leaf.not_after < self.now);
     }
 
     /// Restarts a process, which loses its memory.
@@ -100,13 +100,13 @@ impl Model {
 
     fn observed(&mut self, process: usize) -> Observed {
         self.processes[process].0.observe(&self.configuration, self.now.duration_since(noon()));
-        let now_there = bundles(&self.configuration);
+        let current_bundles = bundles(&self.configuration);
         let mut leaf = self.leaf.clone();
         let known = |issuer: &Certificate| {
             self.ca.announced.as_ref() == Some(issuer)
                 || self.ca.signing.as_ref() == Some(issuer)
                 || self.ca.trusted.contains(issuer)
-                || now_there.iter().any(|bundle| bundle.contains(&issuer.pem))
+                || current_bundles.iter().any(|bundle| bundle.contains(&issuer.pem))
         };
         if let Some(leaf) = &mut leaf {
             leaf.issuer = leaf.issuer.take().filter(known);

@@ -143,8 +143,8 @@ fn removed_entry_is_recreated_from_a_sibling() {
     assert_eq!(entries[1].failure_policy, "Fail", "it has been verified");
     assert_eq!(describe(&changes), "\"claim.database.ayatori.ddupan.top\" itself");
 
-    let unproven = observed.with(|observed| observed.memory = Memory::default());
-    let (entries, _) = unproven.applied();
+    let unverified = observed.with(|observed| observed.memory = Memory::default());
+    let (entries, _) = unverified.applied();
     assert_eq!(entries[1].failure_policy, "Ignore", "it is unknown whether it is answered");
 }
 
@@ -156,7 +156,7 @@ fn configuration_without_entries_is_reported_not_repaired() {
 }
 
 #[test]
-fn a_new_bundle_and_the_first_fail_are_no_repairs() {
+fn initial_bundle_and_switch_to_fail_are_not_reported_as_drift() {
     let observed = settled().with(|observed| {
         observed.configuration = Some(configuration("", "Ignore"));
         observed.memory.last_correct = None;

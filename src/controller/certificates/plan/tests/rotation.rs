@@ -56,8 +56,8 @@ fn leaf_that_expires_with_its_ca_is_not_reissued() {
         ca.signing.as_mut().unwrap().not_after = end;
         let short = ca.signing.clone().unwrap();
         (ca.trusted, ca.announced) = (vec![short.clone()], Some(super::ca("b", noon() + days(1))));
-        let shown = leaf.as_mut().unwrap();
-        (shown.not_after, shown.issuer) = (end, Some(short));
+        let served = leaf.as_mut().unwrap();
+        (served.not_after, served.issuer) = (end, Some(short));
         observed.configuration = Some(configuration("a;b;", "Fail"));
         observed.memory.held_for = SignedDuration::ZERO;
     });
@@ -66,7 +66,7 @@ fn leaf_that_expires_with_its_ca_is_not_reissued() {
 }
 
 #[test]
-fn a_pair_that_no_api_server_accepts_is_replaced_at_once() {
+fn invalid_or_untrusted_leaf_is_replaced_immediately() {
     let stranger = ca("stranger", noon());
     let expired = settled().with(|observed| observed.now = noon() + days(91));
     let early = settled().with(|observed| {
@@ -182,7 +182,7 @@ fn next_ca_is_promoted_when_the_signing_ca_expires() {
 }
 
 #[test]
-fn an_announced_ca_that_is_damaged_is_announced_again() {
+fn damaged_next_ca_is_recreated_when_rotation_is_due() {
     let observed = settled().with(|observed| {
         observed.now = noon() + days(300);
         observed.secrets().0.announced = None;

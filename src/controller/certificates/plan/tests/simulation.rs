@@ -29,8 +29,8 @@ fn event() -> impl Strategy<Value = Event> {
 }
 
 /// Advances time. Each round has five reconciles 30 s apart, and another after six hours.
-fn advance(model: &mut Model, reconciles: u32) {
-    for _ in 0..reconciles {
+fn advance(model: &mut Model, rounds: u32) {
+    for _ in 0..rounds {
         for _ in 0..5 {
             model.tick(SignedDuration::from_secs(30));
             model.settle(0);

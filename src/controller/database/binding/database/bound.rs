@@ -88,8 +88,8 @@ fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
     if let Some(instance) = trusted {
         fields.instance_uid = Some(instance.metadata.uid.clone());
     }
-    let ready = if let Some(fault) = &planner.database.fault {
-        Ready::no(DatabaseReason::InvalidSpec, fault.clone())
+    let ready = if let Some(error) = &planner.database.fault {
+        Ready::no(DatabaseReason::InvalidSpec, error.clone())
     } else if !planner.graph.siblings(planner.database).is_empty() || has_another(planner, live) {
         planner.contradiction()
     } else if let Some(blocker) = claimed {
@@ -160,7 +160,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
         return Break(delete(StepName::DeleteDatabase, &database.metadata));
     }
     let claimed = planner.claimed()?;
-    let is_served = claimed.is_none();
+    let holds_claims = claimed.is_none();
     let is_awaited = hand_back::waiting_tenant(planner).is_some();
     let fields = planner.with_verification(on_record(database, tenant));
     let ready = match claimed {
@@ -175,8 +175,9 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let step =
         planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
     // Call the backend for a Released database only if a new password was requested.
-    let asks = is_served && planner.wants_rotation() && planner.context.observation == Observation::Due;
-    Break(if asks && database.reason() == Some(DatabaseReason::Released) {
+    let should_rotate =
+        holds_claims && planner.wants_rotation() && planner.context.observation == Observation::Due;
+    Break(if should_rotate && database.reason() == Some(DatabaseReason::Released) {
         Step::Act(Act::Provision)
     } else {
         step

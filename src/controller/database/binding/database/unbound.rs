@@ -36,8 +36,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
         return Break(planner.stay(DatabasePhase::Pending, planner.contradiction()));
     }
     let pending = |ready| Break(planner.stay(DatabasePhase::Pending, ready));
-    if let Some(fault) = &planner.database.fault {
-        return pending(Ready::no(DatabaseReason::InvalidSpec, fault.clone()));
+    if let Some(error) = &planner.database.fault {
+        return pending(Ready::no(DatabaseReason::InvalidSpec, error.clone()));
     }
     let instance = match planner.instance() {
         Ok(instance) => instance,
@@ -51,7 +51,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     };
     let (own, name) = (&instance.own_database, &planner.database.database);
     match reserved_by(own, name, RuleId::DatabaseReservedName, "spec.database") {
-        Some(fault) => pending(Ready::no(DatabaseReason::InvalidSpec, fault.line())),
+        Some(error) => pending(Ready::no(DatabaseReason::InvalidSpec, error.line())),
         None => free(planner, instance),
     }
 }
@@ -59,8 +59,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
 fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
     match &planner.context.observation {
         Observation::Due => Break(Step::Act(Act::Provision)),
-        // The database and role do not exist yet. Reserve their names and write `status.attempt`, after which the names in
-        // the spec cannot change.
+        // The database and role do not exist yet. Reserve their names, then write `status.attempt` and `status.instanceUID`.
+        // Once `instanceUID` is set, the CRD forbids changing the names in the spec.
         Observation::Clear => Break(planner.begin(
             StepName::ReportStatus,
             DatabasePhase::Validating,
