@@ -1,4 +1,4 @@
-//! Starts the watches and reconcilers of the three kinds, and holds what they share.
+//! Starts the watches and reconcilers for Instances, Databases and Tenants, and holds their shared state.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,7 +27,8 @@ use crate::controller::runtime::{crds, engine};
 use crate::process::health::Checks;
 use crate::rules::Installation;
 
-/// How many reconciles read and write objects at once. One that waits for a PostgreSQL server does not count.
+/// How many reconciles may use the API server at once. A reconcile gives up its permit while it waits for a PostgreSQL
+/// server.
 const API_PERMITS: usize = 32;
 
 /// The controller of Instances, Databases and Tenants.
@@ -36,7 +37,7 @@ pub struct DatabaseController {
     pub(crate) installation: Arc<Installation>,
     /// The controller's own namespace.
     pub(crate) namespace: String,
-    /// The namespaces whose Tenants are served; `None` stands for all.
+    /// The namespaces whose Tenants are reconciled. `None` means all namespaces.
     pub(crate) scopes: Vec<Option<String>>,
     pub(crate) readiness: Checks,
     pub(crate) metrics: Metrics,
@@ -46,10 +47,11 @@ pub struct DatabaseController {
 }
 
 impl DatabaseController {
-    /// How often a usable server is inspected.
+    /// How often a healthy PostgreSQL server is inspected.
     pub const INSPECT_INTERVAL: Duration = Duration::from_mins(1);
 
-    /// A controller for all namespaces, whose metrics are not served. `identity` is the reporter of Events.
+    /// Creates a controller for all namespaces. Events name `identity` as their reporting instance. Metrics are exported
+    /// only after [`Self::with_metrics`].
     pub fn new(client: Client, namespace: &str, identity: &str, backend: Arc<dyn Backend>) -> Self {
         Self {
             installation: Arc::default(),
@@ -64,19 +66,19 @@ impl DatabaseController {
         }
     }
 
-    /// The same controller with another interval than [`Self::INSPECT_INTERVAL`].
+    /// Overrides [`Self::INSPECT_INTERVAL`].
     #[must_use]
     pub fn inspecting_every(self, inspect_interval: Duration) -> Self {
         Self { inspect_interval, ..self }
     }
 
-    /// The same controller with its metrics in `registry`.
+    /// Registers the controller's metrics in `registry`.
     #[must_use]
     pub fn with_metrics(self, registry: &mut Registry) -> Self {
         Self { metrics: Metrics::register(registry), ..self }
     }
 
-    /// The checks that pass once all objects have been listed.
+    /// The readiness checks, which pass once the watches have listed all objects.
     pub fn readiness(&self) -> Checks {
         self.readiness.clone()
     }
@@ -87,7 +89,7 @@ impl DatabaseController {
         *resource != Resource::Tenant || self.scopes.iter().any(covers)
     }
 
-    /// Starts the controller. It runs until `stop`.
+    /// Spawns the controller's tasks, which run until `stop` is cancelled.
     pub fn start(self, tasks: &TaskTracker, stop: &CancellationToken) {
         let resources = [Resource::Instance, Resource::Database, Resource::Tenant];
         let (senders, queues): (Vec<_>, Vec<_>) = resources.iter().map(|_| mpsc::unbounded()).unzip();
@@ -133,10 +135,10 @@ impl DatabaseController {
     }
 }
 
-/// What the watches and reconciles of a running controller share.
+/// The state that the watches and reconciles of a running controller share.
 pub(super) struct Shared {
     pub(super) controller: DatabaseController,
-    /// Never held across an `await`.
+    /// The cached objects and backend results. Never hold this lock across an `await`.
     pub(super) store: Mutex<Store>,
     pub(super) api_permits: FairSemaphore,
     queues: HashMap<Resource, UnboundedSender<ObjectName>>,
@@ -153,15 +155,16 @@ impl Shared {
 
     pub(super) fn enqueue(&self, (resource, name): ObjectKey) {
         if let Some(queue) = self.queues.get(&resource) {
-            // The receiver is gone when the process stops.
+            // Ignore the error: sending fails only during shutdown, after the receiver was dropped.
             let _ = queue.unbounded_send(name);
         }
     }
 
-    /// Puts an object from the API server into the store. `None` if its metadata is incomplete.
+    /// Puts an object from the API server into the store, and returns its key. Returns `None` if its metadata is incomplete.
     pub(super) fn apply(&self, resource: Resource, stored: &serde_json::Value) -> Option<ObjectKey> {
         let metadata = Metadata::of_object(resource, stored)?;
-        // Each version comes several times: as the answer to a write, from the watch, and from live reads.
+        // Parse each version only once. It can arrive several times: in the response to a write, from the watch, and from a
+        // GET.
         if self.store.lock().graph().is_unseen(&metadata) {
             let object = Object::of_stored(resource, stored, &self.controller.installation)?;
             self.update(|store| store.apply(object));
@@ -172,7 +175,7 @@ impl Shared {
     /// Removes the object with this UID from the store.
     pub(super) fn remove(&self, key: &ObjectKey, uid: &str) {
         self.update(|store| store.remove(key, uid));
-        // Another object may have the name already.
+        // Skip the cleanup if a new object with the same name already exists.
         if self.store.lock().graph().get(key).is_some() {
             return;
         }

@@ -1,4 +1,5 @@
-//! Indexes objects by their references, so that a planner need not scan all objects.
+//! Indexes objects by their *links*, the names and UIDs that they have or refer to, so that a planner need not scan all
+//! objects.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -7,7 +8,8 @@ use super::graph::Object;
 use super::objects::{ObjectKey, Resource, Target};
 use crate::controller::ObjectName;
 
-/// An object's identity, or a reference to one. Two objects can affect each other's plans only if they share a link.
+/// An index key: a name or UID that an object has or refers to. Two objects can affect each other's reconciles only if they
+/// share a link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Link {
     /// An Instance, by name.
@@ -71,12 +73,12 @@ impl Link {
     }
 }
 
-/// The keys of the objects that have each link.
+/// Maps each link (a name or UID) to the keys of the objects that have it or refer to it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Index(HashMap<Link, BTreeSet<ObjectKey>>);
 
 impl Index {
-    /// Replaces the links of an object's old version with those of the new one. `None` means that the object does not exist.
+    /// Updates the index after an object changed from `before` to `after`. `None` means that the object does not exist.
     pub(super) fn replace(&mut self, key: &ObjectKey, before: Option<&Object>, after: Option<&Object>) {
         for link in before.into_iter().flat_map(Link::all) {
             if self.0.get_mut(&link).is_some_and(|keys| keys.remove(key) && keys.is_empty()) {
@@ -88,7 +90,7 @@ impl Index {
         }
     }
 
-    /// The objects of one kind that have this link, by name.
+    /// The keys of the objects of one kind that are indexed under `link`, sorted by name.
     pub(super) fn keys<'a>(
         &'a self,
         resource: Resource,

@@ -13,7 +13,7 @@ use crate::api::conditions::InstanceReason;
 use crate::api::names;
 use crate::api::phases::InstancePhase;
 
-/// The CRD's length limits for the version (in bytes) and the system identifier.
+/// The CRD's length limits for `status.postgresqlVersion` (in bytes) and `status.systemIdentifier` (in characters).
 const VERSION_BYTES: usize = 128;
 const IDENTIFIER_LETTERS: usize = 64;
 
@@ -37,7 +37,8 @@ pub fn plan(
     }
 }
 
-/// An Instance stays while something refers to it, unless that would block the deletion of a CRD.
+/// Plans the deletion of an Instance. Its finalizer stays while a Database or an unbound Tenant refers to it, unless
+/// Covenant's CRDs are being deleted.
 fn deleting(graph: &Graph, instance: &Instance, crds: Crds, now: Timestamp) -> Step {
     let name = &instance.metadata.name;
     let databases = graph.databases_on(name);
@@ -81,7 +82,8 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
                 (InstancePhase::Ready, Ready::yes(InstanceReason::Ready, message))
             }
         }
-        // Only a successful inspection of the recorded or a confirmed server clears this reason.
+        // Keep reporting InstanceIdentityChanged until an inspection finds the recorded server, or a server that an
+        // administrator has confirmed.
         _ if instance.is_another_server() => {
             identity_changed(instance.message().unwrap_or_default().to_owned())
         }
@@ -107,7 +109,8 @@ fn identity_changed(message: String) -> (InstancePhase, Ready<InstanceReason>) {
     (InstancePhase::Pending, Ready::no(InstanceReason::InstanceIdentityChanged, message))
 }
 
-/// The recorded identifier, if it differs from `found` and no administrator has confirmed the change.
+/// Returns the system identifier in the Instance's status if the server reported a different one (`found`) and no
+/// administrator has confirmed the change.
 fn conflicting_identifier<'a>(instance: &'a Instance, found: &str) -> Option<&'a str> {
     let known = instance.status.system_identifier.as_deref().unwrap_or_default();
     let is_confirmed = instance.confirmed_server.as_deref() == Some(found);

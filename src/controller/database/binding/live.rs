@@ -1,4 +1,5 @@
-//! The live reads that a reconcile makes before a write, and when they expire.
+//! Decides which *live reads* a reconcile must make before a write, and when it must repeat them. A live read goes to the
+//! API server instead of the watch cache, which may be stale.
 
 use super::claims::{ClaimState, Claims};
 use super::graph::{Graph, Object};
@@ -7,39 +8,39 @@ use super::objects::{Database, ObjectKey, Resource, Tenant};
 use super::step::{StepName, Write};
 use crate::controller::ObjectName;
 
-/// One live read.
+/// A read that goes to the API server instead of the watch cache.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Read {
-    /// An object.
+    /// Get one object.
     Object(ObjectKey),
-    /// All objects of a kind whose selectable field has this value.
+    /// List the objects of a kind with a field selector, given as the field's path and its value.
     List(Resource, &'static str, String),
-    /// Whether a namespace is being deleted.
+    /// Get a namespace, to find out whether it is being deleted.
     Namespace(String),
 }
 
-/// Tracks the live reads of one reconcile. Their responses go into the [`Graph`].
+/// Tracks which objects one reconcile has read from the API server. The responses are stored in the [`Graph`].
 ///
-/// The order matters, because a later read is newer. A Tenant's reconcile reads the Tenant first, so it completes a binding only
-/// on a Database that was read after it. A Database's reconcile reads the Database first, so a Tenant that it finds still existed
-/// after that read.
+/// The reconciled object is always read first, so the other reads are at least as new. A Tenant therefore completes a
+/// binding only with a Database that was read after the Tenant. Likewise, a Tenant that a Database's reconcile finds still
+/// existed after the Database was read.
 #[derive(Debug)]
 pub struct LiveReads {
     key: ObjectKey,
     done: Vec<Read>,
-    /// The object's resourceVersion when the reads began, or after this reconcile's last write to it.
+    /// The reconciled object's resourceVersion when the reads began, or after this reconcile last wrote it.
     version: Option<String>,
-    /// Whether a write has failed, which suggests that the graph is stale.
+    /// Whether a write has failed in this reconcile, which suggests that the cached objects are stale.
     is_invalidated: bool,
 }
 
 impl LiveReads {
-    /// Starts with no reads done.
+    /// Creates a tracker for a reconcile of the object `key`, with no reads done yet.
     pub const fn new(key: ObjectKey) -> Self {
         Self { key, done: Vec::new(), version: None, is_invalidated: false }
     }
 
-    /// The next read before a write; `None` once all are done.
+    /// Returns the next read that must be made before a write, or `None` if all are done.
     pub fn next(&mut self, graph: &Graph) -> Option<Read> {
         if self.done.is_empty() || self.version != version(graph, &self.key) {
             self.done.clear();
@@ -67,11 +68,13 @@ impl LiveReads {
         self.done.push(read);
     }
 
-    /// Call after a write, once its response is in the graph. The writes of a binding keep the earlier reads valid, because each
-    /// has the version that it was planned from as a precondition. Any other write expires all reads.
+    /// Call this after a successful write, once the response is in the graph. Most writes expire all earlier reads. The
+    /// steps that bind a Tenant keep them valid, because each has the resourceVersion that it was planned from as a
+    /// precondition.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
         let goes_on = match (graph.get(&self.key), write.name) {
-            // A Database that already carries the Tenant may have recorded a release before this write.
+            // If a Database's `spec.tenantRef` already names the Tenant, read again: the Database may have set
+            // `status.release` before this write.
             (Some(Object::Tenant(tenant)), StepName::AddTenantFinalizer | StepName::BeginBinding) => {
                 graph.carrying(&tenant.metadata.uid).next().is_none()
             }
@@ -89,12 +92,13 @@ impl LiveReads {
         }
     }
 
-    /// Forgets all reads, after an action that may have taken long.
+    /// Forgets all reads, so that they are repeated. Call this after an action that may have taken a long time.
     pub fn expire(&mut self) {
         self.done.clear();
     }
 
-    /// Forgets all reads after a failed write. Claims that the graph shows as free are read too.
+    /// Forgets all reads after a failed write. From then on, the Leases that reserve the database and role names are always
+    /// read, even if the cache shows no other holder.
     pub fn invalidate(&mut self) {
         self.expire();
         self.is_invalidated = true;
@@ -140,7 +144,8 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
-        // While its Tenant lives, other Databases that carry it are enqueued when it changes. A release needs a live list.
+        // Before a Database is released from its Tenant, list all Databases that name that Tenant. While the Tenant exists
+        // and is not being deleted, the cache is enough: a change to one of these Databases enqueues the others.
         if let Some(bound) = &database.tenant_ref {
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
             if !graph.tenant_of(database).is_some_and(lives) {
@@ -155,8 +160,8 @@ impl LiveReads {
         self.of_claims(graph, graph.database_claims(database), reads);
     }
 
-    /// Reads the claims that other Databases hold, and those Databases. A free claim needs no read: creating its Lease fails if
-    /// another Database was faster.
+    /// Adds reads for each claim (a Lease that reserves a name) that another Database holds, and for that Database. An
+    /// unclaimed name normally needs no read, because creating its Lease fails if another Database was faster.
     fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
             let foreign = graph.lease(&claim.lease).filter(|_| claim.state != ClaimState::Held);

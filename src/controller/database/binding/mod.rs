@@ -15,22 +15,28 @@
 //!               +--------- re-open ----------+--------- Released
 //! ```
 //!
-//! Each kind has a planner: a pure function that reads the known objects from the [`Graph`] and returns one [`Step`]. Before a
-//! write, the reconciler makes the reads that [`LiveReads`] asks for, and plans again. All progress is stored in the objects, so
-//! after a crash, a lost reply or a user's edit the planner continues from what it finds.
+//! Each kind has a *planner*: a pure function that reads the cached objects from the [`Graph`] and returns one [`Step`].
+//! Before a write, the reconciler rereads the objects that [`LiveReads`] lists from the API server, and plans again. All
+//! progress is stored in the objects, so the planner can continue after a crash, a lost reply or a user's edit.
 //!
-//! To bind, the Tenant's reconcile adds a finalizer and writes the phase Binding. It then creates a Database or picks the named
-//! one, and sets its `spec.tenantRef`; from then on the Database *carries* the Tenant. Next it *claims* the names of the database
-//! and the role by creating a Lease for each. Last, it sets the Tenant's `status.databaseRef`, and the Database's reconcile sets
-//! `status.tenantRef`. These three references are the *records* of the binding.
+//! To bind, the Tenant's reconcile adds a finalizer and writes the phase Binding. It then creates a Database or picks the
+//! named one, and sets its `spec.tenantRef`; from then on the Database *carries* the Tenant. Next it *claims* the names of
+//! the database and the role by creating a Lease for each. Last, it sets the Tenant's `status.databaseRef`, and the
+//! Database's reconcile sets `status.tenantRef`. These three references are the *records* of the binding.
 //!
-//! When the Tenant is deleted, its reconcile records a *release* in the Database's status and removes the finalizer. The Database
-//! is then deleted or retained, as its reclaim policy says. Data is dropped only if the Tenant or the Database was seen being
-//! deleted while the CRDs were not. A failed read never counts as a deletion.
+//! When the Tenant is deleted, its reconcile records a *release* in the Database's status and removes the finalizer. The
+//! Database is then deleted or retained, according to its reclaim policy. Data is dropped only if the controller saw a
+//! deletionTimestamp on the Tenant or the Database, and the CRDs were not being deleted. A failed read never counts as a
+//! deletion.
 //!
-//! A status can be lost, restored or forged, so only `spec.tenantRef` and live UIDs grant access. A Tenant and a Database that
-//! name each other are bound, whatever other objects say. If the records disagree in any other way, the objects report a Conflict,
-//! and nothing is delivered or dropped. The modules `tenant` and `database` explain each special case where they handle it.
+//! An administrator can reuse a Released Database in two ways. To *re-open* it is to remove `spec.tenantRef`, so that any
+//! Tenant can bind it. A *hand-back*, requested with an annotation, gives it to a new Tenant with the former Tenant's
+//! namespace and name.
+//!
+//! A status can be lost, restored or forged, so access is granted only by `spec.tenantRef` and the UIDs of existing objects.
+//! A Tenant and a Database that name each other are bound, even if other objects disagree. If the records disagree in any
+//! other way, the objects report a Conflict, and nothing is delivered or dropped. The modules `tenant` and `database`
+//! explain the special cases.
 
 mod claims;
 mod context;

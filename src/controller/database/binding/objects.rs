@@ -1,4 +1,4 @@
-//! Tenants, Databases and Instances as plain data. They may be invalid.
+//! The parsed Tenants, Databases and Instances that the planners work with. Their specs may be invalid.
 
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
@@ -12,7 +12,7 @@ use crate::api::{Kind, names};
 use crate::controller::ObjectName;
 use crate::controller::database::provision::Locale;
 
-/// The kinds of object that the protocol reads and writes.
+/// The kinds of object that the database controller watches and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Resource {
     /// PostgreSQLInstance.
@@ -21,7 +21,7 @@ pub enum Resource {
     Database,
     /// PostgreSQLTenant.
     Tenant,
-    /// The Lease of a claim, in the controller's namespace.
+    /// A Lease in the controller's namespace that reserves a database or role name.
     Lease,
 }
 
@@ -36,7 +36,7 @@ impl Resource {
         }
     }
 
-    /// The key of an object other than a Tenant.
+    /// The key of the object of this kind named `name`. Not for Tenants, whose keys need a namespace.
     pub fn key(self, name: &str) -> ObjectKey {
         (self, ObjectName::new("", name))
     }
@@ -50,24 +50,24 @@ pub fn tenant_key(tenant: &TenantRef) -> ObjectKey {
     (Resource::Tenant, ObjectName::new(&tenant.namespace, &tenant.name))
 }
 
-/// The metadata that the protocol needs. A write to the object carries its UID and resourceVersion as preconditions.
+/// The part of an object's metadata that the planners need. Writes use its UID and resourceVersion as preconditions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metadata {
     /// The object's kind.
     pub resource: Resource,
-    /// The namespace of a Tenant; else empty.
+    /// The namespace of a Tenant. Empty for all other kinds.
     pub namespace: String,
     /// The name. A recreated object has the same name, so compare UIDs to identify one.
     pub name: String,
-    /// The UID.
+    /// `metadata.uid`.
     pub uid: String,
     /// The resourceVersion, which writes use as a precondition.
     pub resource_version: String,
-    /// The generation of the spec; a deletion raises it.
+    /// `metadata.generation`. The API server also increments it when deletion begins.
     pub generation: i64,
-    /// Whether it has a deletionTimestamp.
+    /// Whether the object has a deletionTimestamp.
     pub is_deleting: bool,
-    /// All finalizers, in their order.
+    /// All finalizers, including those of other controllers, in their stored order.
     pub finalizers: Vec<String>,
 }
 
@@ -77,13 +77,13 @@ impl Metadata {
         self.finalizers.iter().any(|present| present == finalizer)
     }
 
-    /// The object's key in the graph.
+    /// The object's kind, namespace and name.
     pub fn key(&self) -> ObjectKey {
         (self.resource, ObjectName::new(&self.namespace, &self.name))
     }
 
-    /// Whether this version was stored later than another one, which may be that of a former object of the same name.
-    /// resourceVersions are numbers that grow with every write to the cluster.
+    /// Whether this version was written after `other`, which may belong to a deleted object of the same name. This relies on
+    /// resourceVersions being numbers that grow with every write to the cluster.
     pub(super) fn is_newer_than(&self, other: &Self) -> bool {
         match (self.resource_version.parse::<u64>(), other.resource_version.parse::<u64>()) {
             (Ok(version), Ok(other)) => version > other,
@@ -92,35 +92,35 @@ impl Metadata {
     }
 }
 
-/// What a Tenant asks for, with every default filled in.
+/// The database that a Tenant's spec asks for, with defaults applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// A new database.
+    /// A new database (`spec.provision`).
     Provision {
-        /// The Instance by name.
+        /// The name of the Instance to create the database on.
         instance: String,
         /// The database's name on the server.
         database: String,
         /// The role's name on the server.
         login_role: String,
     },
-    /// An existing Database by name.
+    /// An existing Database (`spec.databaseRef`).
     Existing {
-        /// Its name.
+        /// The name of the Database object.
         name: String,
     },
-    /// The spec names no valid target; [`Tenant::fault`] has the error.
+    /// The spec asks for neither a valid new database nor an existing one. [`Tenant::fault`] has the error.
     Invalid,
 }
 
-/// A Tenant.
+/// A parsed PostgreSQLTenant: a team's request for a database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tenant {
-    /// Its metadata.
+    /// The Tenant's metadata.
     pub metadata: Metadata,
-    /// What it asks for.
+    /// The new or existing database that the Tenant asks for.
     pub target: Target,
-    /// The extensions that it asks for.
+    /// The PostgreSQL extensions that the Tenant asks for.
     pub extensions: Vec<String>,
     /// `spec.secretName`.
     pub secret_name: Option<String>,
@@ -130,9 +130,9 @@ pub struct Tenant {
     pub delivery: DeliverySpec,
     /// `spec.rotation`.
     pub rotation: Option<RotationPolicy>,
-    /// The current requests for a new password, from annotations or `status.pendingRequests`.
+    /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
-    /// The requests of earlier versions of the object that the status has not recorded yet.
+    /// `rotate` and `revoke` annotations that were seen on earlier versions of the Tenant and are not in its status yet.
     pub unrecorded: Requests,
     /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
@@ -140,10 +140,10 @@ pub struct Tenant {
     pub status: PostgreSQLTenantStatus,
 }
 
-/// A Database.
+/// A parsed PostgreSQLDatabase: one database and its login role on a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Database {
-    /// Its metadata.
+    /// The Database's metadata.
     pub metadata: Metadata,
     /// `spec.instanceRef.name`.
     pub instance: String,
@@ -161,49 +161,49 @@ pub struct Database {
     pub connection_limit: Option<i32>,
     /// `spec.reclaimPolicy`; an unknown value is read as Retain.
     pub reclaim_policy: ReclaimPolicy<'static>,
-    /// `spec.tenantRef`; a part that is missing is empty.
+    /// `spec.tenantRef`. A missing namespace, name or UID is read as an empty string.
     pub tenant_ref: Option<TenantRef>,
     /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
-    /// The Instance UID that an administrator has confirmed with an annotation.
+    /// The value of the `confirmed-instance-uid` annotation, with which an administrator accepts a recreated Instance.
     pub confirmed_instance: Option<String>,
-    /// The current requests for a new password, from annotations or `status.pendingRequests`.
+    /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
-    /// The requests of earlier versions of the object that the status has not recorded yet.
+    /// `rotate` and `revoke` annotations that were seen on earlier versions of the Database and are not in its status yet.
     pub unrecorded: Requests,
-    /// Its UID before the cluster was restored, from an annotation.
+    /// The value of the `former-uid` annotation: the UID that this Database had before it was restored from a backup.
     pub former_uid: Option<String>,
-    /// Whether it has the abandon annotation, which leaves the database on its server.
+    /// Whether the `abandon` annotation is set, which lets a deletion finish without dropping the database.
     pub is_abandoned: bool,
-    /// Whether it has the annotation that asks for a hand-back.
+    /// Whether the `hand-back` annotation is set, which gives a retained database to a recreated Tenant of the same name.
     pub wants_hand_back: bool,
-    /// The OID of a recreated imported database that an administrator has confirmed with an annotation.
+    /// The value of the `confirm-database` annotation: the new OID of an imported database that was recreated on the server.
     pub confirmed_database: Option<String>,
     /// The stored status; empty if it cannot be parsed.
     pub status: PostgreSQLDatabaseStatus,
 }
 
-/// An Instance. Binding needs no server, so it does not wait for the Instance to be Ready.
+/// A parsed PostgreSQLInstance: one PostgreSQL server. Tenants can be bound to its Databases before it is Ready.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Instance {
-    /// Its metadata.
+    /// The Instance's metadata.
     pub metadata: Metadata,
     /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
-    /// The warning about an insecure connection, if there is one.
+    /// The validation warning about an insecure connection to the server, if any.
     pub note: Option<String>,
-    /// How to reach the server; the default if the spec cannot be parsed.
+    /// The Instance's spec, or the default value if it cannot be parsed.
     pub spec: PostgreSQLInstanceSpec,
-    /// The database that the administrator connects to. No Tenant or Database may use its name.
+    /// The database that Covenant's admin connection uses. No Tenant or Database may use this name.
     pub own_database: String,
-    /// The system identifier that an administrator has confirmed with an annotation.
+    /// The value of the `confirmed-system-identifier` annotation, with which an administrator accepts a different server.
     pub confirmed_server: Option<String>,
     /// The stored status; empty if it cannot be parsed.
     pub status: PostgreSQLInstanceStatus,
 }
 
 impl Tenant {
-    /// The name of its Database: from the spec, or derived from the Tenant's UID.
+    /// The name of the Database that the Tenant asks for: `spec.databaseRef.name`, or `tenant-<UID>` for a new one.
     pub(super) fn named_database(&self) -> Option<String> {
         match &self.target {
             Target::Provision { .. } => Some(tenant_database(&self.metadata.uid)),
@@ -220,7 +220,8 @@ impl Tenant {
         }
     }
 
-    /// Whether it is waiting for a new Database on this Instance. A Lost Tenant is not: it never gets another.
+    /// Whether the Tenant is waiting for a new Database on this Instance. A Lost Tenant never gets one, so it is not
+    /// waiting.
     pub(super) fn waits_for(&self, instance: &str) -> bool {
         self.instance() == Some(instance)
             && !self.metadata.is_deleting
@@ -228,7 +229,7 @@ impl Tenant {
             && self.phase() != Some(TenantPhase::Lost)
     }
 
-    /// Whether `database` is its [`Self::named_database`].
+    /// Whether [`Self::named_database`] would return `database`.
     pub(super) fn names(&self, database: &str) -> bool {
         match &self.target {
             Target::Provision { .. } => {
@@ -250,8 +251,8 @@ impl Tenant {
         self.status.database_ref.as_ref().is_some_and(|record| record.uid == database.metadata.uid)
     }
 
-    /// Whether the Tenant may have been bound, even if `status.databaseRef` was cleared: it has the finalizer, and its phase is
-    /// neither Pending nor Binding.
+    /// Whether the Tenant may have been bound, even if `status.databaseRef` was cleared. That is the case if it has
+    /// Covenant's finalizer and its phase is neither Pending nor Binding.
     pub fn may_be_bound(&self) -> bool {
         self.metadata.has_finalizer(names::TENANT_FINALIZER)
             && !matches!(self.phase(), Some(TenantPhase::Pending | TenantPhase::Binding))
@@ -262,7 +263,7 @@ impl Tenant {
         self.may_be_bound() && self.is_frozen() && self.recorded_database().is_none()
     }
 
-    /// The Tenant's full identity.
+    /// A reference to this Tenant: its namespace, name and UID.
     pub fn identity(&self) -> TenantRef {
         TenantRef {
             namespace: self.metadata.namespace.clone(),
@@ -273,12 +274,12 @@ impl Tenant {
 }
 
 impl Database {
-    /// Whether its source is Import.
+    /// Whether the database was imported instead of created by Covenant.
     pub fn is_import(&self) -> bool {
         self.source == Source::Import.as_str()
     }
 
-    /// The namespace in `spec.tenantRef`; empty if it is not bound.
+    /// The namespace in `spec.tenantRef`, or an empty string if the Database is not bound.
     pub fn tenant_namespace(&self) -> &str {
         self.tenant_ref.as_ref().map_or("", |tenant| &tenant.namespace)
     }
@@ -304,7 +305,8 @@ impl Database {
         self.phase() == Some(phase) && self.status.observed_generation == Some(self.metadata.generation)
     }
 
-    /// Namespace and name of the Tenant to look for: the bound one, else the released one, else the recorded one.
+    /// The namespace and name of the Database's Tenant, from `spec.tenantRef`, else `status.release`, else
+    /// `status.tenantRef`.
     pub(super) fn named_tenant(&self) -> Option<(&str, &str)> {
         if let Some(bound) = &self.tenant_ref {
             return Some((&bound.namespace, &bound.name));
@@ -314,40 +316,44 @@ impl Database {
         Some((&record.namespace, &record.name))
     }
 
-    /// Whether this is the recorded Instance, or one that an administrator has confirmed. True if no Instance is recorded yet.
+    /// Whether `instance` has the UID in `status.instanceUID` or the UID that an administrator has confirmed. Also true if
+    /// the status has no UID yet.
     pub fn is_on(&self, instance: &Instance) -> bool {
         let uid = Some(instance.metadata.uid.as_str());
         let recorded = self.status.instance_uid.as_deref().filter(|uid| !uid.is_empty());
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether a reconcile may bind the Database or finish deleting it. That needs a live list of the Tenants that record it,
-    /// because the watch may lag. A bound Database that is not being deleted gets a new Tenant only after its own is gone.
+    /// Whether the Database is unbound or being deleted, so that a reconcile may bind it or remove its finalizer. Before
+    /// that, the Tenants whose status names it must be listed from the API server, because the watch may lag.
     pub(super) const fn may_change_hands(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }
 
-    /// Whether it has no `spec.tenantRef`, but is not reported as Available yet.
+    /// Whether the Database has no `spec.tenantRef`, but is not reported as Available yet.
     pub fn becomes_free(&self) -> bool {
         self.tenant_ref.is_none() && !self.is_currently(DatabasePhase::Available)
     }
 
-    /// Whether it is entitled to its claims even if their Leases are missing: it is or was bound, or was verified.
+    /// Whether the Database keeps its database and role names even if the Leases that reserve them are missing. It does if
+    /// it is or was bound, or has been verified on its server.
     pub const fn keeps_its_names(&self) -> bool {
         self.tenant_ref.is_some() || self.status.instance_uid.is_some()
     }
 
-    /// Whether it was created for a Tenant with `spec.provision`. After a hand-back, its name has the former Tenant's UID.
+    /// Whether Covenant created this Database for a Tenant with `spec.provision`. The Tenant UID in its name may be that of
+    /// a former Tenant, if the Database was handed back since.
     pub(super) fn is_dynamic(&self) -> bool {
         self.metadata.name.starts_with(names::TENANT_DATABASE_PREFIX)
     }
 
-    /// Whether a hand-back was accepted, and the database was not verified since.
+    /// Whether a `hand-back` annotation was accepted and the database has not been verified on its server since.
     pub fn is_being_handed_back(&self) -> bool {
         self.status.hand_back_pending == Some(true)
     }
 
-    /// Whether it is bound to a former Tenant with the same namespace and name, and matches this Tenant's spec.
+    /// Whether this Database could be handed back to `tenant`: it is still bound to a former Tenant with the same namespace
+    /// and name, and it matches the spec of `tenant`.
     pub(super) fn is_kept_for(&self, tenant: &Tenant) -> bool {
         let Metadata { namespace, name, uid, .. } = &tenant.metadata;
         let is_former =
@@ -365,14 +371,14 @@ impl Database {
         is_asked_for && !self.metadata.is_deleting && self.tenant_ref.as_ref().is_some_and(is_former)
     }
 
-    /// The UID of the Tenant that had the database before, if it had the namespace and name of the current one.
+    /// The UID of the Database's previous Tenant, if that Tenant had the same namespace and name as the current one.
     pub fn former_tenant_uid(&self) -> Option<&str> {
         let (current, former) =
             (self.tenant_ref.as_ref()?, self.status.last_release.as_ref()?.tenant_ref.as_ref()?);
         (former.namespace == current.namespace && former.name == current.name).then_some(&former.uid)
     }
 
-    /// Whether it was created for the Tenant with this UID.
+    /// Whether Covenant created this Database for the Tenant with this UID, judging by its name.
     pub fn is_made_for(&self, tenant_uid: &str) -> bool {
         self.metadata.name.strip_prefix(names::TENANT_DATABASE_PREFIX) == Some(tenant_uid)
     }

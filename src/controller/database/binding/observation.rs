@@ -1,5 +1,5 @@
-//! The backend's results, as the planners see them. A status can be stale or forged, so the planners rely on what this process
-//! has observed itself.
+//! The results of the backend, which talks to PostgreSQL servers and delivers Secrets. The planners rely on these results
+//! instead of an object's status, which can be stale or forged.
 
 use jiff::Timestamp;
 
@@ -14,49 +14,50 @@ use crate::controller::database::rotation::Waiting;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "nearly every database is verified")]
 pub enum Observation {
-    /// No server has been asked.
+    /// The database has not been looked up on any server.
     #[default]
     NotObserved,
     /// This process has not checked the database yet, so the stored status is kept.
     NotYet,
-    /// Its server can be used, and the database is to be inspected now.
+    /// The database must be inspected now, and its server is usable.
     Due,
-    /// The names are free on the server. Provisioning starts once `status.attempt` is recorded.
+    /// Neither the database nor the role exists on the server. Provisioning starts once `status.attempt` is written.
     Clear,
-    /// A revocation cannot use the credential store, and a login is open. Once the status records that, the logins are closed.
+    /// A revocation is pending, the credential store is failing, and a role can still log in. The logins are disabled once
+    /// `status.loginWasOpen` is written.
     LoginOpen,
-    /// Its server cannot be used now.
+    /// The database's server cannot be used at the moment.
     Unreachable {
-        /// The cause.
+        /// Why the server cannot be used.
         message: String,
     },
-    /// It was verified.
+    /// The database exists, and logging in with its credential works.
     Verified {
         /// The generation of the Database that was verified.
         generation: i64,
-        /// The Instance that it was verified on.
+        /// The UID of the Instance that the database was verified on.
         instance_uid: String,
-        /// The details.
+        /// What the verification found.
         verification: Verification,
     },
-    /// It was inspected and has a problem. The message may quote the server.
+    /// The database has a problem. The message may quote the server.
     Failed {
         /// The reason for the Ready condition.
         reason: DatabaseReason,
         /// The message for the Ready condition.
         message: String,
     },
-    /// The drop is complete.
+    /// Dropping the database has finished.
     Dropped {
-        /// The role that was kept, because Covenant did not create it.
+        /// The name of the login role, if it was not dropped because Covenant did not create it.
         kept_role: Option<String>,
-        /// Whether a database of that name was kept, because it was recreated or has another owner.
+        /// Whether the database was left on the server because it had been recreated or has another owner.
         kept_database: bool,
     },
 }
 
 impl Observation {
-    /// A message followed by the note of the last verification, if there is one.
+    /// Returns `message` with the verification's warning appended, if there is one.
     pub(super) fn with_note(&self, message: &str) -> String {
         match self {
             Self::Verified { verification: Verification { note: Some(note), .. }, .. } => {
@@ -66,7 +67,7 @@ impl Observation {
         }
     }
 
-    /// Whether the database was verified in its present generation and on this Instance.
+    /// Whether this observation is a successful verification of the Database's current generation on this Instance.
     pub(super) fn verifies(&self, database: &Database, instance: &Instance) -> bool {
         matches!(self, Self::Verified { generation, instance_uid, .. }
             if *generation == database.metadata.generation && *instance_uid == instance.metadata.uid)
@@ -78,35 +79,36 @@ impl Observation {
 pub struct Verification {
     /// The identity to record: the server's system identifier and the OIDs.
     pub identity: Option<ServerIdentity>,
-    /// The Database's `rotate` and `revoke` requests that were completed by setting the current password.
+    /// The values of the Database's `rotate` and `revoke` annotations that the current password already satisfies.
     pub answered: Requests,
-    /// The Tenant's last revocation that the current password fulfils.
+    /// The last value of the Tenant's `revoke` annotation that the current password already satisfies.
     pub tenant_revocation: Option<String>,
-    /// Whether the password is still the one that a former Tenant got.
+    /// Whether the password is unchanged since a former Tenant had the database, so that Tenant can still log in.
     pub is_password_inherited: bool,
-    /// The name of the twin, if there is one.
+    /// The name of the second login role, if any. During rotations, it alternates with the database's owner.
     pub twin_role: Option<String>,
-    /// What a rotation with overlap waits for.
+    /// Why a password rotation with overlap cannot take its next step yet.
     pub rotation_waits: Option<Waiting>,
-    /// When a rotation needs the next check.
+    /// When to check the database again to continue a password rotation.
     pub recheck_at: Option<Timestamp>,
-    /// Where the credential is, if it is in OpenBao.
+    /// The credential's URL, if it is stored in OpenBao.
     pub credential_url: Option<String>,
-    /// The extensions that its Tenant asks for and that are installed.
+    /// The extensions that the Tenant requested and that are installed.
     pub extensions: Vec<String>,
     /// A message about the requested extensions that are not installed.
     pub missing_extensions: Option<String>,
-    /// The connection limit that Covenant has set on its role.
+    /// The connection limit that Covenant has set on the login role.
     pub connection_limit: Option<i32>,
     /// A warning for the Ready condition.
     pub note: Option<String>,
 }
 
 impl Verification {
-    /// Adds a note. Notes end in statements that must not be cut, so a further note waits until there is room for all of it.
+    /// Appends a warning to `note`, or omits it if the result would be too long. A warning can end in a command for the user
+    /// to run, so it is never truncated.
     #[must_use]
     pub fn with_note(self, note: Option<String>) -> Self {
-        /// Leaves room for the message that the notes follow.
+        /// Leaves room for the condition's main message, which comes before the warnings.
         const MAX_BYTES: usize = MAX_MESSAGE_BYTES - 128;
         let note = match (self.note, note) {
             (Some(first), Some(next)) => {
@@ -122,12 +124,12 @@ impl Verification {
 /// The observed state of an Instance's server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum InstanceObservation {
-    /// It was not inspected.
+    /// The server has not been inspected.
     #[default]
     NotObserved,
-    /// It is to be inspected now.
+    /// The server must be inspected now.
     Due,
-    /// The server was reached and identified, and the administrator has the required permissions.
+    /// The server was reached and identified, and Covenant's admin role has the required permissions.
     Ready {
         /// The generation of the Instance that was inspected.
         generation: i64,
@@ -135,12 +137,12 @@ pub enum InstanceObservation {
         version: String,
         /// The server's system identifier.
         system_identifier: String,
-        /// The extensions that it offers.
+        /// The extensions that can be installed on the server.
         extensions: Vec<AvailableExtension>,
         /// A warning for the Ready condition.
         note: Option<String>,
     },
-    /// It cannot be used; the text may come from a server.
+    /// The server cannot be used. The message may quote the server.
     Failed {
         /// The reason for the Ready condition.
         reason: InstanceReason,
@@ -154,7 +156,7 @@ pub enum InstanceObservation {
 pub enum Delivery {
     /// The Secret must be compared with its desired content.
     Due,
-    /// A request failed, so the state is unknown. It will be retried.
+    /// A request failed, so the Secret's state is unknown. The delivery will be retried.
     Unknown,
     /// The database has no verified credential yet.
     #[default]
@@ -163,14 +165,14 @@ pub enum Delivery {
     Delivered {
         /// The name of the Secret.
         secret: String,
-        /// Where the credential is, if it is in OpenBao.
+        /// The credential's URL, if it is stored in OpenBao.
         credential_url: Option<String>,
-        /// The Database's requests that the delivered password fulfils.
+        /// The values of the Database's `rotate` and `revoke` annotations that the delivered password already satisfies.
         answered: Requests,
         /// The Tenant's `status.login`.
         login: Option<Box<LoginStatus>>,
     },
-    /// It cannot be delivered.
+    /// The Secret cannot be delivered.
     Failed {
         /// The reason for the Ready condition.
         reason: TenantReason,
@@ -182,27 +184,28 @@ pub enum Delivery {
 /// The progress of deleting a terminating Tenant's ExternalSecrets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Withdrawal {
-    /// They are to be listed and deleted.
+    /// The ExternalSecrets must be listed and deleted now.
     #[default]
     Due,
-    /// The API server did not answer: a later reconcile tries again.
+    /// The API server did not respond. A later reconcile retries.
     Unknown,
-    /// They are gone, or their deletion was refused. Then they are garbage collected with the Tenant, which owns them.
+    /// The ExternalSecrets are deleted, or their deletion was refused. In that case they are garbage collected with the
+    /// Tenant, which owns them.
     Done,
 }
 
-/// The state of the three CRDs, read after an object was seen being deleted.
+/// Whether the CRDs of Instance, Database and Tenant are still installed. This is checked when an object is being deleted.
 ///
-/// Deleting a CRD deletes all its objects. That is never a request to drop their data.
+/// Deleting a CRD deletes all its objects, and Covenant must not take that as a request to drop their data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Crds {
-    /// They were not read in this reconcile.
+    /// The CRDs have not been read in this reconcile.
     #[default]
     NotRead,
-    /// The read failed. Only deletions that would drop data wait for it.
+    /// Reading the CRDs failed. This blocks only deletions that would drop data.
     Unreadable,
-    /// All exist, and none is being deleted.
+    /// All three CRDs exist, and none is being deleted.
     Installed,
-    /// At least one is being deleted or is gone.
+    /// At least one CRD is missing or being deleted.
     Deleted,
 }

@@ -1,4 +1,4 @@
-//! Classifies the API server's response to a write that stored nothing, or may not have.
+//! Classifies the API server's response to a failed write or a dry run.
 
 use super::step::StepName;
 
@@ -12,10 +12,10 @@ pub enum Outcome {
     Changed,
     /// The API server or admission rejected the write.
     Refused {
-        /// The server's text.
+        /// The API server's error message.
         message: String,
     },
-    /// The webhook's cache does not have the Tenant yet. This is not a rejection.
+    /// The webhook rejected `spec.tenantRef` only because its cache does not have the Tenant yet. The write is retried.
     NotSeenYet {
         /// How many times in a row this has happened, including this one.
         times: u32,
@@ -27,15 +27,15 @@ pub enum Outcome {
 /// A write that this reconcile has tried, with its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tried {
-    /// The step.
+    /// The step that the write belongs to.
     pub step: StepName,
-    /// Its outcome.
+    /// How the API server responded.
     pub outcome: Outcome,
 }
 
 impl Outcome {
-    /// Classifies an error response by its HTTP status, if any, and the reason and field of each cause. `times` is the number of
-    /// consecutive [`Self::NotSeenYet`] outcomes that the object has had so far.
+    /// Classifies an error response. `code` is the HTTP status, if any, and `causes` has the reason and field of each cause
+    /// in the response. `times` counts the object's consecutive [`Self::NotSeenYet`] outcomes so far.
     pub fn of(code: Option<u16>, message: &str, causes: &[(String, String)], times: u32) -> Self {
         let has = |reason, field| causes.iter().any(|(found, at)| found == reason && at.starts_with(field));
         match code {
@@ -44,14 +44,14 @@ impl Outcome {
             Some(422) if has("FieldValueNotFound", "spec.tenantRef.uid") => {
                 Self::NotSeenYet { times: times + 1 }
             }
-            // A terminating namespace rejects every creation, and its Tenants are about to be deleted.
+            // Do not report this as a refusal: the namespace is terminating, so its Tenants are about to be deleted anyway.
             Some(403) if has("NamespaceTerminating", "") => Self::Changed,
             Some(400 | 403 | 405 | 413 | 422) => Self::Refused { message: message.to_owned() },
             _ => Self::Unavailable,
         }
     }
 
-    /// Its label in metrics.
+    /// The outcome's label value in metrics.
     pub const fn label(&self) -> &'static str {
         match self {
             Self::Admitted => "admitted",

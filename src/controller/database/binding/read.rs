@@ -1,4 +1,5 @@
-//! Parses raw objects into plain data. A field of the wrong type counts as absent; validation reports it.
+//! Parses JSON objects from the API server into the planners' types. A field of the wrong type is treated as absent here,
+//! because validation reports it.
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -18,7 +19,8 @@ use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 
 impl Metadata {
-    /// Parses an object's metadata; `None` without a name, UID or resourceVersion, which the API server always sets.
+    /// Parses an object's metadata. Returns `None` if the name, UID or resourceVersion is missing; the API server always
+    /// sets them.
     pub fn of_object(resource: Resource, object: &Value) -> Option<Self> {
         let metadata = raw::object(Some(object), "metadata");
         let text = |name| raw::text(metadata, name).filter(|text| !text.is_empty()).map(str::to_owned);

@@ -24,12 +24,12 @@ pub(super) struct Ready<R> {
 }
 
 impl<R: Copy + PartialEq> Ready<R> {
-    /// Converts it to a condition. `word` gives the reason's name.
+    /// Converts this to the desired Ready condition. `word` returns the reason as a string.
     fn wanted(&self, word: fn(R) -> &'static str) -> Wanted<'static> {
         Wanted { type_: READY, status: self.status, reason: word(self.reason), message: self.message.clone() }
     }
 
-    /// Attaches the Event to `write`, unless the reason is unchanged.
+    /// Attaches `event` to `write`, unless the Ready reason is the same as `before`.
     fn announce(self, write: Step, event: Option<EventReason>, before: Option<R>) -> Step {
         match event {
             Some(event) if before != Some(self.reason) => write.with_event(event, self.message),
@@ -57,7 +57,8 @@ fn write(step: StepName, metadata: &Metadata, status: Status) -> Step {
     Step::write(step, Operation::ReplaceStatus { object: metadata.clone(), status })
 }
 
-/// The ServerReachable condition of a bound Tenant, if the observation decides it.
+/// The desired ServerReachable condition of a bound Tenant, or `None` if `observation` does not show whether the server is
+/// up.
 fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
     let (status, reason, message) = match observation {
         Observation::Unreachable { message } => {
@@ -80,27 +81,28 @@ fn stored_ready(conditions: &[Condition]) -> Option<&Condition> {
 }
 
 impl Tenant {
-    /// The stored phase; `None` if this version does not know it.
+    /// The parsed `status.phase`, or `None` if it is missing or unknown to this release.
     pub(super) fn phase(&self) -> Option<TenantPhase> {
         TenantPhase::from_word(self.status.phase.as_deref()?)
     }
 
-    /// Whether binding has begun, so that admission rejects changes to the target. True for any phase but Pending.
+    /// Whether binding has begun, that is, the phase is set and is not Pending. Admission then rejects changes to the
+    /// database that the Tenant asks for.
     pub(super) fn is_frozen(&self) -> bool {
         !matches!(self.status.phase.as_deref(), None | Some("" | "Pending"))
     }
 
-    /// The reason of the stored Ready.
+    /// The reason of the Ready condition in the stored status.
     pub(super) fn reason(&self) -> Option<TenantReason> {
         TenantReason::from_word(&stored_ready(&self.status.conditions)?.reason)
     }
 
-    /// The message of the stored Ready.
+    /// The message of the Ready condition in the stored status.
     pub(super) fn message(&self) -> Option<&str> {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
-    /// Updates only the conditions, if they differ.
+    /// Plans a status write that changes only the conditions. Returns `Idle` if they are unchanged.
     pub(super) fn report_conditions(&self, conditions: Vec<Condition>) -> Step {
         if same_ignoring_time(&self.status.conditions, &conditions) {
             return Step::Idle;
@@ -109,7 +111,8 @@ impl Tenant {
         write(StepName::ReportStatus, &self.metadata, Status::Tenant(status.into()))
     }
 
-    /// Updates the status if it differs. `fields` supplies everything but the generation, the phase, Ready and ServerReachable.
+    /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
+    /// generation, the phase and the conditions Ready and ServerReachable filled in.
     pub(super) fn report(
         &self,
         step: StepName,
@@ -141,17 +144,18 @@ impl Tenant {
 }
 
 impl Database {
-    /// The stored phase; `None` if this version does not know it.
+    /// The parsed `status.phase`, or `None` if it is missing or unknown to this release.
     pub(super) fn phase(&self) -> Option<DatabasePhase> {
         DatabasePhase::from_word(self.status.phase.as_deref()?)
     }
 
-    /// The reason of the stored Ready.
+    /// The reason of the Ready condition in the stored status.
     pub(super) fn reason(&self) -> Option<DatabaseReason> {
         DatabaseReason::from_word(&stored_ready(&self.status.conditions)?.reason)
     }
 
-    /// Updates the status if it differs. `fields` supplies everything but the generation, the phase and the conditions.
+    /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
+    /// generation, the phase and the conditions filled in.
     pub(super) fn report(
         &self,
         step: StepName,
@@ -185,22 +189,24 @@ impl Database {
 }
 
 impl Instance {
-    /// The reason of the stored Ready.
+    /// The reason of the Ready condition in the stored status.
     pub(super) fn reason(&self) -> Option<InstanceReason> {
         InstanceReason::from_word(&stored_ready(&self.status.conditions)?.reason)
     }
 
-    /// The message of the stored Ready.
+    /// The message of the Ready condition in the stored status.
     pub(super) fn message(&self) -> Option<&str> {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
-    /// Whether the status reports an unconfirmed change of server. Trusting the status is safe here, because it can only block.
+    /// Whether the status reports that a different, unconfirmed server answers at the Instance's endpoint. It is safe to
+    /// trust the status here: a forged value can block work, but cannot grant access.
     pub fn is_another_server(&self) -> bool {
         self.reason() == Some(InstanceReason::InstanceIdentityChanged)
     }
 
-    /// Updates the status if it differs. `fields` supplies everything but the generation, the phase and the conditions.
+    /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
+    /// generation, the phase and the conditions filled in.
     pub(super) fn report(
         &self,
         phase: InstancePhase,

@@ -1,5 +1,6 @@
-//! Records requests for a new password in the status, before any other step. A GitOps tool may revert an annotation within
-//! seconds, long before the server or the credential store is usable again.
+//! Copies *requests* for a new password (the `rotate` and `revoke` annotations) to `status.pendingRequests` before any other
+//! step. Otherwise a request could be lost: a GitOps tool may revert the annotation while the server or the credential store
+//! is down.
 
 use super::graph::{Graph, Object};
 use super::objects::{Database, Metadata, Tenant};
@@ -9,15 +10,15 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::Requests;
 
-/// The newest unfulfilled value of each annotation: the current one, else one that was reverted before it could be recorded, else
-/// the recorded one.
+/// Picks the newest value of `rotate` and of `revoke` that has not been carried out yet. The order of preference is: a new
+/// annotation, an annotation that was reverted before it reached the status, the value in `status.pendingRequests`.
 fn pending(in_force: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
     let in_force = in_force.unanswered(answered);
     in_force.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&in_force)
 }
 
 impl Tenant {
-    /// The requests that are still to be carried out. `rotate` has no effect without `spec.rotation`.
+    /// The `rotate` and `revoke` requests that have not been carried out yet. `rotate` is ignored without `spec.rotation`.
     pub(super) fn pending_requests(&self) -> Requests {
         let status = &self.status;
         let mut pending =
@@ -26,15 +27,16 @@ impl Tenant {
         pending
     }
 
-    /// Whether a revocation is pending for a password that was delivered. Before the first delivery, and after a restore without
-    /// status, only the stored credential knows whether the annotation is new.
+    /// Whether a `revoke` request is pending and the status shows a delivered Secret. Without that status (a new or restored
+    /// Tenant), the annotation may be an old one; only the stored credential can tell.
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.binding.is_some() && self.pending_requests().revoke.is_some()
     }
 }
 
 impl Database {
-    /// The requests that are still to be carried out. An import is never changed.
+    /// The `rotate` and `revoke` requests that have not been carried out yet. Empty for an imported database, whose password
+    /// Covenant never changes.
     pub(super) fn pending_requests(&self) -> Requests {
         if self.is_import() {
             return Requests::default();
@@ -42,15 +44,16 @@ impl Database {
         pending(&self.requests, &self.unrecorded, &self.status.pending_requests, &self.status.answered())
     }
 
-    /// Whether a revocation is pending for a password that was verified. See [`Tenant::awaits_revocation`].
+    /// Whether a `revoke` request is pending and the status shows a verified database. See [`Tenant::awaits_revocation`].
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.identity.is_some() && self.pending_requests().revoke.is_some()
     }
 }
 
 impl Object {
-    /// Carries over the previous version's unrecorded requests, because an annotation may be reverted while a reconcile is busy.
-    /// If a request was fulfilled in between, that may have covered them, so they are dropped.
+    /// Copies the `rotate` and `revoke` requests that are not in the status yet from the object's previous version, because
+    /// the annotation may be reverted before a reconcile sees it. Nothing is copied if a request was completed between the
+    /// two versions, because that new password may have satisfied these requests too.
     pub(super) fn inherit_requests(&mut self, before: &Self) {
         if self.metadata().uid != before.metadata().uid {
             return;
@@ -88,8 +91,8 @@ pub(super) fn record_on_database(database: &Database, observation: &Observation)
     })
 }
 
-/// The `status.pendingRequests` of a Database whose Tenant is being deleted. A retained database keeps its password, so it takes
-/// over the Tenant's revocation, with the Tenant's UID as its value.
+/// Computes `status.pendingRequests` for a Database whose Tenant is being deleted. A retained database keeps its password,
+/// so a pending `revoke` of the Tenant is moved to the Database. Its value becomes the Tenant's UID.
 pub(super) fn after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
     let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
     let revoke = tenant.map(|tenant| tenant.metadata.uid.clone());

@@ -1,4 +1,5 @@
-//! Recognizes what a restore from a backup leaves behind: objects with new UIDs, in any order, with or without their status.
+//! Recognizes objects that were restored from a backup. They get new UIDs, appear in any order, and may have lost their
+//! status.
 
 use super::claims::{CLAIMS, Lease};
 use super::graph::{Graph, Object};
@@ -12,8 +13,9 @@ impl Database {
         self.status.attempt.is_some() || self.status.identity.is_some()
     }
 
-    /// Whether its first Tenant was seen being deleted before provisioning began. A restored Database without a status has no
-    /// provisioning record either, but its Tenant was merely absent.
+    /// Whether the Tenant that this Database was created for was deleted before provisioning began. A restored Database
+    /// without a status shows no provisioning either, but has no `status.release.completed`, because no deletion of its
+    /// Tenant was seen.
     pub(super) fn was_never_provisioned(&self) -> bool {
         self.is_dynamic()
             && !self.has_provisioning_record()
@@ -23,8 +25,9 @@ impl Database {
 }
 
 impl Graph {
-    /// Whether a Database was created for this Tenant, met a conflict before it provisioned anything, and duplicates the Database
-    /// of a former Tenant of the same name. A complete binding that has lost a claim is left to an administrator.
+    /// Whether `database` is an unused duplicate, created because `tenant` was restored from a backup before its original
+    /// Database. The duplicate reports a Conflict and has provisioned nothing. If the binding is complete but has lost one
+    /// of its Leases, this returns false and an administrator must decide.
     pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
         let holds_claims = || self.leases_of(database).count() >= CLAIMS;
         database.is_made_for(&tenant.metadata.uid)
@@ -34,7 +37,8 @@ impl Graph {
             && self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|kept| kept.is_kept_for(tenant))
     }
 
-    /// A claim of an earlier Database with this one's name. A restored claim has no owner, so it is never garbage collected.
+    /// Finds a Lease that is held by an earlier Database with the same name but another UID. A Lease that was restored from
+    /// a backup has no owner reference, so it is never garbage collected.
     pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {
         let Metadata { name, uid, .. } = &database.metadata;
         self.linked(Resource::Lease, &Link::Database(name.clone())).find_map(|object| match object {

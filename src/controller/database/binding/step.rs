@@ -1,4 +1,5 @@
-//! A planner's result: one step, with everything needed to carry it out. The reconciler makes no decisions.
+//! The result of a planner: the next step of a reconcile. A step has everything that is needed to carry it out, so the
+//! reconciler makes no decisions itself.
 
 use std::convert::Infallible;
 use std::ops::ControlFlow;
@@ -26,12 +27,12 @@ pub enum Step {
     Act(Act),
 }
 
-/// Work other than writing an object of the protocol. Each action is idempotent.
+/// Work other than writing a Tenant, Database, Instance or Lease. Each action is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
     /// Inspect an Instance's server: its identity, version and permissions.
     Inspect,
-    /// Create a database or its missing parts, and verify the login. An import is only verified.
+    /// Create a database or its missing parts, and verify the login. An imported database is only verified.
     Provision,
     /// Drop a database.
     Drop,
@@ -39,16 +40,16 @@ pub enum Act {
     Deliver,
     /// Delete the ExternalSecrets of a Tenant.
     Withdraw,
-    /// Read the CRDs, to find out whether a deletion comes from one of them being deleted.
+    /// Read Covenant's CRDs, to find out whether an object is being deleted only because its CRD is.
     ReadCrds,
 }
 
-/// One write.
+/// A write to the API server that a planner has decided on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
-    /// The step's name, used in metrics and failure points.
+    /// The step's name, used in metrics and logs.
     pub name: StepName,
-    /// The request.
+    /// The request to send to the API server.
     pub operation: Operation,
     /// Whether to send the request as a dry run, to see if admission accepts it.
     pub is_dry_run: bool,
@@ -57,11 +58,11 @@ pub struct Write {
 }
 
 closed_words! {
-    /// The steps of the protocol.
+    /// The names of the writes that the planners can decide on.
     pub enum StepName {
         /// Adds the finalizer to a Tenant.
         AddTenantFinalizer,
-        /// Sets a Tenant's phase to Binding, which freezes its names.
+        /// Sets a Tenant's phase to Binding. From then on, admission rejects changes to its database and role names.
         BeginBinding,
         /// Sets `spec.tenantRef` and the finalizer on an existing Database.
         BindDatabase,
@@ -69,29 +70,32 @@ closed_words! {
         CreateDatabase,
         /// Adds the finalizer to a Database.
         AddDatabaseFinalizer,
-        /// Creates a claim's Lease.
+        /// Creates the Lease that reserves a database or role name.
         TakeClaim,
-        /// Deletes a Lease whose holder is gone.
+        /// Deletes a Lease that is held by a Database that no longer exists.
         DropStaleClaim,
-        /// Sets a Database's `status.tenantRef`. A deleted Tenant's reconcile does so too if no other record is left.
+        /// Sets a Database's `status.tenantRef`. A terminating Tenant's reconcile also does this if the Database has lost
+        /// its references to the Tenant.
         RecordBinding,
         /// Sets a Tenant's `status.databaseRef`.
         CompleteBinding,
         /// Returns a Tenant that cannot complete its binding to Pending, where it can be edited.
         BackToPending,
-        /// Deletes a delivered object.
+        /// Deletes an object that was delivered to a Tenant, such as an ExternalSecret.
         RemoveDelivery,
         /// Sets a Database's `status.release`, before its Tenant's finalizer is removed.
         RecordRelease,
         /// Removes the finalizer from a Tenant.
         RemoveTenantFinalizer,
-        /// Deletes a Database, by its reclaim policy or because it was never provisioned.
+        /// Deletes a Database, because its reclaim policy is Delete or because it was never provisioned.
         DeleteDatabase,
-        /// Moves a re-opened Database's `status.release` to `status.lastRelease`.
+        /// Moves `status.release` to `status.lastRelease`, after an administrator has removed a Released Database's
+        /// `spec.tenantRef`.
         ArchiveRelease,
-        /// Records in a Released Database's status the Tenant that it is handed back to.
+        /// Starts to give a Released Database to a recreated Tenant (a hand-back), by writing that Tenant to the Database's
+        /// status.
         BeginHandBack,
-        /// Removes the former `spec.tenantRef` during a hand-back.
+        /// Removes the former Tenant from `spec.tenantRef` while a Database is handed back to a recreated Tenant.
         ReopenDatabase,
         /// Removes the hand-back annotation, and sets `spec.tenantRef` if the request was accepted.
         EndHandBack,
@@ -113,82 +117,82 @@ closed_words! {
 pub enum Operation {
     /// PUT of the object as it was read in this reconcile, with these changes.
     Update {
-        /// The object.
+        /// The object to update.
         object: Metadata,
-        /// The whole new list.
+        /// The complete new list of finalizers.
         finalizers: Vec<String>,
-        /// The new `spec.tenantRef` of a Database that has none.
+        /// The `spec.tenantRef` to set on an unbound Database. `None` leaves the field unchanged.
         tenant_ref: Option<TenantRef>,
     },
-    /// PUT of a Database as it was read, with the changes of a hand-back.
+    /// PUT of a Database that is being handed back to a recreated Tenant. Changes only `spec.tenantRef` and the annotation.
     HandBack {
-        /// The Database.
+        /// The Database to update.
         object: Metadata,
-        /// The whole new `spec.tenantRef`.
+        /// The new `spec.tenantRef`. `None` removes the field.
         tenant_ref: Option<TenantRef>,
-        /// Whether the annotation stays, because another step follows.
+        /// Whether to keep the `hand-back` annotation, because another step follows.
         keeps_annotation: bool,
     },
     /// POST of a Database or a Lease.
     Create {
-        /// Which of them.
+        /// The kind of object to create.
         resource: Resource,
         /// The whole object, without a namespace.
         body: Value,
     },
     /// PUT on the status subresource.
     ReplaceStatus {
-        /// The object.
+        /// The object whose status is replaced.
         object: Metadata,
         /// The whole new status.
         status: Status,
     },
-    /// DELETE of a Database or a Lease with both preconditions.
+    /// DELETE of a Database or a Lease, with its UID and resourceVersion as preconditions.
     Delete {
-        /// The object.
+        /// The object to delete.
         object: Metadata,
     },
 }
 
-/// A whole status.
+/// The complete status of a Tenant, Database or Instance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum Status {
-    /// A Tenant's.
+    /// The status of a Tenant.
     Tenant(Box<PostgreSQLTenantStatus>),
-    /// A Database's.
+    /// The status of a Database.
     Database(Box<PostgreSQLDatabaseStatus>),
-    /// An Instance's.
+    /// The status of an Instance.
     Instance(Box<PostgreSQLInstanceStatus>),
 }
 
 /// An Event to record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// Its reason.
+    /// The Event's reason.
     pub reason: EventReason,
-    /// Its message.
+    /// The Event's message.
     pub message: String,
 }
 
 closed_words! {
     /// The reasons of Events.
     pub enum EventReason {
-        /// A binding is recorded on both sides.
+        /// A Tenant and a Database now refer to each other.
         Bound,
-        /// An administrator has to decide.
+        /// There is a conflict that an administrator must resolve.
         Conflict,
-        /// A Database's Tenant is gone, and its data was kept.
+        /// A Database's Tenant was deleted, and the data was retained.
         Released,
-        /// An administrator has re-opened a Database.
+        /// An administrator has removed a Released Database's `spec.tenantRef`, so it can be bound again.
         Reopened,
-        /// A kept Database was given to a Tenant with the name of its former one.
+        /// A retained Database was given to a new Tenant with the same namespace and name as its former Tenant.
         HandedBack,
         /// The hand-back annotation was removed without effect.
         HandBackIgnored,
         /// The Database of a bound Tenant is gone.
         DatabaseLost,
-        /// An object is to be deleted but is in use.
+        /// An object cannot be deleted yet, for example because it is still in use.
         DeletionBlocked,
         /// A Database was deleted, and its data was kept on the server.
         DatabaseRetained,
@@ -196,18 +200,19 @@ closed_words! {
 }
 
 impl EventReason {
-    /// Whether the type of the Event is Warning; else Normal.
+    /// Whether the Event's type is Warning instead of Normal.
     pub const fn is_warning(self) -> bool {
         matches!(self, Self::Conflict | Self::DatabaseLost | Self::DeletionBlocked | Self::HandBackIgnored)
     }
 }
 
-/// The result of a planner that always returns a step. Its checks return `ControlFlow<Step>`, so `?` returns early with the step
-/// of the first check that needs one.
+/// The return type of a planner function that always ends with `Break(step)`. The checks that it calls return
+/// `ControlFlow<Step>`, so `?` returns as soon as one of them has decided on a step.
 pub(super) type Decided = ControlFlow<Step, Infallible>;
 
 impl Step {
-    /// Turns `Idle` into `Wait`. Use it if no watch event will enqueue the object when the blocker clears.
+    /// Turns `Idle` into `Wait`, which requeues the object after a backoff. Use this when no watch event will signal that
+    /// the object can make progress again.
     pub(super) fn or_wait(self) -> Self {
         if self == Self::Idle { Self::Wait } else { self }
     }
@@ -216,7 +221,7 @@ impl Step {
         Self::Write(Box::new(Write { name, operation, is_dry_run: false, event: None }))
     }
 
-    /// The same write as a dry run.
+    /// Turns a write into a dry run. Other steps are unchanged.
     pub(super) fn into_dry_run(mut self) -> Self {
         if let Self::Write(write) = &mut self {
             write.is_dry_run = true;
@@ -224,7 +229,7 @@ impl Step {
         self
     }
 
-    /// The same write, with an Event once it was done.
+    /// Attaches an Event that is recorded after the write succeeds. Other steps are unchanged.
     pub(super) fn with_event(mut self, reason: EventReason, message: String) -> Self {
         if let Self::Write(write) = &mut self {
             write.event = Some(Event { reason, message });
@@ -232,7 +237,7 @@ impl Step {
         self
     }
 
-    /// The write, if this is one.
+    /// Returns the write if this step is a `Write`.
     pub fn as_write(&self) -> Option<&Write> {
         match self {
             Self::Write(write) => Some(write),
@@ -241,7 +246,7 @@ impl Step {
     }
 }
 
-/// The deletion of exactly this version of a Database or a Lease.
+/// Plans to delete a Database or a Lease, provided that it has not changed since it was read.
 pub(super) fn delete(step: StepName, object: &Metadata) -> Step {
     Step::write(step, Operation::Delete { object: object.clone() })
 }

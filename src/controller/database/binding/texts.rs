@@ -1,6 +1,8 @@
-//! The messages of conditions and Events. A Tenant's message never names another Tenant, and is the same whether a Database is
-//! missing, unverified or taken. Only administrators read a Database's messages, so those may name Tenants. No message contains a
-//! secret, or a time or counter that would cause endless status writes.
+//! The messages of conditions and Events.
+//!
+//! A Tenant's message never names another Tenant, and does not reveal whether a Database is missing, unverified or taken.
+//! Only administrators read a Database's messages, so those may name Tenants. No message contains a secret. None contains a
+//! time or a counter either, which would cause endless status writes.
 
 mod database;
 pub(super) mod instance;
@@ -12,9 +14,9 @@ use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::rules::text;
 
-/// The most bytes quoted from a server's message.
+/// The maximum number of bytes to quote from a server's message.
 const FOREIGN_BYTES: usize = 512;
-/// How many names are listed.
+/// The maximum number of object names that one message lists.
 const NAMES: usize = 5;
 
 /// The parts of a Conflict message.
@@ -43,7 +45,7 @@ pub(super) fn foreign(message: &str) -> String {
     foreign_within(message, FOREIGN_BYTES)
 }
 
-/// Like [`foreign`], with a limit of `limit` bytes.
+/// Replaces control characters in external text, and truncates it to `limit` bytes.
 pub(super) fn foreign_within(message: &str, limit: usize) -> String {
     let plain: String =
         message.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
@@ -54,7 +56,7 @@ fn database(name: &str) -> String {
     format!("PostgreSQLDatabase \"{name}\"")
 }
 
-/// Describes the name that a claim reserves.
+/// Describes a reserved name, for example `role "orders" on PostgreSQLInstance "main"`.
 fn claimed(claim: &Claim<'_>) -> String {
     format!("{} \"{}\" on PostgreSQLInstance \"{}\"", claim.kind.as_str(), claim.name, claim.instance)
 }
@@ -125,8 +127,8 @@ pub(super) fn instance_deleting(name: &str) -> String {
     format!("PostgreSQLInstance \"{name}\" is being deleted and takes no new claims; name another one.")
 }
 
-/// Names the Lease, which hides the holder from the team but lets an administrator look it up. Suggests another name only to a
-/// Tenant with `spec.provision`.
+/// The message for a Tenant whose database or role name is reserved by another Database. It names only the Lease, so an
+/// administrator can look up the holder but the team cannot. Choosing another name is suggested only with `spec.provision`.
 pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let what = claim.kind.as_str();
     let choose = match (target, claim.kind) {
@@ -148,8 +150,8 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     .text()
 }
 
-/// Another Database holds a claim that the Tenant's Database needs. The Tenant's target is frozen, so only an administrator can
-/// fix this.
+/// The message for a bound Tenant whose database or role name is now reserved by another Database. A bound Tenant cannot
+/// change these names, so the message refers the team to an administrator.
 pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> String {
     let what = claim.kind.as_str();
     Conflict {
@@ -165,8 +167,8 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
     .text()
 }
 
-/// Lists the conflicting records of a Tenant's binding. `recorded` is the Database in its status, and `carrying` are those whose
-/// `spec.tenantRef` names it.
+/// The message for a Tenant whose binding has contradictory references. `recorded` is the Database in its
+/// `status.databaseRef`, and `carrying` lists the Databases whose `spec.tenantRef` names the Tenant.
 pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> String {
     let recorded = recorded.map_or_else(|| "no PostgreSQLDatabase".to_owned(), database);
     let carrying = match carrying.len() {
@@ -187,7 +189,7 @@ pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> 
     .text()
 }
 
-/// The Tenant's Database does not match the Tenant's spec.
+/// The message for a Tenant whose Database differs from the Tenant's spec in `fields`.
 pub(super) fn differs(name: &str, fields: &[&str]) -> String {
     Conflict {
         target: &database(name),
@@ -223,7 +225,7 @@ pub(super) fn identity_changed(instance: &str) -> String {
     )
 }
 
-/// `what` names the step that was rejected.
+/// The message for a write that the API server refused. `what` names the step, and `message` is the API server's error.
 pub(super) fn refused(what: &str, message: &str) -> String {
     format!("{what} was refused: {}. It is tried again.", foreign(message))
 }
@@ -238,7 +240,7 @@ pub(super) fn binding_complete(name: &str) -> String {
     format!("Bound to {}. The database is being made or checked; the Secret follows.", database(name))
 }
 
-/// `message` says why the server cannot be used.
+/// The message for a bound Tenant whose server cannot be used yet. `message` gives the cause.
 pub(super) fn waits_for_server(message: &str) -> String {
     format!(
         "The binding is complete, and the database is made as soon as its server can be used. {}",

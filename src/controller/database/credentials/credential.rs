@@ -13,7 +13,7 @@ use crate::controller::database::rotation::Rotation;
 
 /// The alphabet of random passwords. No character needs escaping in a shell, a URI or a configuration file.
 const LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-/// The length of a random password, which gives 238 bits.
+/// The length of a random password, which gives 238 bits of entropy.
 const LENGTH: usize = 40;
 
 /// A password. It is zeroed when dropped, and `Debug` redacts it.
@@ -64,17 +64,17 @@ pub struct Credential {
     pub password: Password,
     /// The next password, during a rotation.
     pub next: Option<Password>,
-    /// The fulfilled requests and the progress of a rotation.
+    /// The `rotate` and `revoke` requests that were carried out, and the progress of the current rotation.
     pub rotation: Rotation,
-    /// The database's identity on its server, recorded at the first verification.
+    /// The server's system identifier and the OIDs of the database and role, recorded after the first successful login.
     pub evidence: Option<ServerIdentity>,
     /// When `password` came into use.
     pub changed_at: Timestamp,
 }
 
 impl Rotation {
-    /// Serializes the state as two strings. The Database's `rotate` request is separate, because earlier releases read it there.
-    /// The rest is JSON, or `None` if it is empty.
+    /// Serializes the rotation state as two strings. The first is the Database's `rotate` request, stored separately because
+    /// earlier releases expect that. The second is everything else as JSON, or `None` if there is nothing else.
     pub(super) fn to_record(&self) -> (Option<String>, Option<String>) {
         let mut rest = self.clone();
         let request = rest.database.rotate.take();

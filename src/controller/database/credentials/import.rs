@@ -1,4 +1,4 @@
-//! The credential that `spec.credentialRef` of an imported database names. It is only read, never written or deleted.
+//! Reads the credential that an imported database names in `spec.credentialRef`. Covenant never writes or deletes it.
 
 use kube::Client;
 
@@ -13,7 +13,8 @@ use crate::rules::facts::Lookup;
 pub const CLUSTER_MOUNT: &str = "kubernetes";
 
 impl CredentialStore {
-    /// The credential that an import names by `mount` and `path`.
+    /// Reads the credential at an imported database's `spec.credentialRef`. Fails if Covenant stored that credential for a
+    /// PostgreSQLDatabase that still exists.
     pub async fn imported(&self, mount: &str, path: &str) -> Result<Stored, StoreError> {
         let namespace = names::CREDENTIALS_NAMESPACE;
         let (place, stored) = if mount == CLUSTER_MOUNT {
@@ -64,7 +65,7 @@ impl Stored {
     }
 }
 
-/// The PostgreSQLDatabase that Covenant keeps this credential for, while it exists.
+/// The name of the PostgreSQLDatabase that Covenant stored this credential for, or `None` if that object does not exist.
 pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<String>, StoreError> {
     let Some((name, uid)) = stored.owner() else { return Ok(None) };
     match objects::read(client, &objects::collection(Kind::PostgreSQLDatabase, None), &name).await {

@@ -13,7 +13,8 @@ pub(crate) struct Metadata<'a> {
     pub(crate) deletion_timestamp: Option<String>,
     pub(crate) owner_references: Vec<Value>,
     pub(crate) labels: BTreeMap<String, String>,
-    /// Borrowed, so that only the annotations that are read get copied: one of them may hold the whole Secret.
+    /// Borrowed, so that only the annotations that are read get copied. kubectl's last-applied annotation can contain the
+    /// whole Secret, including its password.
     #[serde(borrow)]
     annotations: BTreeMap<String, &'a RawValue>,
 }

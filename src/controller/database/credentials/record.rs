@@ -1,4 +1,4 @@
-//! The format of a credential in a Secret. It is meant to be readable with kubectl.
+//! Converts a credential to and from a Kubernetes Secret. The format is meant to be readable with kubectl.
 
 use serde_json::{Value, json};
 
@@ -26,7 +26,8 @@ pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 3
     ]
 }
 
-/// A credential's annotations. Unused ones are null.
+/// The annotations that store a credential's rotation state and server identity. Unset values are null, which removes them
+/// in a merge patch.
 pub(super) fn annotations(credential: &Credential) -> Value {
     let evidence = credential.evidence.as_ref();
     let (request, state) = credential.rotation.to_record();
@@ -63,7 +64,8 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
     let metadata: Metadata<'_> = secret.metadata().ok_or("has metadata that cannot be understood")?;
     let rotated_at = metadata.annotation(names::ROTATED_AT_ANNOTATION);
     let changed_at = rfc3339::parse(rotated_at.as_deref().unwrap_or(&metadata.creation_timestamp));
-    // A recorded identity that cannot be read is not the same as none.
+    // A partial or malformed server identity is an error. Treating it as absent would skip the check that this is still the
+    // same database.
     let parts =
         [names::SYSTEM_IDENTIFIER_ANNOTATION, names::DATABASE_OID_ANNOTATION, names::ROLE_OID_ANNOTATION];
     let evidence = match parts.map(|name| metadata.annotation(name)) {
@@ -103,7 +105,7 @@ mod tests {
 
     use super::*;
 
-    /// The stored form must stay readable.
+    /// Rotation state in its stored JSON format, which future releases must still be able to parse.
     const STATE: &str = r#"{"database": {"revoke": "1"}, "tenant": {"rotate": "2"}, "method": "overlap", "isReset": true,
         "overlap": {"previous": "_shop", "deliveredAt": "2026-12-24T18:00:01Z"}, "limits": {"min": "PT1H", "max": "PT2H"}}"#;
 
@@ -122,7 +124,7 @@ mod tests {
         }
     }
 
-    /// The Secret as the API server would give it back.
+    /// Builds the credential's Secret as the API server would return it, after applying `change` to the JSON.
     fn stored(credential: &Credential, change: impl FnOnce(&mut Value)) -> StoredSecret {
         let owner = Owner { name: "shop", uid: "d-uid" };
         let mut metadata = metadata(&owner, credential);

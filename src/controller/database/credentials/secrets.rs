@@ -1,6 +1,6 @@
-//! Credentials in the cluster: one Secret for each PostgreSQLDatabase, named by its UID, in a namespace of their own.
+//! Stores credentials in the cluster: one Secret for each PostgreSQLDatabase, named after its UID, in a dedicated namespace.
 //!
-//! Nothing there has an owner, because the password of a retained database must outlive everything else.
+//! The Secrets have no owner references, because the password of a retained database must outlive its Kubernetes objects.
 
 use kube::Client;
 use serde_json::{Value, json};
@@ -27,7 +27,7 @@ pub(super) async fn create(
         stored_secret::create(client, name, metadata, record::TYPE, &data).await
     };
     let secret = match create().await {
-        // The namespace is not there yet.
+        // A 404 means that the credentials namespace does not exist yet.
         Err(RequestError { failure: ReadFailure::Status(404), .. }) => {
             make_namespace(client).await?;
             create().await
@@ -58,7 +58,7 @@ pub(super) async fn remove(client: &Client, secret: &StoredSecret) -> Result<(),
     }
 }
 
-/// The Secret `name` among the credentials.
+/// Reads the Secret `name` from the credentials namespace.
 pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecret>, StoreError> {
     let namespace = names::CREDENTIALS_NAMESPACE;
     match stored_secret::read(client, namespace, name).await {
@@ -68,7 +68,7 @@ pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecr
             Err(StoreError::Unavailable(format!("Secret {namespace}/{name} cannot be read: {failure}")))
         }
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
-            // The permission can be granted only in a namespace that exists.
+            // Create the namespace first, so that an administrator can create the RoleBinding that the error asks for.
             make_namespace(client).await?;
             let remedy = binding_is_missing(namespace);
             Err(StoreError::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
@@ -99,7 +99,7 @@ async fn make_namespace(client: &Client) -> Result<(), StoreError> {
     }
 }
 
-/// The credential in a Secret that Covenant has written.
+/// Parses the credential from a Secret that Covenant has written.
 pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreError> {
     let uid = secret.name();
     let credential = record::read(&secret).map_err(|wrong| {
@@ -123,12 +123,12 @@ fn of_refusal(what: &str, refusal: &RequestError) -> StoreError {
     if is_transient(refusal) { StoreError::Unavailable(text) } else { StoreError::Refused(text) }
 }
 
-/// Whether the error is transient.
+/// Whether the request is worth retrying: it got no response, a 429 or a 5xx.
 pub(crate) fn is_transient(refusal: &RequestError) -> bool {
     matches!(refusal.code(), None | Some(429 | 500..))
 }
 
-/// The remedy for a controller that lacks access to a namespace's Secrets.
+/// The advice to show when the controller lacks the RoleBinding for a namespace's Secrets.
 pub(crate) fn binding_is_missing(namespace: &str) -> String {
     format!(
         "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding \

@@ -1,7 +1,8 @@
-//! Where credentials are stored: in Secrets of the cluster, or in OpenBao.
+//! Reads and writes credentials, which are stored either in Kubernetes Secrets or in OpenBao.
 //!
-//! During a move, a credential is briefly in both stores, and the Secret takes precedence. So one write to the API server decides
-//! each move, and a credential in the cluster can be read while OpenBao is down.
+//! While a credential is moved between the two, it briefly exists in both, and the Secret takes precedence. So creating or
+//! deleting the Secret is the atomic step of a move. It also means that a credential in a Secret can be read while OpenBao
+//! is down.
 
 use kube::Client;
 
@@ -23,16 +24,16 @@ pub enum StoreKind {
 /// The PostgreSQLDatabase that a credential is for.
 #[derive(Clone, Copy, Debug)]
 pub struct Owner<'a> {
-    /// Its name.
+    /// The PostgreSQLDatabase's name.
     pub name: &'a str,
-    /// Its UID.
+    /// The PostgreSQLDatabase's UID.
     pub uid: &'a str,
 }
 
 /// A credential with the version that was read. Writes use that version as a precondition.
 #[derive(Debug)]
 pub struct Stored {
-    /// The credential.
+    /// The user name, password and rotation state.
     pub credential: Credential,
     pub(super) origin: Origin,
 }
@@ -44,7 +45,7 @@ pub(super) enum Origin {
 }
 
 impl Stored {
-    /// Its entry, if it is in OpenBao.
+    /// The credential's KV entry, if it is stored in OpenBao.
     pub const fn entry(&self) -> Option<&Entry> {
         match &self.origin {
             Origin::Secret(_) => None,
@@ -52,7 +53,7 @@ impl Stored {
         }
     }
 
-    /// The URL of that entry.
+    /// The credential's URL, if it is stored in OpenBao.
     pub fn url(&self) -> Option<String> {
         self.entry().map(|entry| entry.url.clone())
     }
@@ -61,7 +62,7 @@ impl Stored {
 /// Why a read or write failed. The messages name the object and the remedy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
-    /// It was changed concurrently: read it again.
+    /// The credential was changed concurrently. Read it again and retry.
     #[error("the credential was changed meanwhile")]
     Conflict,
     /// A permanent error that an administrator must fix.
@@ -72,7 +73,7 @@ pub enum StoreError {
     Unavailable(String),
 }
 
-/// The credentials of all databases.
+/// Reads and writes the credentials of all databases.
 #[derive(Clone)]
 pub struct CredentialStore {
     pub(super) client: Client,
@@ -81,12 +82,12 @@ pub struct CredentialStore {
 }
 
 impl CredentialStore {
-    /// The store in the cluster that `client` reaches.
+    /// Creates a store that uses only Kubernetes Secrets.
     pub const fn new(client: Client) -> Self {
         Self { client, openbao: None, place: StoreKind::Cluster }
     }
 
-    /// A store that reads both places, and keeps new passwords in `place`.
+    /// Creates a store that reads from both Kubernetes Secrets and OpenBao, and writes new passwords to `place`.
     pub const fn with_openbao(client: Client, openbao: OpenBao, place: StoreKind) -> Self {
         Self { client, openbao: Some(openbao), place }
     }
@@ -96,7 +97,7 @@ impl CredentialStore {
         self.place
     }
 
-    /// Whether credentials can be in OpenBao.
+    /// Whether an OpenBao server is configured.
     pub const fn has_openbao(&self) -> bool {
         self.openbao.is_some()
     }
@@ -107,7 +108,8 @@ impl CredentialStore {
             .ok_or_else(|| StoreError::Refused("the controller has no --openbao-address".to_owned()))
     }
 
-    /// Fails if a new password could not be delivered now: a rotation would lock the application out.
+    /// Fails if a new password could not be delivered to the Tenant's Secret now. Rotating in that state would lock the
+    /// application out.
     pub async fn check_delivery(&self) -> Result<(), StoreError> {
         match self.place {
             StoreKind::Cluster => Ok(()),
@@ -120,7 +122,7 @@ impl CredentialStore {
         if let Some(secret) = secrets::get(&self.client, uid).await? {
             return secrets::stored(secret).map(Some);
         }
-        // A former UID is unvalidated text from an annotation.
+        // `uid` may come from the `former-uid` annotation, so check that it is safe to use in a URL path.
         let Some(openbao) = self.openbao.as_ref().filter(|_| objects::is_segment(uid)) else {
             return Ok(None);
         };
@@ -192,7 +194,8 @@ impl CredentialStore {
         }
     }
 
-    /// The name of the PostgreSQLDatabase with this UID, if it exists. Its `credential` has the name, which saves a list.
+    /// The name of the PostgreSQLDatabase with this UID, if it exists. Pass its stored `credential` if you have it: that
+    /// contains the name, so one GET replaces listing all Databases.
     pub async fn database_with(
         &self,
         uid: &str,
@@ -210,8 +213,9 @@ impl CredentialStore {
         Ok(found.and_then(|database| raw::text(database.get("metadata"), "name")).map(str::to_owned))
     }
 
-    /// Deletes the credential of a former UID after its `successor` was verified. Does so only if both are for the same database
-    /// on the server, and no PostgreSQLDatabase has that UID any more.
+    /// Deletes the credential that was stored under a recreated PostgreSQLDatabase's former `uid`. Call it after the new
+    /// credential, `successor`, was verified. Does nothing if the two are for different databases on the server, or if that
+    /// UID is still in use.
     pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };
         let is_same = former.credential.username == successor.username

@@ -1,5 +1,6 @@
-//! The keys and values of a delivered Secret. Both credential stores render the same values: the controller with the password
-//! itself, the External Secrets Operator from a template.
+//! Builds the keys and values of the Secret that a Tenant receives. The values are the same for both credential stores. With
+//! Kubernetes Secrets the controller fills in the password; with OpenBao the External Secrets Operator does, from a
+//! template.
 
 use zeroize::Zeroizing;
 
@@ -12,7 +13,7 @@ use crate::format::uri::escape;
 /// The API server's limit for the data of a Secret.
 const MAX_BYTES: usize = 1 << 20;
 
-/// A part of a value.
+/// A part of a Secret's value: literal text, or a placeholder for the password.
 #[derive(Clone, Debug)]
 pub(super) enum Piece {
     Text(String),
@@ -21,10 +22,10 @@ pub(super) enum Piece {
     EncodedPassword,
 }
 
-/// Each key with the parts of its value.
+/// The Secret's keys and values, with placeholders for the password.
 pub(super) type Content<'a> = Vec<(&'a str, Vec<Piece>)>;
 
-/// Each key with its value.
+/// The Secret's keys and final values, including the password.
 pub(super) type Data<'a> = Vec<(&'a str, Zeroizing<Vec<u8>>)>;
 
 fn text(text: &str) -> Vec<Piece> {
@@ -36,7 +37,7 @@ fn text_bytes(pieces: &[Piece]) -> usize {
 }
 
 impl<'a> Delivery<'a> {
-    /// The standard keys, then those of `spec.delivery.keys`.
+    /// The Secret's content: the standard keys, followed by the custom keys from `spec.delivery.keys`.
     pub(super) fn content(&self) -> Result<Content<'a>, DeliveryError> {
         let mut content = self.standard_content();
         let mut placeholders = content.clone();
@@ -77,7 +78,7 @@ impl<'a> Delivery<'a> {
         self.content().map(drop)
     }
 
-    /// The content with the password filled in.
+    /// The Secret's keys and values, with the password filled in.
     pub(super) fn data(&self) -> Result<Data<'a>, DeliveryError> {
         let password = self.credential.password.expose();
         let encoded = escape(password);
@@ -92,7 +93,8 @@ impl<'a> Delivery<'a> {
         Ok(self.content()?.iter().map(|(key, pieces)| (*key, render(pieces))).collect())
     }
 
-    /// The keys of the Service Binding specification, and those that libpq and the binding libraries know.
+    /// The keys that every delivered Secret has: those of the Service Binding specification, and those that libpq and common
+    /// service binding libraries read.
     fn standard_content(&self) -> Content<'static> {
         let username = &self.credential.username;
         let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;
@@ -123,7 +125,8 @@ impl<'a> Delivery<'a> {
         content.extend(address.map(|address| ("hostaddr", text(&address.to_string()))));
         content.extend(authorities.as_ref().map(|ca| ("ca.crt", text(ca))));
         if let Some(ca) = ca_in_use {
-            // kube-service-bindings uses no TLS without `root.crt`. Spring and Quarkus read the file's name from `sslrootcert`.
+            // The kube-service-bindings library enables TLS only if the key `root.crt` exists. Spring and Quarkus expect the
+            // name of the CA file in `sslrootcert`.
             content.extend([("root.crt", text(ca)), ("sslrootcert", text("ca.crt"))]);
         }
         content

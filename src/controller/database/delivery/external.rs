@@ -1,6 +1,7 @@
-//! Delivery through the External Secrets Operator: the controller writes an ExternalSecret, and the operator the Secret.
+//! Delivers a credential from OpenBao: the controller writes an ExternalSecret, and the External Secrets Operator creates
+//! the Secret from it.
 //!
-//! A credential counts as delivered when the Secret holds it, whatever the ExternalSecret's status says.
+//! A credential counts as delivered once the Secret contains it, regardless of the ExternalSecret's status.
 
 use kube::Client;
 use serde_json::{Map, Value, json};
@@ -16,11 +17,12 @@ use crate::controller::database::credentials::{Entry, StoreError};
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
 
 const API_VERSION: &str = "external-secrets.io/v1";
-/// The ClusterSecretStore, and the admission policy that keeps teams from using it.
+/// The names of Covenant's ClusterSecretStore, and of the admission policy that stops teams from using that store.
 const STORE: &str = "covenant";
 const POLICY: &str = "covenant-deliver";
 
-/// Fails unless the operator says that it can log in to OpenBao.
+/// Fails unless Covenant's ClusterSecretStore is Ready, which means that the External Secrets Operator can log in to
+/// OpenBao.
 pub(crate) async fn check_store(client: &Client) -> Result<(), StoreError> {
     let is_ready = |condition: &Value| condition["type"] == "Ready" && condition["status"] == "True";
     let state = match objects::get(client, &format!("/apis/{API_VERSION}/clustersecretstores"), STORE).await {
@@ -38,14 +40,15 @@ pub(crate) async fn check_store(client: &Client) -> Result<(), StoreError> {
 
 /// The ExternalSecret of one Tenant.
 pub struct ExternalSecret<'a> {
-    /// Its name.
+    /// The ExternalSecret's name.
     pub name: &'a str,
-    /// What it delivers.
+    /// The Secret that the ExternalSecret must produce.
     pub delivery: &'a Delivery<'a>,
 }
 
 impl ExternalSecret<'_> {
-    /// Asks the operator to deliver the password in `entry`. Succeeds only once the Secret holds it.
+    /// Creates or updates the ExternalSecret to point at `entry` in OpenBao. Succeeds only once the Secret contains that
+    /// password.
     pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryError> {
         let data = self.delivery.data()?;
         let secret = read_secret(client, self.delivery).await?;
@@ -56,7 +59,8 @@ impl ExternalSecret<'_> {
                 self.kubectl("delete")
             )));
         }
-        // The operator would take over a Secret that is not ours.
+        // Stop if a Secret of this name exists and belongs to neither this Tenant nor this ExternalSecret. The operator
+        // would overwrite it.
         if let SecretStep::Leave(why) = self.delivery.step(secret.as_ref(), &data)
             && !secret
                 .as_ref()
@@ -87,7 +91,8 @@ impl ExternalSecret<'_> {
         })
     }
 
-    /// Deletes it after its credential has moved to the cluster. The Secret stays if the Tenant owns it by then.
+    /// Deletes the ExternalSecret after the credential has moved from OpenBao to the cluster. The Secret survives if the
+    /// Tenant has become its owner by then.
     pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryError> {
         let found = match self.read(client).await {
             Ok(Some(found)) if self.is_ours(&found) => found,
@@ -132,7 +137,8 @@ impl ExternalSecret<'_> {
         written.map(drop).map_err(|refusal| to_error(&self.to_string(), &refusal))
     }
 
-    /// Checks the admission policy with a dry run of a write that it must reject.
+    /// Checks that the admission policy `covenant-deliver` is in force, with a dry run of an ExternalSecret that it must
+    /// reject.
     async fn check_policy(&self, client: &Client) -> Result<(), DeliveryError> {
         let forbidden = json!({
             "apiVersion": API_VERSION,
@@ -148,7 +154,8 @@ impl ExternalSecret<'_> {
         let content = delivery.content()?.into_iter();
         let data: Map<_, _> =
             content.map(|(key, pieces)| (key.to_owned(), template(&pieces).into())).collect();
-        // The operator runs these as templates too. A label's value cannot hold a brace.
+        // Escape annotation values, because the operator renders them as templates too. Labels need no escaping: they cannot
+        // contain braces.
         let annotations: Map<_, _> =
             delivery.annotations().into_iter().map(|(key, value)| (key, literal(&value).into())).collect();
         Ok(json!({
@@ -157,8 +164,8 @@ impl ExternalSecret<'_> {
             "metadata": {"name": self.name, "labels": delivery.own_labels(), "ownerReferences": [delivery.owner()]},
             "spec": {
                 "secretStoreRef": {"kind": "ClusterSecretStore", "name": STORE},
-                // With the version, a new password changes the spec and is synced at once, and an ExternalSecret that outlives
-                // its Tenant does not get the password of the next one.
+                // Pin the KV version. A new password then changes the spec, so the operator syncs at once. Also, an
+                // ExternalSecret that outlives its Tenant never receives the next Tenant's password.
                 "data": [{
                     "secretKey": "password",
                     "remoteRef": {"key": entry.key, "property": "password", "version": entry.version.to_string()},
@@ -196,7 +203,7 @@ impl std::fmt::Display for ExternalSecret<'_> {
     }
 }
 
-/// The Go template that the operator renders to this value.
+/// Converts a Secret's value to the Go template that the External Secrets Operator renders.
 fn template(pieces: &[Piece]) -> String {
     let parts = pieces.iter().map(|piece| match piece {
         Piece::Text(text) => literal(text),
@@ -206,7 +213,7 @@ fn template(pieces: &[Piece]) -> String {
     parts.collect()
 }
 
-/// The Go template that renders to `text`. Every brace is quoted, because a single one could join the next piece's.
+/// Escapes `text` for a Go template. Even a single `{` is escaped, because it could form `{{` with the text that follows.
 fn literal(text: &str) -> String {
     text.replace('{', r#"{{ "{" }}"#)
 }
@@ -215,8 +222,9 @@ fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
     raw::text(object.get("metadata"), field).unwrap_or_default()
 }
 
-/// Merges `wanted` with the labels, annotations, finalizers and owners that others have added. The existing spec is discarded: a
-/// team may have written it, and its references would now be read from our store.
+/// Merges `wanted` with the labels, annotations, finalizers and owners that others have added to `found`. The existing spec
+/// is discarded: a team may have written it, and merging could let the team read other keys from Covenant's
+/// ClusterSecretStore.
 fn updated(found: &Value, wanted: &Value) -> Value {
     let fields = |pointer| -> Map<_, _> {
         [found, wanted]
@@ -243,7 +251,8 @@ fn is_current(found: &Value, wanted: &Value) -> bool {
         && exact.iter().all(|map| found.pointer(map) == wanted.pointer(map))
 }
 
-/// Whether `wanted` is a subset of `found`, which also has the API server's defaults.
+/// Whether `found` has every field of `wanted` with the same value. Extra fields, such as the API server's defaults, are
+/// ignored.
 fn contains(found: &Value, wanted: &Value) -> bool {
     match (found, wanted) {
         (Value::Object(found), Value::Object(wanted)) => {

@@ -1,7 +1,7 @@
 //! Checks that an admission policy restricts what the controller may write.
 //!
-//! The role that lets the controller deliver a Secret would let it write every Secret. The policy `covenant-secrets` limits it to
-//! its own, so nothing is delivered if that policy is found to be missing.
+//! The RBAC role for delivering Secrets would let the controller write any Secret. The policy `covenant-secrets` restricts
+//! it to the Secrets that Covenant manages, so nothing is delivered if that policy is found to be missing.
 
 use kube::Client;
 use serde_json::{Value, json};
@@ -10,21 +10,23 @@ use super::DeliveryError;
 use crate::cluster::objects;
 use crate::controller::database::credentials::secrets::is_transient;
 
-/// How the API server names an admission policy or webhook that has refused a request or could not be called.
+/// Fragments of the API server's error messages which show that an admission policy or webhook refused a request or could
+/// not be called.
 const ADMISSION: [&str; 3] = ["' with binding '", "admission webhook \"", "failed calling webhook \""];
 
-/// Fails if `covenant-secrets` is missing. That policy also forbids creating namespaces, which can be tried in every cluster and
-/// needs no further permission.
+/// Fails if the admission policy `covenant-secrets` is missing. The test is a dry run that creates a namespace, which the
+/// policy must reject. That works in every cluster and needs no extra permission.
 pub async fn check_guard(client: &Client) -> Result<(), DeliveryError> {
     let namespace =
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"generateName": "covenant-forbidden-"}});
     check_policy(client, "covenant-secrets", "manifests/policies", "/api/v1/namespaces", &namespace).await
 }
 
-/// Fails if a dry run that creates `forbidden` below `path` is accepted, or does not reach admission.
+/// Checks that `policy` is in force by creating `forbidden` at `path` as a dry run. Fails if the request is accepted or does
+/// not reach admission.
 ///
-/// The API server reports only one refusal, and which one can change at any time. So a refusal by another policy or webhook
-/// does not show that `policy` is missing.
+/// A refusal by another policy or webhook passes the check with a warning. The API server reports only one of several
+/// refusals, so that does not show that `policy` is missing.
 pub(super) async fn check_policy(
     client: &Client,
     policy: &str,

@@ -1,6 +1,7 @@
-//! A Tenant that exactly one Database carries: plans the writes up to `status.databaseRef`.
+//! Completes the binding of a Tenant whose UID is in the `spec.tenantRef` of exactly one Database. It takes the *claims*,
+//! the two Leases that reserve the database and role names, and then sets the Tenant's `status.databaseRef`.
 //!
-//! The Database need not be Available, because its `spec.tenantRef` already has this Tenant's UID.
+//! The Database need not be Available, because it is already assigned to this Tenant.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -34,17 +35,20 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
         return Break(planner.contradiction(None));
     }
     if database.status.release.is_some() {
-        // The release is left over from a hand-back, or forged. The Database's reconcile removes it.
+        // The Tenant still exists, so `status.release` is forged or left over from a former Tenant. Wait for the Database's
+        // reconcile to remove it.
         return Break(Step::Idle);
     }
     refusals(planner)?;
     planner.protected()?;
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
-    // Restore a cleared `status.databaseRef` directly. Going through Binding would make the binding look incomplete.
+    // If the Tenant was bound and only lost its `status.databaseRef`, skip the phase Binding. That phase would make a
+    // complete binding look incomplete.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_frozen_names(planner, name, login_role) {
-        // Do not begin if a claim is taken. The exception is an unprovisioned Database, which is deleted next: writing Binding
-        // first verifies that the Tenant has not changed since it was read.
+        // Do not enter Binding if another Database has reserved one of the names. The exception is when this Tenant's
+        // Database is unprovisioned and will be deleted next: the status write first confirms that the Tenant has not
+        // changed since it was read.
         return Break(match planner.taken_claim() {
             Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
             _ => begin(planner, &metadata.name, name, login_role),
@@ -58,9 +62,9 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(complete(planner, database))
 }
 
-/// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared. The evidence is its phase, the
-/// Database's `status.tenantRef`, or the Database's finalizer with both claims. All can be forged, so they are only used to
-/// preserve a binding.
+/// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared. Any one of these counts: the
+/// Tenant's phase, the Database's `status.tenantRef`, or the Database having its finalizer and both Leases. All can be
+/// forged, so the result is only used to preserve a binding.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
@@ -70,7 +74,7 @@ fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
             || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && planner.holds_claims()))
 }
 
-/// Stops if a write of this reconcile was refused or admission was unavailable.
+/// Stops planning if an earlier write in this reconcile was refused or admission was unavailable.
 fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
@@ -83,7 +87,8 @@ fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
     }
 }
 
-/// Continues only if the Instance is the one that the Database was bound on.
+/// Stops planning and reports the reason if the Database's Instance is missing, was recreated, or points to a different
+/// server.
 pub(super) fn trusted_instance(
     planner: &Planner<'_>,
     database: &Database,
@@ -93,7 +98,8 @@ pub(super) fn trusted_instance(
         let message = texts::instance_gone(&database.instance);
         return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
-    // The Database's reason also covers claims on a former Instance. It is safe to trust, because it can only block.
+    // Also check the Database's Ready reason: its reconcile detects a recreated Instance from leftover Leases too. Trusting
+    // the status is safe here, because it can only block the binding.
     let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
@@ -104,8 +110,9 @@ pub(super) fn trusted_instance(
     Continue(())
 }
 
-/// Takes both claims. If another Database holds one, a bound Tenant stays bound. An unbound Tenant returns to Pending, and its
-/// unprovisioned Database is deleted.
+/// Takes the Leases that reserve the database and role names. If another Database holds one, a Tenant that was already bound
+/// stays bound and reports a Conflict. Any other Tenant returns to Pending, and its Database is deleted if it is
+/// unprovisioned.
 fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
     let Some(claims) = &planner.claims else { return Break(Step::Wait) };
     match hold(claims, database)? {
@@ -126,9 +133,11 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
     database.is_made_for(&planner.tenant.metadata.uid) && database.status.attempt.is_none()
 }
 
-/// The Database is being deleted before the binding is complete. It waits until the Tenant has reported that, which rules out a
-/// CompleteBinding in flight. If the binding may have been complete, the record is restored instead, and the Database stays until
-/// the Tenant is deleted.
+/// Handles a Database that is being deleted while the Tenant has no `status.databaseRef`.
+///
+/// The Tenant reports DatabaseDeleting. The Database keeps its finalizer until then, to be sure that no CompleteBinding
+/// write is in flight. If the Tenant may have been bound before, `status.databaseRef` is restored instead, which blocks the
+/// deletion until the Tenant is deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
@@ -146,7 +155,8 @@ fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> St
     if asks_for_it && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
-    // A Pending Tenant stays Pending. In Binding, this reason is the acknowledgement that the Database waits for.
+    // Do not move a Pending Tenant to Binding. If the Tenant is in Binding, the Database's reconcile waits for the reason
+    // DatabaseDeleting before it removes its finalizer.
     let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,
@@ -154,7 +164,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> St
     planner.stay(phase, TenantReason::DatabaseDeleting, message)
 }
 
-/// Writes `status.databaseRef`.
+/// Completes the binding by writing the Tenant's `status.databaseRef`.
 pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();
@@ -163,7 +173,7 @@ pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     step.with_event(EventReason::Bound, message)
 }
 
-/// The status of a Tenant that is bound to this Database.
+/// The Tenant's current status, with the fields that describe its Database filled in.
 pub(super) fn bound_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTenantStatus {
     let record =
         DatabaseIdentity { name: database.metadata.name.clone(), uid: database.metadata.uid.clone() };

@@ -1,5 +1,8 @@
-//! A Tenant with a `status.databaseRef`: checks that the Database still names it, and delivers the Secret. Only a hand-back
-//! changes that reference. If it is wrong for another reason, the Tenant must be deleted.
+//! Plans for a Tenant whose `status.databaseRef` is set: checks that the Database still names the Tenant, and delivers the
+//! Secret.
+//!
+//! The reference is updated only when an administrator hands a retained Database back to the Tenant. If it is wrong for any
+//! other reason, the Tenant must be deleted.
 
 use std::ops::ControlFlow::Break;
 
@@ -19,13 +22,13 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
     match (on_record, planner.carrying.as_slice()) {
         (Some(database), [_]) => agreed(planner, database),
-        // A restored status has the UID that the Database had before the restore.
+        // After a restore from backup, `status.databaseRef` has the Database's old UID. Update it during the hand-back.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
             Break(complete(planner, database))
         }
-        // A Database still carries the Tenant, so this is a conflict, not a loss.
+        // Another Database names this Tenant in `spec.tenantRef`, so report Conflict instead of DatabaseLost.
         (None, [_, ..]) => Break(planner.contradiction(planner.phase_when_bound())),
-        // The recorded Database is gone for good, because UIDs are never reused.
+        // No Database has the UID in `status.databaseRef`. UIDs are never reused, so the loss is permanent.
         (None, []) if planner.recorded().is_none() => {
             let message = planner.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
             Break(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
@@ -34,12 +37,14 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     }
 }
 
-/// The Tenant and the Database name each other. A lost claim is reported, but the Tenant keeps its Secret.
+/// Plans for a Tenant and a Database that name each other. If another Database has reserved the database or role name, the
+/// Tenant reports a Conflict but keeps its Secret.
 fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
     let name = &database.metadata.name;
     let fields = differences(planner.tenant, database);
     if !fields.is_empty() {
-        // The spec was edited while the target was not frozen. Pending lets the team revert it; the binding is kept.
+        // The Tenant's spec was edited to ask for another database, which admission allows if the phase was cleared. Report
+        // Pending so that the team can revert the edit. The binding is kept.
         return Break(planner.stay(
             TenantPhase::Pending,
             TenantReason::Conflict,
@@ -52,7 +57,8 @@ fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
     }
     planner.protected()?;
     trusted_instance(planner, database, TenantPhase::Bound)?;
-    // The Database's reconcile takes a free claim again. If another Database holds it, both objects report a Conflict.
+    // Report a Conflict if another Database has reserved the database or role name. A missing Lease needs no action here,
+    // because the Database's reconcile creates it again.
     if let Some(claim) = planner.taken_claim() {
         let message = texts::claim_lost_when_bound(claim, database);
         return Break(planner.stay(TenantPhase::Bound, TenantReason::Conflict, message));
@@ -60,10 +66,10 @@ fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(deliver_and_report(planner, database))
 }
 
-/// Delivers the Secret if that is due, and computes the status of a bound Tenant.
+/// Delivers the Secret if it needs checking, and computes the status of a bound Tenant.
 ///
-/// A Ready Tenant stays Ready while the server is unreachable or not yet checked by this process; ServerReachable reports an
-/// outage. DatabaseLost and CredentialRefused are kept during that time too.
+/// While the server is unreachable or this process has not checked it yet, a Ready Tenant stays Ready, and the reasons
+/// DatabaseLost and CredentialRefused are kept. The ServerReachable condition reports the outage.
 fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let context = planner.context;
     let fields = bound_fields(planner, database);
@@ -74,7 +80,8 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     if let Observation::Failed { reason, message } = &context.observation
         && (!was_delivered || breaks_credential(*reason))
     {
-        // Deliver anyway: the server may reject only the controller, and the previous password no longer works.
+        // Update the Secret even though the controller's login was refused. The server may reject only the controller, and
+        // the password in the Secret may no longer work.
         if was_delivered && *reason == DatabaseReason::CredentialRefused && context.delivery == Delivery::Due
         {
             return Step::Act(Act::Deliver);
@@ -165,7 +172,8 @@ fn is_replaced(planner: &Planner<'_>, database: &Database) -> bool {
         && (is_revoked || database.status.answered().is_pending(&status.answered_of_database()))
 }
 
-/// Whether this error makes the delivered credential useless. Other errors do not affect a Tenant that has its Secret.
+/// Whether this Database error makes the delivered credential useless. Other errors are not reported on a Tenant that
+/// already has its Secret.
 const fn breaks_credential(reason: DatabaseReason) -> bool {
     matches!(reason, DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused)
 }

@@ -1,10 +1,10 @@
-//! Plans the next step for a Tenant. Its state picks the module:
+//! Plans the next step for a Tenant. The Tenant's state decides which submodule does that:
 //!
-//! - `release`: it is being deleted.
-//! - `unbound`: no Database carries it, that is, has its UID in `spec.tenantRef`.
-//! - `bind`: a Database carries it, and its `status.databaseRef` is still empty.
-//! - `bound`: its `status.databaseRef` is set.
-//! - `superseded`: it was restored before its Database, and got another one meanwhile.
+//! - `release`: the Tenant is being deleted.
+//! - `unbound`: no Database *carries* the Tenant, that is, has its UID in `spec.tenantRef`.
+//! - `bind`: a Database carries the Tenant, but the Tenant's `status.databaseRef` is still empty.
+//! - `bound`: the Tenant's `status.databaseRef` is set.
+//! - `superseded`: the Tenant was restored from a backup before its Database, and got a new Database in the meantime.
 
 mod bind;
 mod bound;
@@ -69,14 +69,14 @@ fn decide(planner: &Planner<'_>) -> Decided {
     }
 }
 
-/// The inputs of a plan.
+/// Everything that is needed to plan a Tenant's next step.
 struct Planner<'a> {
     tenant: &'a Tenant,
     graph: &'a Graph,
     context: &'a Context,
-    /// The Databases whose `spec.tenantRef` has the Tenant's UID, by name.
+    /// The Databases whose `spec.tenantRef` has the Tenant's UID, sorted by name.
     carrying: Vec<&'a Database>,
-    /// The claims that its Database needs; `None` if the Instance is unknown.
+    /// The state of the two Leases that reserve the Tenant's database and role names. `None` if the Instance is unknown.
     claims: Option<Claims<'a>>,
     now: Timestamp,
 }
@@ -87,12 +87,12 @@ impl<'a> Planner<'a> {
         self.graph.database(self.tenant.recorded_database()?).filter(|database| self.tenant.records(database))
     }
 
-    /// The first claim that another Database holds.
+    /// The first of the Tenant's two names (database, role) that another Database has reserved.
     fn taken_claim(&self) -> Option<&Claim<'a>> {
         self.claims.iter().flatten().find(|claim| matches!(claim.state, ClaimState::Taken(_)))
     }
 
-    /// Whether its Database holds both claims.
+    /// Whether the Tenant's Database holds the Leases for both the database name and the role name.
     fn holds_claims(&self) -> bool {
         self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
     }
@@ -105,7 +105,7 @@ impl<'a> Planner<'a> {
         fields: PostgreSQLTenantStatus,
         ready: Ready<TenantReason>,
     ) -> Step {
-        // An unbound Tenant has no server to report on.
+        // Only a bound Tenant gets the ServerReachable condition.
         let is_bound = fields.database_ref.is_some();
         let server = if is_bound { &self.context.observation } else { &Observation::NotObserved };
         self.tenant.report(step, phase, fields, ready, server, self.now)
@@ -117,8 +117,8 @@ impl<'a> Planner<'a> {
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
 
-    /// Reports why an unbound Tenant waits. The phase Pending makes its spec editable again. It also tells a Database that is
-    /// being deleted that no CompleteBinding is in flight.
+    /// Sets the phase Pending and reports why the Tenant cannot be bound yet. Pending makes the spec editable again. It also
+    /// shows a terminating Database that this Tenant is not about to complete the binding.
     fn pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
         let step = if self.tenant.is_frozen() { StepName::BackToPending } else { StepName::ReportStatus };
         let fields =
@@ -126,14 +126,15 @@ impl<'a> Planner<'a> {
         self.report(step, TenantPhase::Pending, fields, Ready::no(reason, message))
     }
 
-    /// Bound or Lost if the status shows a former binding, otherwise `None`.
+    /// The phase to report an error in if the Tenant is or was bound: Lost if it is Lost already, otherwise Bound. `None` if
+    /// it was never bound.
     fn phase_when_bound(&self) -> Option<TenantPhase> {
         let was_bound = self.tenant.recorded_database().is_some() || self.tenant.has_lost_its_record();
         let is_lost = self.tenant.phase() == Some(TenantPhase::Lost);
         was_bound.then_some(if is_lost { TenantPhase::Lost } else { TenantPhase::Bound })
     }
 
-    /// Reports an error in the given phase, or in Pending.
+    /// Reports an error with the given phase. If `phase` is `None`, the Tenant returns to Pending.
     fn report_error(&self, phase: Option<TenantPhase>, reason: TenantReason, message: String) -> Step {
         match phase {
             Some(phase) => self.stay(phase, reason, message),
@@ -141,14 +142,14 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Reports a Conflict because the records disagree on which Database the Tenant has.
+    /// Reports a Conflict because the references between this Tenant and the Databases contradict each other.
     fn contradiction(&self, phase: Option<TenantPhase>) -> Step {
         let carrying = self.carrying.iter().map(|database| database.metadata.name.as_str());
         let message = texts::records_of_tenant(self.tenant.recorded_database(), carrying.collect());
         self.report_error(phase, TenantReason::Conflict, message)
     }
 
-    /// Reports a Conflict because another Database has claimed a name.
+    /// Reports a Conflict because another Database has reserved the database or role name.
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
         let kept = match &claim.state {
             ClaimState::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),
@@ -160,7 +161,8 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// What to do about the Database of this name, if a former Tenant with the same namespace and name has left it.
+    /// If the Database `name` was retained from a former Tenant with this Tenant's namespace and name, returns a message
+    /// that explains how to hand it back or delete it.
     fn hand_back_advice(&self, name: &str) -> Option<String> {
         let database = self.graph.database(name)?;
         let is_kept = database.phase() == Some(DatabasePhase::Released) && database.is_kept_for(self.tenant);
@@ -181,7 +183,7 @@ impl<'a> Planner<'a> {
         Break(add_finalizer(StepName::AddTenantFinalizer, &self.tenant.metadata, names::TENANT_FINALIZER))
     }
 
-    /// Stops silently in a terminating namespace, where the Tenant is about to be deleted.
+    /// Stops planning, without a status update, if the namespace is terminating. The Tenant is about to be deleted anyway.
     const fn open_namespace(&self) -> ControlFlow<Step> {
         if self.context.is_terminating { Break(Step::Idle) } else { Continue(()) }
     }

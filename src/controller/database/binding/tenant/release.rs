@@ -1,11 +1,12 @@
-//! A Tenant that is being deleted: withdraws its delivery, records the release on every Database that carries it, and removes the
-//! finalizer. It never waits for a PostgreSQL server.
+//! Plans for a Tenant that is being deleted. It deletes the Tenant's ExternalSecrets, *releases* each Database that names
+//! the Tenant by setting its `status.release`, and removes the finalizer. It never waits for a PostgreSQL server.
 //!
-//! If the binding was never complete, the Database that was created for it has no data and is deleted too. That needs both
-//! statuses to agree, because either may have been emptied or forged.
+//! If the binding was never completed, the Database that was created for the Tenant has no data and is deleted too. The
+//! statuses of both objects must show this, because either one may have been cleared or forged.
 //!
-//! The Databases to release are found by their `spec.tenantRef`, never by the Tenant's status. That status only protects the
-//! Database that it names: if that one has lost all records of the Tenant, the Tenant is recorded there before it is deleted.
+//! The Databases to release are found by their `spec.tenantRef`, never by the Tenant's `status.databaseRef`. That field is
+//! used only as a safeguard. If it names a Database that no longer refers to the Tenant, the Tenant is written to that
+//! Database's status, so that no other Tenant can bind it.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
@@ -39,12 +40,12 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Withdrawal::Unknown => return report_releasing(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
-    // A Database whose records name another Tenant is not released. It reports a Conflict.
+    // Skip a Database that some status assigns to another Tenant. Its own reconcile reports the Conflict.
     for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
         if database.release_of(&tenant.metadata.uid).is_none() {
             return record(planner, database);
         }
-        // If a policy or a missing permission prevents its deletion, it stays Released.
+        // Delete a Database that was never used. If admission or RBAC refuses that, go on and leave it Released.
         if is_left_by_incomplete_binding(planner, database)
             && context.refusal(StepName::DeleteDatabase).is_none()
         {
@@ -59,7 +60,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     })
 }
 
-/// Reports the deletion. Pending and Binding are kept, because the release depends on whether the binding was complete.
+/// Reports that the Tenant is being deleted. The phases Pending and Binding are not overwritten, because later steps use
+/// them to tell that the binding was never completed.
 fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
@@ -68,8 +70,8 @@ fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     planner.stay(phase, TenantReason::Releasing, message)
 }
 
-/// Whether a Database was created for this Tenant in a binding that was never complete, according to both the release and the
-/// Tenant.
+/// Whether the Database was created for this Tenant and the binding was never completed. The Database's `status.release` and
+/// the Tenant's status must both show that.
 fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     database.status.release.as_ref().is_some_and(|release| release.completed == Some(false))
@@ -81,8 +83,9 @@ fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> 
         && !database.metadata.is_deleting
 }
 
-/// Records the release with the reclaim policy, guarded by the Database's resourceVersion so that the policy cannot change
-/// meanwhile. If the records are ambiguous, the policy is Retain and `completed` is unset.
+/// Writes the Database's `status.release`, which captures the reclaim policy. The resourceVersion precondition ensures that
+/// the policy has not changed since it was read. If it is unclear whether the Database belongs to this Tenant, the policy is
+/// recorded as Retain and `completed` is left unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let is_on_record = planner.tenant.records(database);
     let is_clear =
@@ -91,7 +94,7 @@ fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
     let is_half = is_clear && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
     let completed = (is_on_record || is_half).then_some(is_on_record);
-    // An existing Database that the Tenant never got is not deleted with it.
+    // If the Tenant asked for an existing Database and never finished binding it, retain that Database whatever its policy.
     let is_its_own = is_clear && (!is_half || database.is_made_for(uid));
     let policy = match planner.context.crds {
         _ if !is_its_own || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,

@@ -1,4 +1,5 @@
-//! The condition RotationComplete of a Tenant whose Secret is delivered.
+//! Computes the RotationComplete condition of a Tenant whose Secret has been delivered, and warnings about `rotate` and
+//! `revoke` annotations that have had no effect.
 
 use super::Planner;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, RotationReason};
@@ -18,8 +19,8 @@ const IMPORT: &str = "Covenant never changes the password of an imported databas
 
 const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
-/// The conditions of `status`, with RotationComplete updated. A Tenant has that condition while it has `spec.rotation`, and
-/// afterwards until it is back to a single login.
+/// Returns the conditions of `status` with RotationComplete updated. The condition is present while `spec.rotation` is set.
+/// After that field is removed, it stays until the Tenant uses only its original login role again.
 pub(super) fn conditions(
     planner: &Planner<'_>,
     database: &Database,
@@ -31,7 +32,7 @@ pub(super) fn conditions(
     if tenant.rotation.is_none() && !has_overlap && !uses_twin {
         return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
     }
-    // The Secret may be ahead of the last verification, or behind it.
+    // Decide this from the delivered Secret's state, which may be newer or older than the last check of the server.
     let is_unfinished =
         has_overlap || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
     let was_unfinished = status
@@ -73,8 +74,8 @@ pub(super) fn conditions(
     merged(&status.conditions, [wanted], tenant.metadata.generation, planner.now)
 }
 
-/// A note about a rotate or revoke request that has had no effect. The webhook does not see annotation changes, so it cannot
-/// warn.
+/// A warning for the Ready message if a `rotate` or `revoke` annotation has had no effect. The webhook cannot give this
+/// warning, because it is not called for annotation changes.
 pub(super) fn note(
     planner: &Planner<'_>,
     database: &Database,

@@ -1,7 +1,8 @@
-//! A Tenant that was restored before its Database.
+//! Plans for a Tenant that was restored from a backup before its Database.
 //!
-//! The Tenant got a new Database, which found the names taken on the server and created nothing. Once the restored Database
-//! exists, that binding is undone. The Tenant then waits for a hand-back, as if it had been restored last.
+//! Covenant created a new Database for the Tenant, which found the names in use on the server and provisioned nothing. Once
+//! the original Database is restored too, the new one is unbound and deleted. The Tenant then waits for an administrator to
+//! set the `hand-back` annotation on the original.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
@@ -12,7 +13,8 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName, delete};
 use crate::controller::database::binding::texts;
 
-/// Removes the Tenant's record first, because a Database that a Tenant records cannot be deleted.
+/// Clears the Tenant's `status.databaseRef`, then deletes the `unused` Database. In the other order, the reference would
+/// block the deletion.
 pub(super) fn plan(planner: &Planner<'_>, unused: &Database) -> Step {
     let fields = PostgreSQLTenantStatus {
         database_ref: None,

@@ -1,7 +1,8 @@
-//! A Tenant that no Database carries: checks whether it can bind, and plans the writes up to `spec.tenantRef`.
+//! Plans for a Tenant that no Database names in `spec.tenantRef`: checks whether it can be bound, then creates a Database or
+//! sets `spec.tenantRef` on an existing one.
 //!
-//! The finalizer and the phase Binding are written only after all checks have passed, so a waiting Tenant stays editable. A
-//! binding that admission has refused before is first tried as a dry run.
+//! The finalizer and the phase Binding are written only after all checks have passed, so a waiting Tenant stays editable. If
+//! admission has refused the binding before, it is first retried as a dry run.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -21,13 +22,13 @@ use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 
-/// A binding that may be tried now.
+/// A binding that has passed all checks and can be attempted.
 struct Bindable<'a> {
-    /// The write that binds.
+    /// The write that creates the Database or sets its `spec.tenantRef`.
     write: Step,
-    /// The Database's name.
+    /// The name of the Database object.
     database: String,
-    /// The name on the server.
+    /// The database's name on the PostgreSQL server.
     name: &'a str,
     /// The role's name on the server.
     login_role: &'a str,
@@ -45,8 +46,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     next_step(planner, bindable?)
 }
 
-/// The Tenant was bound, but both records of the binding are lost. It gets no other Database. If a Database carries it again, its
-/// record is restored from that.
+/// Reports that the Tenant was bound, but its `status.databaseRef` and the Database's `spec.tenantRef` are both gone. The
+/// Tenant does not get a new Database. It recovers if an administrator restores `spec.tenantRef`.
 fn record_lost(planner: &Planner<'_>) -> Step {
     if planner.tenant.phase() == Some(TenantPhase::Lost) {
         let message = texts::records_of_tenant(None, Vec::new());
@@ -57,9 +58,10 @@ fn record_lost(planner: &Planner<'_>) -> Step {
 
 /// Checks whether a Database can be created for the Tenant.
 ///
-/// A Tenant with only the finalizer and no status may have crashed right after AddTenantFinalizer, come from a backup, or lost
-/// both its Database and its status. These cases cannot be told apart, so all get a new Database. That is safe: the names must be
-/// unclaimed, and provisioning never adopts a role that has another Database's marker.
+/// A Tenant can have the finalizer but no status for three reasons: the controller crashed right after adding the finalizer,
+/// the Tenant was restored from a backup, or it lost both its Database and its status. These cases look the same, so all get
+/// a new Database. That is safe, because the names must not be reserved, and provisioning never adopts a role that is marked
+/// with another Database's UID.
 fn new<'a>(
     planner: &Planner<'_>,
     instance_name: &str,
@@ -123,8 +125,8 @@ fn new<'a>(
     Continue(Bindable { write, database, name, login_role })
 }
 
-/// Checks whether the named Database can be bound. All refusals have the same message, so that a Tenant cannot probe for
-/// Databases.
+/// Checks whether the Database in `spec.databaseRef` can be bound. The message does not say why not, so that a team cannot
+/// probe for other teams' Databases.
 fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
     let no = |reason| Break(planner.pending(reason, texts::not_bindable(name)));
     let Some(database) = planner.graph.database(name) else { return no(TenantReason::NotAvailable) };
@@ -139,9 +141,9 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     let Some(instance) = instance.filter(|instance| reports_available(planner, database, instance)) else {
         return no(TenantReason::NotAvailable);
     };
-    // Its status is not enough: this process must have verified it.
+    // The phase Available may be stale or forged, so also require that this process has verified the database.
     if !planner.context.observation.verifies(database, instance) || !planner.holds_claims() {
-        // The Database's status will not change when this is over, so nothing would enqueue the Tenant.
+        // Requeue with a backoff: the Database's status already says Available, so no watch event will follow.
         return no(TenantReason::NotAvailable).map_break(Step::or_wait);
     }
     let mut finalizers = database.metadata.finalizers.clone();
@@ -155,7 +157,8 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     Continue(Bindable { write, database: database.metadata.name.clone(), name, login_role })
 }
 
-/// Whether an unbound Database's status says that it is free. That is necessary to bind it, but not sufficient.
+/// Whether an unbound Database's status says that it is Available, and no other object contradicts that. The caller must
+/// still check that the database was verified.
 fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Instance) -> bool {
     let (metadata, status) = (&database.metadata, &database.status);
     planner.graph.referrers(database).next().is_none()
@@ -169,7 +172,7 @@ fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Inst
         && !instance.is_another_server()
 }
 
-/// The next write of the binding, or the report of a refused one.
+/// Plans the next write of the binding, or reports that the previous attempt failed.
 fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     let tenant = planner.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
@@ -200,8 +203,9 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     Break(bindable.write)
 }
 
-/// Whether the phase Binding was written for these names. A Tenant that has reported DatabaseDeleting must write it again,
-/// because the Database's reconcile relies on that reason to mean that no CompleteBinding follows.
+/// Whether the Tenant is already in the phase Binding with these database and role names. False if it reports
+/// DatabaseDeleting: the Database's reconcile takes that reason as a promise not to complete the binding, so it must be
+/// cleared first.
 pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)
@@ -210,7 +214,7 @@ pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &s
         && status.login_role.as_deref() == Some(login_role)
 }
 
-/// Writes the phase Binding, which freezes the names.
+/// Writes the phase Binding. From then on, admission rejects changes to the database and role names.
 pub(super) fn begin(planner: &Planner<'_>, database: &str, name: &str, login_role: &str) -> Step {
     let fields = PostgreSQLTenantStatus {
         database: Some(name.to_owned()),

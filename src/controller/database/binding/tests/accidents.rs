@@ -1,4 +1,5 @@
-//! The drop rule, and the hand-back of a kept database.
+//! Tests that data survives accidents: nothing is dropped when the CRDs are deleted, and a retained database can be handed
+//! back to a recreated Tenant.
 
 use super::build::*;
 use super::simulation::{Simulation, SimulationConfig};
@@ -24,7 +25,7 @@ fn graph(database: &Database) -> Graph {
     graph
 }
 
-/// The release policy that a step records, or else a summary of the step.
+/// The reclaim policy that the step writes to `status.release`, or a summary of any other step.
 fn captured(step: &Step) -> String {
     match step.as_write().map(|write| &write.operation) {
         Some(Operation::ReplaceStatus { status: Status::Database(status), .. }) => {
@@ -67,7 +68,8 @@ fn settle(simulation: &mut Simulation) {
     assert!((0..50).any(|_| !simulation.round()), "{:#?}", simulation.log);
 }
 
-/// A Tenant whose Database has the policy Delete vanishes, and `successor` is created. Returns the Database's name.
+/// Binds a Tenant to a Database with the policy Delete, removes the Tenant without running its finalizer, and creates
+/// `successor`. Then requests a hand-back. Returns the simulation and the Database's name.
 fn replaced_by(seed: u64, successor: Tenant) -> (Simulation, String) {
     let mut simulation = Simulation::new(seed, CALM);
     simulation.server.create_tenant(tenant());

@@ -48,7 +48,7 @@ pub(super) fn instance() -> Instance {
     }
 }
 
-/// The Instance, which connects to this database.
+/// The test Instance, with `database` as the database of its admin connection.
 #[expect(clippy::unnecessary_wraps, reason = "it is what a world holds")]
 pub(super) fn connected_to(database: &str) -> Option<Instance> {
     Some(Instance { own_database: database.to_owned(), ..instance() })
@@ -117,7 +117,7 @@ impl TenantExt for Tenant {
         self
     }
 
-    /// AddTenantFinalizer and BeginBinding are done.
+    /// Puts the Tenant in the phase Binding, with its finalizer.
     fn binding(self) -> Self {
         let mut tenant = self.protected().phase("Binding", "Binding");
         tenant.status.database = Some("orders".to_owned());
@@ -125,7 +125,7 @@ impl TenantExt for Tenant {
         tenant
     }
 
-    /// CompleteBinding is done.
+    /// Puts the Tenant in the phase Bound, with this Database in `status.databaseRef`.
     fn bound_to(self, name: &str, uid: &str) -> Self {
         let mut tenant = self.binding().phase("Bound", "BindingComplete");
         tenant.status.database_ref = Some(DatabaseIdentity { name: name.to_owned(), uid: uid.to_owned() });
@@ -141,7 +141,7 @@ pub(super) fn tenant_ref(uid: &str) -> TenantRef {
     TenantRef { namespace: "team".to_owned(), name: "orders".to_owned(), uid: uid.to_owned() }
 }
 
-/// The Database that is made for the Tenant t1, as CreateDatabase leaves it; its UID is d1.
+/// The Database that the controller has just created for the Tenant with UID t1. Its own UID is d1.
 pub(super) fn made() -> Database {
     Database {
         metadata: Metadata {
@@ -184,7 +184,7 @@ pub(super) fn legacy() -> Database {
     }
 }
 
-/// `legacy`, verified and free.
+/// The imported Database `legacy` in the phase Available.
 pub(super) fn available() -> Database {
     let mut database = legacy();
     database.metadata.finalizers.push(names::DATABASE_FINALIZER.to_owned());
@@ -217,7 +217,7 @@ impl DatabaseExt for Database {
         self
     }
 
-    /// RecordBinding is done.
+    /// Puts the Database in the phase Bound, with this Tenant UID in `status.tenantRef`.
     fn on_record(mut self, uid: &str) -> Self {
         self.status.tenant_ref = Some(TenantIdentity::from(&tenant_ref(uid)));
         self.status.tenant = Some("team/orders".to_owned());
@@ -232,7 +232,7 @@ impl DatabaseExt for Database {
         self
     }
 
-    /// RecordRelease is done for the Tenant t1.
+    /// Puts the Database in the phase Releasing, as after the deletion of the Tenant with UID t1.
     fn released(mut self, policy: &str, completed: bool) -> Self {
         self.status.release = Some(Release {
             policy: Some(policy.to_owned()),
@@ -257,7 +257,7 @@ impl DatabaseExt for Database {
     }
 }
 
-/// The observation after `legacy` was verified.
+/// A successful verification of a Database's first generation on the test Instance.
 pub(super) fn verified() -> Observation {
     Observation::Verified {
         generation: 1,
@@ -274,8 +274,8 @@ pub(super) fn write(step: &Step) -> &Write {
     step.as_write().unwrap_or_else(|| panic!("no write: {step:?}"))
 }
 
-/// The step in a few words: `Idle`, `Wait`, `TakeClaim`, `dry CreateDatabase`, or for a status its phase and reason,
-/// `BackToPending Pending/Conflict`.
+/// Summarizes a step for assertions, such as `Idle`, `TakeClaim` or `dry CreateDatabase`. A status write also shows the
+/// phase and reason, such as `BackToPending Pending/Conflict`.
 pub(super) fn shown(step: &Step) -> String {
     let Some(write) = step.as_write() else { return format!("{step:?}") };
     let dry = if write.is_dry_run { "dry " } else { "" };

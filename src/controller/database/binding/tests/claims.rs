@@ -1,4 +1,5 @@
-//! The states of a claim, and the messages for a claim that another Database holds.
+//! Tests of claims, the Leases that reserve a database or role name: their states, and the messages when another Database
+//! holds one.
 
 use std::ops::ControlFlow::{Break, Continue};
 
@@ -9,7 +10,7 @@ use super::world::*;
 use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, hold, lease_name};
 use crate::controller::database::binding::{Database, Graph, Lease, Object, Resource};
 
-/// A Database that exists, and has other names on the server.
+/// A Database with UID d5 whose database and role are named `goods` instead of `orders`.
 fn stranger() -> Database {
     let mut database = with_uid(legacy(), "d5");
     database.database = "goods".to_owned();
@@ -17,7 +18,8 @@ fn stranger() -> Database {
     database
 }
 
-/// A graph with `made()`, in which the Lease of its name has this holder, and names a Database that is there or not.
+/// Builds a graph with the Database `made()`, the `others`, and a Lease for the database name `orders`. `holder` and
+/// `database` are the UID and name of the Database that the Lease claims to belong to.
 fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Graph {
     let mut graph = Graph::default();
     graph.put(Object::Instance(instance().into()));
@@ -54,7 +56,7 @@ fn claim_is_stale_only_if_its_named_holder_is_gone() {
     assert_eq!(held_up(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
     assert_eq!(held_up(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
     assert_eq!(held_up(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
-    // An existing holder keeps its claim.
+    // The Lease is not stale while the Database that holds it exists.
     assert_eq!(held_up(by_lease("d5", Some("other"), vec![renamed("other", made())])), r#"Rival("other")"#);
     assert_eq!(held_up(by_lease("d5", Some("legacy"), vec![stranger()])), r#"Stranger("legacy")"#);
     let elsewhere = Database { instance: "second".to_owned(), ..renamed("other", made()) };
@@ -62,7 +64,7 @@ fn claim_is_stale_only_if_its_named_holder_is_gone() {
     assert_eq!(held_up(by_lease("d5", None, vec![])), "Nameless");
 }
 
-/// A cluster is restored without its Leases.
+/// After a cluster is restored without its Leases, a bound Database's names stay reserved for it.
 #[test]
 fn claims_that_were_lost_are_not_free_to_newcomers() {
     let mut graph = Graph::default();
@@ -79,7 +81,7 @@ fn claims_that_were_lost_are_not_free_to_newcomers() {
     assert!(claims.iter().all(|claim| claim.state == ClaimState::Free), "to whose they were, they are");
 }
 
-/// The message of a Database whose claim this holder has.
+/// The Conflict message of a Database whose database name is reserved by `holder`.
 fn conflict_message(holder: Holder) -> String {
     let claims = [ClaimState::Taken(holder), ClaimState::Free];
     let world = DatabaseWorld { claims, ..databases::with(made(), complete()) };
@@ -96,7 +98,7 @@ fn conflict_message(holder: Holder) -> String {
 fn the_advice_fits_the_holder() {
     let rival = conflict_message(Holder::Rival("other".to_owned()));
     assert!(rival.contains("delete the PostgreSQLDatabase that is wrong"), "{rival}");
-    // For a hand-written Lease, the advice is never to delete a Database.
+    // If the Lease was written by hand, the message must advise deleting the Lease, never a Database.
     let stranger = conflict_message(Holder::Stranger("legacy".to_owned()));
     assert!(
         stranger.contains("its holder is PostgreSQLDatabase \"legacy\", which has another database"),
@@ -139,7 +141,7 @@ fn database_without_a_recorded_instance_lists_unexpected_leases() {
     );
 }
 
-/// The answer to a write may come after the watch has shown that the object is gone.
+/// The response to a write can arrive after the watch has reported the object's deletion.
 #[test]
 fn late_response_does_not_restore_a_deleted_object() {
     let mut graph = Graph::default();

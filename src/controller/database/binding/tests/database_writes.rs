@@ -1,4 +1,4 @@
-//! The content of the Database planner's writes, and that none is repeated.
+//! Tests what the Database planner writes, and that it does not repeat a write.
 
 use super::build::*;
 use super::databases::{alone, another, complete, done, observed, seen, status, unbound, unclaimed, with};

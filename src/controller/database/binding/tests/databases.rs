@@ -15,7 +15,7 @@ macro_rules! scenarios {
     };
 }
 
-/// The world of one Database that holds its claims, and of its Tenant.
+/// A scenario with one Database, which holds both its Leases, and optionally its Tenant.
 pub(super) fn seen(seen: Referred, tenant: Option<Tenant>) -> DatabaseWorld {
     DatabaseWorld {
         seen,
@@ -48,7 +48,7 @@ pub(super) fn observed(world: DatabaseWorld) -> DatabaseWorld {
     DatabaseWorld { observation: verified(), ..world }
 }
 
-/// The Database is verified, and `spec.tenantRef` was removed. This Tenant asks for it.
+/// A scenario in which `tenant` asks for a verified Database whose `spec.tenantRef` was removed.
 fn asked_for_by(tenant: Tenant) -> DatabaseWorld {
     observed(with(unbound(made()), tenant))
 }

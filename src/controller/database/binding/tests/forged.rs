@@ -1,4 +1,5 @@
-//! Cleared or forged statuses. They never grant more than a new object would get. At worst, an unprovisioned Database is deleted.
+//! Tests that clearing or forging a status never grants more than a new object would get. At worst, an unprovisioned
+//! Database is deleted.
 
 use super::build::*;
 use super::databases::{self, complete};
@@ -9,7 +10,7 @@ use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{Database, Observation, Tenant};
 
-/// A complete binding with both statuses cleared.
+/// A Tenant and a Database that were bound, and whose statuses were then both cleared.
 fn both_emptied() -> TenantWorld {
     claimed(with(tenant().protected(), made()))
 }
@@ -17,7 +18,8 @@ fn both_emptied() -> TenantWorld {
 #[test]
 fn binding_is_restored_directly_if_both_statuses_were_cleared() {
     assert_eq!(tenant_step(&both_emptied()), "CompleteBinding Bound/BindingComplete");
-    // Going through Binding would make the binding look incomplete, and would not block a deletion of the Database.
+    // The Leases are the only sign of the earlier binding. If they cannot be found or are held by another Database, the
+    // Tenant starts again in the phase Binding.
     let gone = TenantWorld { instance: None, ..both_emptied() };
     assert_eq!(
         tenant_step(&gone),
@@ -28,9 +30,8 @@ fn binding_is_restored_directly_if_both_statuses_were_cleared() {
     assert_eq!(tenant_step(&taken), "BeginBinding Binding/Binding");
 }
 
-/// The Tenant's Database is gone and its status was cleared, so only the finalizer is left. A crash after AddTenantFinalizer or a
-/// restore leaves the same state, so the Tenant is treated as new. That grants nothing: its owner could create a new Tenant at
-/// any time.
+/// A Tenant that lost both its Database and its status has only its finalizer left. It looks like a Tenant after a crash or
+/// a restore from backup, so it is treated as new. That is harmless, because the team could create a new Tenant anyway.
 #[test]
 fn an_emptied_tenant_gets_what_a_new_one_would_get() {
     let free_legacy = || available().seen();
@@ -57,13 +58,13 @@ fn an_emptied_tenant_gets_what_a_new_one_would_get() {
         };
         assert_eq!(emptied, new, "world {number}");
     }
-    // While either side still records the binding, the Tenant gets no other Database.
+    // A leftover finalizer does not let the Tenant bind an Available Database straight away.
     let owed = world(tenant().protected().asking_for_legacy(), vec![free_legacy()]);
     assert_ne!(tenant_step(&owed), "BindDatabase");
 }
 
-/// A bound Tenant's status is forged to Binding while its Database is being deleted. That looks like a crash before
-/// CompleteBinding, so the Database is deleted, unless provisioning has begun. Then it stays until the Tenant is deleted.
+/// A bound Tenant's phase is forged to Binding while its Database is being deleted. That looks like a binding that was never
+/// completed, so the deletion goes ahead. If provisioning has begun, the deletion stays blocked until the Tenant is deleted.
 #[test]
 fn forged_status_can_lose_only_an_unprovisioned_database() {
     let forged = || tenant().binding().phase("Binding", "DatabaseDeleting");
@@ -76,7 +77,7 @@ fn forged_status_can_lose_only_an_unprovisioned_database() {
 fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     let forged = tenant().bound_to("legacy", "d9");
     let own = || made().on_record("t1").seen();
-    // The Tenant's own Database exists, so it is not Lost, whether or not the other one exists.
+    // The Tenant's real Database exists, so expect Conflict instead of Lost, whether or not the forged reference resolves.
     for databases in [vec![own()], vec![own(), available().seen_with(&["t1"])]] {
         let step = plan_tenant(&claimed(world(forged.clone(), databases)), now());
         assert_eq!(shown(&step), "ReportStatus Bound/Conflict");
@@ -97,8 +98,8 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     assert!(text.contains("its end releases the database") && text.len() < 1024, "{text}");
 }
 
-/// `spec.tenantRef` was set without admission, with the right UID but the wrong name. A lookup by name finds nothing, although
-/// the Tenant exists.
+/// `spec.tenantRef` was edited, bypassing admission, to have the right UID but the wrong name. Looking the Tenant up by name
+/// fails, but the Database must not be released, because the Tenant still exists.
 #[test]
 fn tenant_ref_with_a_wrong_name_does_not_release() {
     let mut database = made().on_record("t1");

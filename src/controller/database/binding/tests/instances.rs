@@ -1,4 +1,4 @@
-//! The scenarios of an Instance's plan.
+//! Tests of the Instance planner.
 
 use super::build::*;
 use crate::api::conditions::{ConditionStatus, InstanceReason};
@@ -13,7 +13,7 @@ fn protected() -> Instance {
     instance
 }
 
-/// The step for an Instance that is being deleted, beside Databases of these names and this Tenant.
+/// Plans the step for a terminating Instance, given the names of the Databases on it and an optional Tenant.
 fn deleting(databases: &[&str], tenant: Option<Tenant>) -> Step {
     let mut instance = protected();
     instance.metadata.is_deleting = true;
@@ -101,7 +101,8 @@ fn another_server_is_not_trusted_before_a_person_confirms_it() {
         "ReportStatus Pending/InstanceIdentityChanged"
     );
     assert_eq!(shown(&observed(known(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
-    // Only inspecting the recorded or a confirmed server clears InstanceIdentityChanged.
+    // InstanceIdentityChanged stays until an inspection finds the recorded server, or one that an administrator has
+    // confirmed.
     let stored = |confirmed| {
         let mut instance = known(confirmed);
         instance.status.observed_generation = Some(1);

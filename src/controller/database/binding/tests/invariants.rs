@@ -1,14 +1,16 @@
-//! The invariants of the protocol. Each write of a controller is compared with what is stored, and with the bindings that were
-//! completed and never released. The model checks that `spec.tenantRef` is never replaced, and the property test that the
-//! writes come to an end.
+//! The invariants that the simulation checks before each controller write. They compare the write with the stored objects,
+//! and with the list of bindings that were completed and not yet released.
+//!
+//! Two more are checked elsewhere: `model` checks that `spec.tenantRef` is never replaced, and `property` checks that the
+//! controllers stop writing.
 
 use super::model::Server;
 use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Resource, Status, StepName};
 
-/// The UID of a Tenant's unprovisioned Database, if the Database of a former Tenant of its name exists too. Only such a binding
-/// may be undone.
+/// The UID of the Tenant's unprovisioned Database, if it duplicates a Database that was retained from a former Tenant of the
+/// same name. This is the only case in which a controller may undo a completed binding.
 fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
     let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
     let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;
@@ -95,7 +97,7 @@ impl Simulation {
         }
     }
 
-    /// Tracks which Tenant is entitled to each Database, from CompleteBinding until a release is recorded.
+    /// Updates `owed`, which tracks the Tenant that each Database belongs to from CompleteBinding until its release.
     pub(super) fn note(&mut self, step: StepName, operation: &Operation) {
         let Operation::ReplaceStatus { object, status } = operation else { return };
         match (step, status) {
@@ -118,13 +120,14 @@ impl Simulation {
         }
     }
 
-    /// A Database that was never released goes to no other Tenant, even if the records of the binding were lost.
+    /// Asserts that the Database `uid` has no unreleased binding, except to the Tenant with the UID `but`. This must hold
+    /// even if the objects have lost their references to each other.
     fn check_nobody_is_owed(&self, uid: &str, but: Option<&str>) {
         let owed = self.owed.get(uid).map(String::as_str);
         assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");
     }
 
-    /// A Database that is bound to a live Tenant is not deleted, even if the Tenant's record was cleared.
+    /// Asserts that a Database that is about to be deleted is not bound to a live Tenant, even one whose status was cleared.
     fn check_nobody_alive_is_owed(&self, before: &Server, name: &str) {
         let database = &before.databases[name];
         let Some(bound) = &database.tenant_ref else { return };
@@ -136,7 +139,8 @@ impl Simulation {
         assert!(!is_owed || !lives, "taken from under a living tenant");
     }
 
-    /// CompleteBinding: the Database names this Tenant, nobody else has it, and both claims are its own.
+    /// Checks a CompleteBinding write: the Database must name this Tenant and hold both Leases, and no other Tenant may have
+    /// it.
     fn check_completion(&self, before: &Server, key: &str, record: &DatabaseIdentity) {
         let tenant = &before.tenants[key];
         assert!(!tenant.metadata.is_deleting, "bound while being deleted");
@@ -144,7 +148,7 @@ impl Simulation {
         let database = before.databases.get(&record.name).filter(|found| found.metadata.uid == record.uid);
         if !self.config.tampering {
             let Some(database) = database else {
-                // Only a forced removal of the finalizer allows this. The Tenant then reports Lost.
+                // The Database can only be missing here if a user removed its finalizer. The Tenant will then report Lost.
                 assert!(self.forced.contains(&record.uid), "bound to a database that is gone");
                 return;
             };

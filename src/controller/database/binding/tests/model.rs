@@ -1,5 +1,5 @@
-//! A model of an API server, for the property test only: objects with UID and resourceVersion, optimistic concurrency,
-//! finalizers, deletion and the garbage collection of Leases. What the model shows is proven again on the real one.
+//! An in-memory API server for the simulation. It models UIDs, resourceVersions, optimistic concurrency, finalizers,
+//! deletion and the garbage collection of Leases. Integration tests cover the same behaviour on a real API server.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::controller::database::binding::{
 };
 use crate::rules::finding::Findings;
 
-/// The objects, Tenants by `namespace/name`.
+/// The objects in the simulated API server. Tenants are keyed by `namespace/name`, all others by name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Server {
     pub(super) tenants: BTreeMap<String, Tenant>,
@@ -63,7 +63,7 @@ impl Server {
         self.instances.entry(instance.metadata.name.clone()).or_insert(instance);
     }
 
-    /// Any write of a user to a Tenant; it moves the resourceVersion.
+    /// Edits a Tenant and bumps its resourceVersion. A terminating Tenant disappears with its last finalizer.
     pub(super) fn edit_tenant(&mut self, key: &str, edit: impl FnOnce(&mut Tenant)) {
         let version = self.next();
         if let Some(tenant) = self.tenants.get_mut(key) {
@@ -73,7 +73,7 @@ impl Server {
         self.tenants.retain(|_, tenant| is_kept(&tenant.metadata));
     }
 
-    /// Any write of a user to a Database; it moves the resourceVersion.
+    /// Edits a Database and bumps its resourceVersion. A terminating Database disappears with its last finalizer.
     pub(super) fn edit_database(&mut self, name: &str, edit: impl FnOnce(&mut Database)) {
         let version = self.next();
         if let Some(database) = self.databases.get_mut(name) {
@@ -227,7 +227,7 @@ impl Server {
         }
     }
 
-    /// The stored object, if it is exactly the one that was read.
+    /// The stored object's metadata. Fails with a conflict unless its UID and resourceVersion match `object`.
     fn metadata(&self, object: &Metadata) -> Result<&Metadata, Outcome> {
         let stored = match object.resource {
             Resource::Tenant => self.tenants.get(&Self::key(object)).map(|found| &found.metadata),
@@ -283,7 +283,7 @@ fn exists_not<T>(objects: &BTreeMap<String, T>, body: &Value) -> Result<(), Outc
     if exists { Err(Outcome::Changed) } else { Ok(()) }
 }
 
-/// A DELETE.
+/// Marks an object as terminating, as a DELETE request does.
 pub(super) fn delete(metadata: &mut Metadata) {
     if !metadata.is_deleting {
         metadata.is_deleting = true;

@@ -1,7 +1,8 @@
-//! Every interleaving of two controllers, failures and user edits keeps the invariants and converges.
+//! Property test: random interleavings of two controllers, failed requests and user edits must keep the invariants and
+//! converge.
 //!
-//! A failure prints its seed and history. `COVENANT_TEST_SCHEDULES` raises the number of schedules with tampering (2,000 for a
-//! nightly run).
+//! A failing test prints its seed and history. `COVENANT_TEST_SCHEDULES` sets the number of random runs in the tests that
+//! bypass admission (2,000 for a nightly run).
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -13,7 +14,8 @@ fn schedules() -> u64 {
     option_env!("COVENANT_TEST_SCHEDULES").and_then(|text| text.parse().ok()).unwrap_or(400)
 }
 
-/// Runs schedules; a failure in one is shown with its history.
+/// Runs one simulation for each seed, and returns the steps that the controllers took. On failure, prints the seed and the
+/// end of the log.
 fn run(config: SimulationConfig, seeds: u64, things: u64) -> BTreeSet<StepName> {
     let mut steps = BTreeSet::new();
     for seed in 1..=seeds {
@@ -70,8 +72,8 @@ fn assert_end(simulation: &Simulation) {
                     matches!(reason, "DatabaseDeleting" | "InstanceNotFound" | "InstanceIdentityChanged");
                 assert!(waits, "{key}: {reason}");
             }
-            // A cleared record is not restored if another Tenant records the Database, the Instance may have been replaced, or no
-            // Database carries the Tenant any more.
+            // A bound Tenant may lack `status.databaseRef` only if the controller cannot restore it: another Tenant's status
+            // names the Database, the Instance is missing or replaced, or no Database names the Tenant any more.
             Some("Bound" | "Lost") => {
                 let waits = matches!(
                     reason,

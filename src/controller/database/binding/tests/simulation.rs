@@ -41,16 +41,16 @@ impl Random {
     }
 }
 
-/// What may happen in a schedule.
+/// Which disturbances a simulation injects.
 #[derive(Clone, Copy)]
 pub(super) struct SimulationConfig {
-    /// Percent of reads that fail, writes whose reply is lost, and writes that are refused.
+    /// The chance, in percent, that a read fails, a write is refused, or a write or its reply is lost.
     pub(super) faults: u64,
-    /// The chance, in percent, of an interruption at each read or write.
+    /// The chance, in percent, that other events happen just before a read or write.
     pub(super) interruptions: u64,
     /// Whether users bypass admission to edit statuses and `spec.tenantRef`.
     pub(super) tampering: bool,
-    /// Whether Databases are verified by a server.
+    /// Whether the simulated backend reports every Database as verified on its server.
     pub(super) verified: bool,
     /// Whether the watches lag behind.
     pub(super) lagging: bool,
@@ -58,18 +58,19 @@ pub(super) struct SimulationConfig {
 
 pub(super) struct Simulation {
     pub(super) server: Server,
-    /// What each of the two controllers knows.
+    /// The object cache of each of the two controllers.
     graphs: [Graph; 2],
     pub(super) random: Random,
     pub(super) config: SimulationConfig,
     pub(super) writes: u64,
     pub(super) log: Vec<String>,
     pub(super) steps: Vec<StepName>,
-    /// The forged records, which may break the invariants that depend on them.
+    /// The `namespace/name` of each Tenant whose `status.databaseRef` was forged. Some invariants are not checked for them.
     pub(super) forged: Vec<String>,
     /// The UIDs of Databases whose finalizers were removed by force.
     pub(super) forced: Vec<String>,
-    /// The unreleased bindings, by UID. No other Tenant may get these Databases, even if records are lost.
+    /// Maps Database UID to Tenant UID for each binding that was completed and not released. No other Tenant may get these
+    /// Databases, even if the objects lose their references.
     pub(super) owed: BTreeMap<String, String>,
     /// The UIDs of the Tenants that a controller has seen being deleted.
     pub(super) deleted: BTreeSet<String>,
@@ -126,7 +127,7 @@ impl Simulation {
         }
     }
 
-    /// Brings a controller's graph up to date.
+    /// Updates a controller's cache to the server's current state.
     pub(super) fn watch(&mut self, controller: usize) {
         self.graphs[controller] = self.server.graph();
     }
@@ -248,7 +249,7 @@ impl Simulation {
         Step::Wait
     }
 
-    /// Stores a write's response in the graph of the controller that sent it.
+    /// Stores a write's response in the cache of the controller that sent it.
     fn store_response(&mut self, controller: usize, write: &Write) {
         let key = match &write.operation {
             Operation::Update { object, .. }
@@ -266,7 +267,8 @@ impl Simulation {
         tenants.any(|(key, tenant)| tenant.metadata.uid == uid && !self.reconciling.contains(key))
     }
 
-    /// Applies a write, or loses the request or the reply. Returns the outcome of a write that did not succeed.
+    /// Applies a write, unless a failure is injected. Returns `None` on success, otherwise the outcome that the controller
+    /// sees.
     fn execute(&mut self, write: &Write) -> Option<Outcome> {
         self.interrupt();
         if self.random.chance(self.config.faults) {

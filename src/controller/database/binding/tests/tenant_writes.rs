@@ -1,4 +1,4 @@
-//! The content of the Tenant planner's writes, and that none is repeated.
+//! Tests what the Tenant planner writes, and that it does not repeat a write.
 
 use super::build::*;
 use super::tenants::{after, alone, bound, claimed, other, refused, role_taken, wanting_legacy, with};
@@ -12,7 +12,7 @@ use crate::controller::database::binding::{
 };
 use crate::rules::Installation;
 
-/// Applies the step's status write to the world's Tenant.
+/// Returns the scenario with the step's status write applied to its Tenant.
 fn done(mut world: TenantWorld, step: &Step) -> TenantWorld {
     let Operation::ReplaceStatus { status, .. } = &write(step).operation else { panic!("{step:?}") };
     let Status::Tenant(status) = status else { panic!("{step:?}") };
@@ -134,7 +134,7 @@ fn conflict_is_reported_once_and_names_no_other_tenant() {
     );
 }
 
-/// The release that the step records: policy and whether the binding was complete, where that is known.
+/// The `policy` and `completed` fields of the `status.release` that the step writes.
 fn release(step: &Step) -> (String, Option<bool>) {
     let Operation::ReplaceStatus { object, status } = &write(step).operation else { panic!("{step:?}") };
     let Status::Database(status) = status else { panic!("{step:?}") };
@@ -155,11 +155,11 @@ fn release_records_policy_and_completion() {
         (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
         (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
         (&half, policy(ReclaimPolicy::Delete, made()), ("Delete", Some(false))),
-        // The Database's `status.tenantRef` outweighs a Tenant's status that says the binding was incomplete.
+        // The Tenant is still in Binding, but the Database's status already names it, so `completed` is left unset.
         (&half, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", None)),
-        // An existing Database that the Tenant never got is retained, whatever its policy.
+        // The Tenant never finished binding this existing Database, so it is retained despite the policy Delete.
         (&half_of_legacy, policy(ReclaimPolicy::Delete, legacy().carrying("t1")), ("Retain", Some(false))),
-        // The Tenant records another Database, so it is unclear whether this one was its own.
+        // The Tenant's status names a Database with another UID, so ownership is unclear and this one is retained.
         (
             &tenant().bound_to("tenant-t1", "d0").deleting(),
             policy(ReclaimPolicy::Delete, made()),
@@ -244,7 +244,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
 fn bound_tenant_gets_advice_that_it_can_follow() {
     let taken = role_taken(bound(), ClaimState::Held);
     let lost = message(&plan_tenant(&taken, now()));
-    // The target is fixed, so that no other name can be chosen.
+    // A bound Tenant cannot change its role name, so the message must not suggest that.
     assert!(lost.contains("role \"orders\"") && !lost.contains("choose another name"), "{lost}");
     assert!(lost.contains("stays bound") && !lost.contains("d5"), "{lost}");
     let emptied =
@@ -277,7 +277,8 @@ fn database_lost_is_kept_while_the_server_is_unobserved() {
     }
 }
 
-/// The Tenant's reconcile can come before the Database's. `ExtensionNotAvailable` would fail a GitOps sync then.
+/// After an extension is added, the Tenant may be reconciled before the Database has installed it. Reporting
+/// `ExtensionNotAvailable` at that point would fail a GitOps sync.
 #[test]
 fn a_new_extension_is_pending_until_the_server_was_asked() {
     let mut tenant = tenant().bound_to("tenant-t1", "d1");

@@ -22,7 +22,7 @@ pub(super) fn with(tenant: Tenant, database: Database) -> TenantWorld {
     world(tenant, vec![database.seen()])
 }
 
-/// A world in which `legacy` was verified and holds its claims.
+/// A scenario in which `database` has been verified on its server and holds both its Leases.
 pub(super) fn wanting_legacy(tenant: Tenant, database: Database) -> TenantWorld {
     TenantWorld { claims: held(), observation: verified(), ..with(tenant, database) }
 }
@@ -31,7 +31,8 @@ pub(super) fn claimed(world: TenantWorld) -> TenantWorld {
     TenantWorld { claims: held(), ..world }
 }
 
-/// Another Database holds the role's claim. `database` is the state of the other claim.
+/// Changes a scenario so that another Database has reserved the role name. `database` is the state of the database name's
+/// Lease.
 pub(super) fn role_taken(world: TenantWorld, database: ClaimState) -> TenantWorld {
     TenantWorld { claims: [database, rival()], ..world }
 }
@@ -52,12 +53,12 @@ pub(super) fn bound() -> TenantWorld {
     claimed(with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1")))
 }
 
-/// The Tenant t1, terminating and bound to d1.
+/// A terminating Tenant (UID t1) that is bound to the Database with UID d1.
 pub(super) fn terminating() -> Tenant {
     tenant().bound_to("tenant-t1", "d1").deleting()
 }
 
-/// Removes `spec.tenantRef` without admission.
+/// Removes `spec.tenantRef`, as an edit that bypasses admission could.
 pub(super) fn without_tenant_ref(database: Database) -> Database {
     Database { tenant_ref: None, ..database }
 }
@@ -70,7 +71,7 @@ scenarios! {
     after_the_beginning_existing: wanting_legacy(tenant_for_legacy().binding(), available()) => "BindDatabase";
     after_the_binding_own_uid_is_enough: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
     after_the_binding_existing: {
-        // No longer Available, and the observed generation lags.
+        // Setting `spec.tenantRef` has bumped the generation, so the phase Available is out of date.
         let mut database = available().carrying("t1");
         database.metadata.generation = 2;
         wanting_legacy(tenant_for_legacy().binding(), database)

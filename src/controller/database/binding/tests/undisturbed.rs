@@ -115,7 +115,7 @@ fn two_tenants_for_one_name_on_the_server() {
     second.metadata.namespace = "other".to_owned();
     simulation.server.create_tenant(tenant());
     simulation.server.create_tenant(second);
-    // Both plan before either has claimed the name, and before a watch shows the other's Database.
+    // Freeze both controllers' caches now, so that each Tenant creates its Database without seeing the other's.
     (0..2).for_each(|controller| simulation.watch(controller));
     (simulation.config.lagging, simulation.crash_after_writes) = (true, 1);
     for _ in 0..3 {

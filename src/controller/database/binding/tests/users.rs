@@ -1,4 +1,4 @@
-//! Simulated user edits, with and without admission.
+//! Simulates user edits: those that admission allows, and those that bypass it.
 
 use super::build::{TenantExt as _, legacy, tenant, tenant_for_legacy};
 use super::model::{Server, delete};
@@ -76,7 +76,7 @@ impl Simulation {
         }
     }
 
-    /// Restores a Database from a backup. No Tenant has the UID that it names.
+    /// Restores a Database from a backup. Its `spec.tenantRef` has the UID of a Tenant that no longer exists.
     fn restore(&mut self) {
         self.log.push("somebody restores a database".to_owned());
         let mut database = legacy();
@@ -113,7 +113,7 @@ impl Simulation {
         self.server.create_database(database);
     }
 
-    /// A re-open that the webhook and the admission policy let through.
+    /// Removes a released Database's `spec.tenantRef`, if the webhook and the admission policy would allow that.
     fn reopen(&mut self, name: &str) {
         let Some(database) = self.server.databases.get(name) else { return };
         let released = database.status.release.as_ref().and_then(|release| release.tenant_ref.clone());
@@ -129,7 +129,8 @@ impl Simulation {
         }
     }
 
-    /// Repairs a contradicted `spec.tenantRef` as the webhook allows: removes it, or restores the recorded value.
+    /// Repairs a `spec.tenantRef` that disagrees with `status.tenantRef`, in the ways that the webhook allows: removes a
+    /// wrong value, or copies a missing one from the status.
     fn repair(&mut self, name: &str) {
         let Some(database) = self.server.databases.get(name) else { return };
         let record = database.status.tenant_ref.clone().filter(|record| !record.uid.is_empty());
@@ -168,14 +169,15 @@ impl Simulation {
         })
     }
 
-    /// The Tenant has lost its record or finalizer, so it can no longer protect its Database.
+    /// Stops checking the invariants for this Tenant's binding. Call it when the Tenant loses the status or finalizer that
+    /// protects its Database.
     fn forget(&mut self, key: &str) {
         if let Some(tenant) = self.server.tenants.get(key) {
             self.owed.retain(|_, uid| *uid != tenant.metadata.uid);
         }
     }
 
-    /// Whether the Database that a Tenant has recorded says so too, in its spec or its status.
+    /// Whether the Database in the Tenant's `status.databaseRef` refers back to the Tenant, in its spec or its status.
     fn is_named_elsewhere(&self, key: &str) -> bool {
         let Some(tenant) = self.server.tenants.get(key) else { return false };
         let uid = &tenant.metadata.uid;
@@ -206,7 +208,8 @@ impl Simulation {
                 self.server.edit_tenant(key, |tenant| tenant.status = PostgreSQLTenantStatus::default());
             }
             1 => {
-                // If no reconcile can still see a record of the binding, the invariant cannot hold.
+                // Clearing this status may erase the last trace of the binding. Stop checking the binding if the Tenant
+                // cannot react in time.
                 if self.owed.get(&uid).is_some_and(|tenant| !self.will_notice(tenant)) {
                     self.owed.remove(&uid);
                 }
@@ -252,7 +255,7 @@ impl Simulation {
         self.untrack_unrecorded_bindings();
     }
 
-    /// Stops tracking bindings of which no record is left.
+    /// Stops checking the bindings that neither the Tenant nor the Database refers to any more.
     fn untrack_unrecorded_bindings(&mut self) {
         let Server { databases, tenants, .. } = &self.server;
         self.owed.retain(|database, tenant| {

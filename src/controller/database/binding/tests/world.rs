@@ -1,4 +1,5 @@
-//! Describes a scenario for one Tenant or Database, and builds its graph.
+//! A *world* describes a test scenario: one Tenant or Database and the objects around it. This module builds a graph from a
+//! world and runs the planner on it.
 
 use jiff::Timestamp;
 
@@ -9,10 +10,10 @@ use crate::controller::database::binding::{
     Tenant, Tried, Withdrawal,
 };
 
-/// The states of the claims on the database and role `orders` of the Instance i1.
+/// The states of the two Leases that reserve the database name and the role name `orders` on the test Instance.
 pub(super) type Claims = [ClaimState; 2];
 
-/// A Database, and the UIDs of further Tenants that have recorded it.
+/// A Database, and the UIDs of extra Tenants to create whose `status.databaseRef` names it.
 #[derive(Clone)]
 pub(super) struct Referred {
     pub(super) database: Database,
@@ -36,7 +37,7 @@ pub(super) struct TenantWorld {
 pub(super) struct DatabaseWorld {
     pub(super) seen: Referred,
     pub(super) tenant: Option<Tenant>,
-    /// The names of other Databases that carry the Tenant t1.
+    /// The names of other Databases whose `spec.tenantRef` also has the Tenant UID t1.
     pub(super) siblings: Vec<&'static str>,
     pub(super) instance: Option<Instance>,
     pub(super) claims: Claims,
@@ -53,12 +54,12 @@ pub(super) fn free() -> Claims {
     [ClaimState::Free, ClaimState::Free]
 }
 
-/// A claim that is held by another Database that needs it.
+/// A name that is reserved by another Database, which uses the same name on the server.
 pub(super) fn rival() -> ClaimState {
     ClaimState::Taken(Holder::Rival("rival".to_owned()))
 }
 
-/// The holder of a claim is gone.
+/// A name whose Lease is held by a Database that no longer exists.
 pub(super) fn stale() -> ClaimState {
     ClaimState::Stale(metadata(Resource::Lease, "x", "lease-x"))
 }
@@ -135,7 +136,7 @@ fn graph_of(instance: Option<Instance>, own: Option<Tenant>, databases: Vec<Refe
     graph
 }
 
-/// The Database d5, whose database and role on the server are called `on_server`.
+/// A Database with UID d5, whose database and role are both named `on_server`.
 fn other(name: &str, on_server: &str) -> Database {
     let (database, login_role) = (on_server.to_owned(), on_server.to_owned());
     Database { metadata: metadata(Resource::Database, name, "d5"), database, login_role, ..legacy() }

@@ -26,7 +26,7 @@ pub(crate) fn another_server(instance: &str) -> String {
     )
 }
 
-/// `uid` is that of the Instance that exists now.
+/// The message for a Database whose Instance was deleted and created again. `uid` is the new Instance's UID.
 pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> String {
     format!(
         "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again. Nothing on it \
@@ -36,7 +36,8 @@ pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> Strin
     )
 }
 
-/// The Database records no Instance, and holds claims that do not match its names on the current one.
+/// The message for a Database that has no Instance UID in its status, and holds Leases other than those for its database and
+/// role names on the current Instance.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
         "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
@@ -89,7 +90,7 @@ fn abandon_command(database: &Database) -> String {
     )
 }
 
-/// The server is unavailable, so the progress of an earlier attempt is unknown.
+/// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
 pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
     format!(
         "The drop of the database \"{}\" waits, and its password may still work: {}. If its PostgreSQL server will not come back, \
@@ -100,7 +101,7 @@ pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
     )
 }
 
-/// `message` may end in an SQL statement.
+/// The message for a failed drop. `message` may end in an SQL statement, so no full stop is added after a semicolon.
 pub(crate) fn drop_failed(message: &str, database: &Database) -> String {
     let stop = if message.ends_with(['.', ';']) { "" } else { "." };
     format!(
@@ -125,7 +126,7 @@ pub(crate) fn drop_given_up(database: &Database) -> String {
     )
 }
 
-/// Lists what a completed drop has kept on the server.
+/// The message for a finished drop that left the database or the role on the server.
 pub(crate) fn not_dropped(database: &Database, kept_role: Option<&str>, kept_database: bool) -> String {
     let Database { database: name, instance, .. } = database;
     let text = if kept_database {
@@ -168,7 +169,7 @@ pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
     .text()
 }
 
-/// Lists the conflicting records of which Tenant has a Database.
+/// The message for a Database whose references disagree about which Tenant it belongs to. It lists each reference.
 pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String {
     let (spec, status) = (&contested.tenant_ref, &contested.status);
     let (found, siblings) = (graph.tenant_of(contested), graph.siblings(contested));
@@ -237,8 +238,10 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
     format!("{} is going; the release is recorded and ends when the tenant is gone.", tenant(bound))
 }
 
-/// `status` has the last request for a new password that was carried out. Nothing records whether the Tenant got that password.
-/// `is_awaited` says that a new Tenant of the same name asks for the database.
+/// The message for a Released Database. `is_awaited` is true if a new Tenant with the former Tenant's name asks for it.
+///
+/// `status` shows whether the password was ever replaced, but not whether the former Tenant received the new one. So the
+/// message can only warn that the former team may still have access.
 pub(crate) fn released(
     database: &Database,
     bound: &TenantRef,
@@ -261,7 +264,7 @@ pub(crate) fn released(
             names::ROTATE_ANNOTATION
         )
     } else {
-        // The status may have been lost in a restore, so the lack of a record says nothing about the server.
+        // Do not claim that nothing was provisioned: `status.attempt` may have been lost in a restore from backup.
         "nothing was dropped".to_owned()
     };
     if is_awaited && database.was_never_provisioned() {
@@ -291,7 +294,7 @@ pub(crate) fn released(
         database.metadata.name,
         shell::quote(&patch)
     );
-    // With very long names there is no room for a second command, and it must not be cut.
+    // Omit the revoke command if very long names leave no room for it. A truncated command would be wrong.
     if message.len() + lock_out.len() <= MAX_MESSAGE_BYTES { message + &lock_out } else { message }
 }
 

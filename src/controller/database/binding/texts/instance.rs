@@ -30,7 +30,8 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
     )
 }
 
-/// The endpoint leads to a different server than the recorded one. Both identifiers must already be sanitized.
+/// The message for an Instance whose server reports the system identifier `found` instead of `known`. Both must already be
+/// sanitized.
 pub(crate) fn another_server(name: &str, known: &str, found: &str) -> String {
     format!(
         "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as recorded: it is another server, \

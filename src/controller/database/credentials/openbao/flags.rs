@@ -1,4 +1,4 @@
-//! The flags that say where OpenBao is and how to log in.
+//! The command-line flags for connecting and logging in to OpenBao.
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -15,37 +15,38 @@ pub struct OpenBaoFlags {
     #[arg(long = "openbao-address", env = "COVENANT_OPENBAO_ADDRESS", value_name = "URL", value_parser = address)]
     pub address: Option<String>,
 
-    /// CAs that may sign the server's certificate, in PEM. Without it: the public CAs.
+    /// PEM file with the CAs to trust for the server's certificate. By default, the public CAs are trusted.
     #[arg(long = "openbao-ca-file", env = "COVENANT_OPENBAO_CA_FILE", value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
 
-    /// Mount of the KV secrets engine, version 2, in which passwords are stored.
+    /// Mount path of the KV version 2 secrets engine that stores the passwords.
     #[arg(long = "openbao-mount", env = "COVENANT_OPENBAO_MOUNT", value_name = "PATH")]
     #[arg(default_value = "secret", value_parser = path)]
     pub mount: String,
 
-    /// Path in that mount below which each database has its entry.
+    /// Path prefix within the KV mount. Each database has one entry below it.
     #[arg(long = "openbao-prefix", env = "COVENANT_OPENBAO_PREFIX", value_name = "PATH")]
     #[arg(default_value = "covenant", value_parser = path)]
     pub prefix: String,
 
-    /// Mount of the Kubernetes auth method.
+    /// Mount path of the Kubernetes auth method.
     #[arg(long = "openbao-auth-mount", env = "COVENANT_OPENBAO_AUTH_MOUNT", value_name = "PATH")]
     #[arg(default_value = "kubernetes", value_parser = path)]
     pub auth_mount: String,
 
-    /// Role of that auth method to log in as.
+    /// Role to log in as with the Kubernetes auth method.
     #[arg(long = "openbao-role", env = "COVENANT_OPENBAO_ROLE", value_name = "NAME")]
     #[arg(default_value = "covenant-controller")]
     pub role: String,
 
-    /// Service account token to log in with; read again for each login.
+    /// File with the service account token to log in with. It is read again for each login.
     #[arg(long = "openbao-token-file", env = "COVENANT_OPENBAO_TOKEN_FILE", value_name = "FILE")]
     #[arg(default_value = "/var/run/secrets/openbao/token")]
     pub token_file: PathBuf,
 }
 
-/// Passwords leave the pod only over TLS. The address is shown in statuses, so it has neither user nor query.
+/// Parses `--openbao-address`. It must use TLS unless it is a loopback address, because passwords are sent to it. It must
+/// not contain user info or a query, because it is shown in statuses.
 fn address(text: &str) -> Result<String, &'static str> {
     const RULE: &str = "must be https://HOST[:PORT] and nothing more; http:// is for loopback alone";
     let uri: Uri = text.parse().map_err(|_| RULE)?;
@@ -57,7 +58,8 @@ fn address(text: &str) -> Result<String, &'static str> {
     if is_private && is_bare { Ok(format!("{scheme}://{authority}")) } else { Err(RULE) }
 }
 
-/// The server lists mounts with a slash at the end, and people copy that.
+/// Parses a mount or path flag. Leading and trailing slashes are ignored, because users copy mounts from OpenBao's listing,
+/// which ends them with a slash.
 fn path(text: &str) -> Result<String, &'static str> {
     let path = text.trim_matches('/');
     if path.split('/').all(is_segment) {

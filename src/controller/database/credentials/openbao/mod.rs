@@ -1,5 +1,5 @@
-//! Credentials in the KV secrets engine, version 2, of OpenBao or Vault: one entry for each PostgreSQLDatabase, named by its
-//! UID. Every write is a check-and-set.
+//! Stores credentials in the KV version 2 secrets engine of OpenBao or Vault. Each PostgreSQLDatabase has one *entry* (a KV
+//! secret), named after its UID. Every write is a check-and-set.
 
 mod flags;
 mod record;
@@ -16,20 +16,20 @@ use crate::process::exit::StartError;
 pub use flags::OpenBaoFlags;
 use session::{Reply, Session};
 
-/// An OpenBao or Vault server.
+/// A client for an OpenBao or Vault server.
 #[derive(Clone)]
 pub struct OpenBao(Arc<Session>);
 
-/// One version of an entry.
+/// The location and version of a KV secret in OpenBao.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Where the entry is read.
+    /// The URL for reading the KV secret.
     pub url: String,
-    /// `MOUNT/data/PATH`, as an ExternalSecret names it.
+    /// The path `MOUNT/data/PATH`, which an ExternalSecret uses as its `remoteRef.key`.
     pub(crate) key: String,
-    /// 0 before the first write.
+    /// The KV version number, or 0 if the entry has never been written.
     pub(crate) version: u64,
-    /// Name and UID of the PostgreSQLDatabase that Covenant has written it for.
+    /// The name and UID of the PostgreSQLDatabase that Covenant wrote this entry for.
     owner: Option<(String, String)>,
 }
 
@@ -40,12 +40,13 @@ impl Entry {
 }
 
 impl OpenBao {
-    /// The server that the flags name, if they name one.
+    /// Creates a client from the flags. Returns `None` if `--openbao-address` is not set.
     pub fn new(flags: &OpenBaoFlags) -> Result<Option<Self>, StartError> {
         flags.address.as_ref().map(|address| Ok(Self(Arc::new(Session::new(address, flags)?)))).transpose()
     }
 
-    /// The entry of the PostgreSQLDatabase with this UID, and its credential unless that is deleted or not written yet.
+    /// Reads the KV entry of the PostgreSQLDatabase with this UID. The credential is `None` if the entry is deleted or was
+    /// never written.
     pub(super) async fn read(&self, uid: &str) -> Result<(Entry, Option<Credential>), StoreError> {
         let (entry, secret) = self.get(self.own("data", uid)).await?;
         let credential = secret.map(|secret| match entry.owner() {
@@ -59,7 +60,7 @@ impl OpenBao {
         Ok((entry, credential))
     }
 
-    /// The login in any entry.
+    /// Reads a user name and password from any KV path, for an imported database.
     pub(super) async fn read_login(
         &self,
         mount: &str,
@@ -73,7 +74,7 @@ impl OpenBao {
         }
     }
 
-    /// Writes the version that follows `entry`.
+    /// Writes a new version of `entry`. Fails with a conflict if the entry has changed since it was read.
     pub(super) async fn write(
         &self,
         entry: &Entry,
@@ -82,7 +83,8 @@ impl OpenBao {
     ) -> Result<Entry, StoreError> {
         let body = json!({"options": {"cas": entry.version}, "data": record::data(owner, credential)});
         let reply = self.0.request(Method::POST, &escaped(&entry.key), Some(&body)).await?;
-        // A mount of version 1 takes the write too, but ignores `cas` and gives no version.
+        // Require a version in the reply. A KV version 1 mount also accepts the write, but ignores `cas` and returns no
+        // version.
         match (reply.status, reply.body.pointer("/data/version").and_then(Value::as_u64)) {
             (200, Some(version)) => Ok(Entry {
                 version,
@@ -98,7 +100,7 @@ impl OpenBao {
 
     /// Deletes all versions of the entry of the PostgreSQLDatabase with this UID.
     pub(super) async fn remove(&self, uid: &str) -> Result<(), StoreError> {
-        // The read refuses an entry that is not ours.
+        // Read first: that fails if Covenant did not write the entry, so a foreign entry is never deleted.
         if self.read(uid).await?.0.version == 0 {
             return Ok(());
         }
@@ -111,16 +113,18 @@ impl OpenBao {
         format!("{}/{part}/{}/{uid}", self.0.flags.mount, self.0.flags.prefix)
     }
 
-    /// The latest version of an entry, with `data` and `metadata` if it is there.
+    /// Reads the latest version of a KV entry. The JSON value has its `data` and `metadata`, and is `None` if the entry is
+    /// missing or deleted.
     async fn get(&self, key: String) -> Result<(Entry, Option<Value>), StoreError> {
         let path = escaped(&key);
         let mut reply = self.0.request(Method::GET, &path, None).await?;
         let version = reply.body.pointer("/data/metadata/version").and_then(Value::as_u64);
         let (version, secret) = match (reply.status, version) {
             (200, Some(version)) => (version, reply.body.get_mut("data").map(Value::take)),
-            // Deleted or destroyed.
+            // The entry exists, but its latest version was deleted or destroyed.
             (404, Some(version)) => (version, None),
-            // Any other 404 comes from a wrong mount or a proxy, and says nothing about the entry.
+            // Only a 404 with an empty error list means that the entry does not exist. Any other comes from a wrong mount or
+            // a proxy.
             (404, None) if reply.body == json!({"errors": []}) => (0, None),
             _ => return Err(self.to_error(&reply, "read", &key)),
         };

@@ -1,4 +1,5 @@
-//! The format of a credential in OpenBao. Everything is in the entry's data, so that one check-and-set covers it.
+//! Converts a credential to and from an OpenBao KV entry. All fields are in the entry's data and none in its metadata, so
+//! that one check-and-set write covers them all.
 //!
 //! Errors never quote the entry's content.
 
@@ -59,7 +60,7 @@ pub(super) fn login(secret: &Value) -> Result<Credential, String> {
     })
 }
 
-/// Reads back what [`data`] has written.
+/// Parses a credential from the keys that [`data`] writes.
 pub(super) fn read(secret: &Value) -> Result<Credential, String> {
     let server = optional(secret, "system-identifier")?;
     let evidence = match (server, optional(secret, "database-oid")?, optional(secret, "role-oid")?) {

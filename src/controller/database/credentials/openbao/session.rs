@@ -1,4 +1,4 @@
-//! Requests to OpenBao: TLS, the login by Kubernetes auth, and the renewal of its token.
+//! Sends requests to OpenBao. Handles TLS, logging in with the Kubernetes auth method, and renewing the token.
 
 use std::error::Error;
 use std::path::Path;
@@ -24,17 +24,17 @@ use crate::controller::database::credentials::{Password, StoreError};
 use crate::process::exit::StartError;
 use crate::rules::text;
 
-/// The time for one request, with its wait for a connection and for a login.
+/// The timeout for one request, including the time to get a connection and to log in.
 const TIMEOUT: Duration = Duration::from_secs(15);
 const CONNECTIONS: usize = 8;
 const REPLY_BYTES: usize = 1 << 20;
-/// A token that is rejected while younger than this lacks a permission. Without this limit, every rejection would cause a new
-/// login.
+/// A 403 triggers a new login only if the token is older than this. For a newer token, the cause must be a missing
+/// permission, and logging in again would not help.
 const FRESH: Duration = Duration::from_secs(5);
 
 type AnyError = Box<dyn Error + Send + Sync>;
 
-/// The connections to one server, and the token for it.
+/// The connection pool and the current login token for one OpenBao server.
 pub(super) struct Session {
     address: String,
     pub(super) flags: OpenBaoFlags,
@@ -56,7 +56,7 @@ pub(super) struct Reply {
 }
 
 impl Session {
-    /// Sends no request, because the controller must start even if the server is down.
+    /// Creates the session without contacting the server, because the controller must start even if OpenBao is down.
     pub(super) fn new(address: &str, flags: &OpenBaoFlags) -> Result<Self, StartError> {
         let tls = tls(flags.ca_file.as_deref()).map_err(|error| {
             let remedy = "name a file with the CA that signed the server's certificate, in PEM";
@@ -72,7 +72,7 @@ impl Session {
         })
     }
 
-    /// Sends a request to `/v1/PATH`. A token that has expired or was revoked is replaced on the way.
+    /// Sends a request to `/v1/PATH`. If the token has expired or was revoked, logs in again and retries once.
     pub(super) async fn request(
         &self,
         method: Method,
@@ -94,7 +94,8 @@ impl Session {
         reply.map_err(|_| self.unreachable(&format!("no answer within {} s", TIMEOUT.as_secs())))?
     }
 
-    /// The token, renewed after half of its lease. Logs in again if the renewal fails.
+    /// Returns the login token, and renews it once half of its lease has passed. Logs in if there is no token or the renewal
+    /// fails.
     async fn token(&self) -> Result<Password, StoreError> {
         let mut held = self.token.lock().await;
         if let Some(old) = held.take_if(|token| token.since.elapsed() >= token.lease / 2) {
@@ -177,7 +178,7 @@ impl Reply {
         })
     }
 
-    /// The status with the server's errors, on one short line.
+    /// The HTTP status code and the server's error messages, on one short line.
     pub(super) fn summary(&self) -> String {
         let errors = raw::texts(Some(&self.body), "errors").map(|error| error.value);
         let words = errors.flat_map(|error| error.split(|letter: char| letter == ' ' || letter.is_control()));
@@ -192,7 +193,7 @@ impl Reply {
         if is_upgrading || matches!(self.status, 412 | 429 | 500..) {
             StoreError::Unavailable(format!("{text}; it is tried again"))
         } else if self.status == 307 {
-            // Tokens and passwords go to no other address than the configured one.
+            // Do not follow the redirect: tokens and passwords are sent only to the configured address.
             StoreError::Unavailable(format!(
                 "{text}: this standby does not forward requests; set --openbao-address to the active server"
             ))
