@@ -15,7 +15,7 @@ use crate::api::phases::InstancePhase;
 
 /// The CRD's length limits for `status.postgresqlVersion` (in bytes) and `status.systemIdentifier` (in characters).
 const VERSION_BYTES: usize = 128;
-const IDENTIFIER_LETTERS: usize = 64;
+const IDENTIFIER_CHARS: usize = 64;
 
 /// The next step for an Instance.
 pub fn plan(
@@ -102,7 +102,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
 
 /// Reduces a server's system identifier to letters and digits, because it is stored and printed in a suggested command.
 fn identifier(text: &str) -> String {
-    text.chars().filter(char::is_ascii_alphanumeric).take(IDENTIFIER_LETTERS).collect()
+    text.chars().filter(char::is_ascii_alphanumeric).take(IDENTIFIER_CHARS).collect()
 }
 
 fn identity_changed(message: String) -> (InstancePhase, Ready<InstanceReason>) {

@@ -72,7 +72,7 @@ impl LiveReads {
     /// steps that bind a Tenant keep them valid, because each has the resourceVersion that it was planned from as a
     /// precondition.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
-        let goes_on = match (graph.get(&self.key), write.name) {
+        let keeps_reads = match (graph.get(&self.key), write.name) {
             // If a Database's `spec.tenantRef` already names the Tenant, read again: the Database may have set
             // `status.release` before this write.
             (Some(Object::Tenant(tenant)), StepName::AddTenantFinalizer | StepName::BeginBinding) => {
@@ -85,7 +85,7 @@ impl LiveReads {
             | (_, StepName::TakeClaim) => true,
             _ => false,
         };
-        if goes_on {
+        if keeps_reads {
             self.version = version(graph, &self.key);
         } else {
             self.done.clear();

@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_finalizer_on_a_deleting_object_is_read_again() {
+    fn forbidden_finalizer_counts_as_a_changed_object() {
         let causes = [("FieldValueForbidden", "metadata.finalizers")];
         assert_eq!(of(Some(422), &causes), Outcome::Changed);
     }

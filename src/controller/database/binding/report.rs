@@ -30,7 +30,7 @@ impl<R: Copy + PartialEq> Ready<R> {
     }
 
     /// Attaches `event` to `write`, unless the Ready reason is the same as `before`.
-    fn announce(self, write: Step, event: Option<EventReason>, before: Option<R>) -> Step {
+    fn attach_event(self, write: Step, event: Option<EventReason>, before: Option<R>) -> Step {
         match event {
             Some(event) if before != Some(self.reason) => write.with_event(event, self.message),
             _ => write,
@@ -139,7 +139,7 @@ impl Tenant {
             _ => None,
         };
         let write = write(step, &self.metadata, Status::Tenant(status.into()));
-        ready.announce(write, event, self.reason())
+        ready.attach_event(write, event, self.reason())
     }
 }
 
@@ -184,7 +184,7 @@ impl Database {
             _ => None,
         };
         let write = write(step, &self.metadata, Status::Database(status.into()));
-        ready.announce(write, event, self.reason())
+        ready.attach_event(write, event, self.reason())
     }
 }
 
@@ -227,6 +227,6 @@ impl Instance {
         }
         let event = (ready.reason == InstanceReason::DeletionBlocked).then_some(EventReason::DeletionBlocked);
         let write = write(StepName::ReportStatus, &self.metadata, Status::Instance(status.into()));
-        ready.announce(write, event, self.reason())
+        ready.attach_event(write, event, self.reason())
     }
 }

@@ -12,9 +12,9 @@ use crate::api::postgresql_tenant::rotation::Requests;
 
 /// Picks the newest value of `rotate` and of `revoke` that has not been carried out yet. The order of preference is: a new
 /// annotation, an annotation that was reverted before it reached the status, the value in `status.pendingRequests`.
-fn pending(in_force: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
-    let in_force = in_force.unanswered(answered);
-    in_force.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&in_force)
+fn pending(current: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
+    let current = current.unanswered(answered);
+    current.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&current)
 }
 
 impl Tenant {

@@ -12,7 +12,7 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::rotation::Rotation;
 
 /// The alphabet of random passwords. No character needs escaping in a shell, a URI or a configuration file.
-const LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+const ALPHABET: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 /// The length of a random password, which gives 238 bits of entropy.
 const LENGTH: usize = 40;
 
@@ -36,7 +36,7 @@ impl Password {
             })?;
             // Discard bytes from 248 (4 * 62) up, so that all characters are equally likely.
             let letters = bytes.iter().filter(|byte| **byte < 248);
-            let letters = letters.filter_map(|byte| LETTERS.get(usize::from(byte % 62)));
+            let letters = letters.filter_map(|byte| ALPHABET.get(usize::from(byte % 62)));
             let missing = LENGTH - password.len();
             password.extend(letters.take(missing).copied().map(char::from));
         }

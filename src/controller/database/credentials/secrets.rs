@@ -29,7 +29,7 @@ pub(super) async fn create(
     let secret = match create().await {
         // A 404 means that the credentials namespace does not exist yet.
         Err(RequestError { failure: ReadFailure::Status(404), .. }) => {
-            make_namespace(client).await?;
+            create_namespace(client).await?;
             create().await
         }
         answer => answer,
@@ -69,14 +69,14 @@ pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecr
         }
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
             // Create the namespace first, so that an administrator can create the RoleBinding that the error asks for.
-            make_namespace(client).await?;
+            create_namespace(client).await?;
             let remedy = binding_is_missing(namespace);
             Err(StoreError::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
         }
     }
 }
 
-async fn make_namespace(client: &Client) -> Result<(), StoreError> {
+async fn create_namespace(client: &Client) -> Result<(), StoreError> {
     let description =
         "Logins of the databases that Covenant manages. Deleting it loses the passwords of all of them.";
     let annotations: Value =

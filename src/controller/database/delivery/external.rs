@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_never_becomes_an_action_of_the_template() {
+    fn braces_in_text_are_escaped_in_the_template() {
         let text = |text: &str| Piece::Text(text.to_owned());
         assert_eq!(
             template(&[text("{"), text("{ .a }} {"), Piece::Password]),

@@ -138,7 +138,7 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
 /// The Tenant reports DatabaseDeleting. The Database keeps its finalizer until then, to be sure that no CompleteBinding
 /// write is in flight. If the Tenant may have been bound before, `status.databaseRef` is restored instead, which blocks the
 /// deletion until the Tenant is deleted.
-fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> Step {
+fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
         if planner.graph.contradicts(database, planner.tenant) {
@@ -152,7 +152,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, asks_for_it: bool) -> St
             ready,
         );
     }
-    if asks_for_it && let Some(claim) = planner.taken_claim() {
+    if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
     // Do not move a Pending Tenant to Binding. If the Tenant is in Binding, the Database's reconcile waits for the reason

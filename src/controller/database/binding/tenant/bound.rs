@@ -21,7 +21,7 @@ use crate::controller::database::binding::texts;
 pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
     match (on_record, planner.carrying.as_slice()) {
-        (Some(database), [_]) => agreed(planner, database),
+        (Some(database), [_]) => plan_mutual_binding(planner, database),
         // After a restore from backup, `status.databaseRef` has the Database's old UID. Update it during the hand-back.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
             Break(complete(planner, database))
@@ -39,7 +39,7 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
 
 /// Plans for a Tenant and a Database that name each other. If another Database has reserved the database or role name, the
 /// Tenant reports a Conflict but keeps its Secret.
-fn agreed(planner: &Planner<'_>, database: &Database) -> Decided {
+fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
     let name = &database.metadata.name;
     let fields = differences(planner.tenant, database);
     if !fields.is_empty() {

@@ -20,7 +20,7 @@ use crate::controller::database::binding::step::{Act, Step, StepName, delete, re
 use crate::controller::database::binding::texts;
 
 /// The writes that must succeed before the Tenant can be deleted.
-const NEEDED: [StepName; 3] =
+const REQUIRED_STEPS: [StepName; 3] =
     [StepName::RecordRelease, StepName::RecordBinding, StepName::RemoveTenantFinalizer];
 
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
@@ -28,7 +28,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     if !tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
         return Step::Idle;
     }
-    if let Some(message) = NEEDED.into_iter().find_map(|step| context.refusal(step)) {
+    if let Some(message) = REQUIRED_STEPS.into_iter().find_map(|step| context.refusal(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);
         return report_releasing(planner, message).or_wait();
     }
@@ -88,16 +88,16 @@ fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> 
 /// recorded as Retain and `completed` is left unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let is_on_record = planner.tenant.records(database);
-    let is_clear =
+    let is_unambiguous =
         is_on_record || (planner.tenant.recorded_database().is_none() && planner.carrying.len() == 1);
     let uid = &planner.tenant.metadata.uid;
     let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
-    let is_half = is_clear && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
-    let completed = (is_on_record || is_half).then_some(is_on_record);
+    let is_incomplete = is_unambiguous && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
+    let completed = (is_on_record || is_incomplete).then_some(is_on_record);
     // If the Tenant asked for an existing Database and never finished binding it, retain that Database whatever its policy.
-    let is_its_own = is_clear && (!is_half || database.is_made_for(uid));
+    let belongs_to_tenant = is_unambiguous && (!is_incomplete || database.is_made_for(uid));
     let policy = match planner.context.crds {
-        _ if !is_its_own || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
+        _ if !belongs_to_tenant || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
         Crds::Installed => ReclaimPolicy::Delete,
         Crds::Deleted => ReclaimPolicy::Retain,
         Crds::NotRead | Crds::Unreadable => {

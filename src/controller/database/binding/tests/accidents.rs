@@ -36,7 +36,7 @@ fn captured(step: &Step) -> String {
 }
 
 #[test]
-fn a_deleted_tenant_captures_delete_only_while_the_crds_stay() {
+fn release_records_delete_only_if_the_crds_are_installed() {
     let (tenant, graph) = (tenant().bound_to("tenant-t1", "d1").deleting(), graph(&to_be_dropped()));
     for (crds, expected) in [
         (Crds::NotRead, "Act(ReadCrds)"),
@@ -49,7 +49,7 @@ fn a_deleted_tenant_captures_delete_only_while_the_crds_stay() {
 }
 
 #[test]
-fn a_deleted_database_is_dropped_only_while_the_crds_stay() {
+fn deleted_database_is_dropped_only_if_the_crds_are_installed() {
     let database = to_be_dropped().released("Delete", true).deleting();
     for (crds, expected) in [
         (Crds::NotRead, "Act(ReadCrds)"),
@@ -119,7 +119,7 @@ fn nothing_is_handed_to_a_tenant_in_another_namespace_or_with_another_role() {
 }
 
 #[test]
-fn only_an_unprovisioned_database_gives_way_to_a_restored_one() {
+fn only_an_unprovisioned_database_is_superseded_by_a_restored_one() {
     let tenant = tenant().bound_to("tenant-t1", "d1");
     let mut restored = made().carrying("t0");
     restored.metadata = metadata(Resource::Database, "tenant-t0", "d0");

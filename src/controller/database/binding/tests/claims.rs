@@ -44,7 +44,7 @@ fn renamed(name: &str, database: Database) -> Database {
 
 #[test]
 fn claim_is_stale_only_if_its_named_holder_is_gone() {
-    let held_up = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
+    let blocker = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
         Continue(None) => "both".to_owned(),
         Break(step) => shown(&step),
         Continue(Some((_, holder))) => format!("{holder:?}"),
@@ -52,21 +52,21 @@ fn claim_is_stale_only_if_its_named_holder_is_gone() {
     let mut both = by_lease("d1", Some("tenant-t1"), vec![]);
     let metadata = metadata(Resource::Lease, &lease_name(ClaimKind::Role, "i1", "orders"), "l2");
     both.put(Object::Lease(Lease { metadata, holder: "d1".to_owned(), database: None }.into()));
-    assert_eq!(held_up(both), "both");
-    assert_eq!(held_up(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
-    assert_eq!(held_up(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
-    assert_eq!(held_up(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
+    assert_eq!(blocker(both), "both");
+    assert_eq!(blocker(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
+    assert_eq!(blocker(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
+    assert_eq!(blocker(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
     // The Lease is not stale while the Database that holds it exists.
-    assert_eq!(held_up(by_lease("d5", Some("other"), vec![renamed("other", made())])), r#"Rival("other")"#);
-    assert_eq!(held_up(by_lease("d5", Some("legacy"), vec![stranger()])), r#"Stranger("legacy")"#);
+    assert_eq!(blocker(by_lease("d5", Some("other"), vec![renamed("other", made())])), r#"Rival("other")"#);
+    assert_eq!(blocker(by_lease("d5", Some("legacy"), vec![stranger()])), r#"Stranger("legacy")"#);
     let elsewhere = Database { instance: "second".to_owned(), ..renamed("other", made()) };
-    assert_eq!(held_up(by_lease("d5", Some("other"), vec![elsewhere])), r#"Stranger("other")"#);
-    assert_eq!(held_up(by_lease("d5", None, vec![])), "Nameless");
+    assert_eq!(blocker(by_lease("d5", Some("other"), vec![elsewhere])), r#"Stranger("other")"#);
+    assert_eq!(blocker(by_lease("d5", None, vec![])), "Nameless");
 }
 
 /// After a cluster is restored without its Leases, a bound Database's names stay reserved for it.
 #[test]
-fn claims_that_were_lost_are_not_free_to_newcomers() {
+fn names_stay_reserved_if_their_leases_are_lost() {
     let mut graph = Graph::default();
     graph.put(Object::Instance(instance().into()));
     graph.put(Object::Database(made().on_record("t1").into()));
@@ -95,7 +95,7 @@ fn conflict_message(holder: Holder) -> String {
 }
 
 #[test]
-fn the_advice_fits_the_holder() {
+fn conflict_advice_depends_on_the_lease_holder() {
     let rival = conflict_message(Holder::Rival("other".to_owned()));
     assert!(rival.contains("delete the PostgreSQLDatabase that is wrong"), "{rival}");
     // If the Lease was written by hand, the message must advise deleting the Lease, never a Database.
@@ -113,7 +113,7 @@ fn the_advice_fits_the_holder() {
 }
 
 #[test]
-fn a_tenant_can_tell_the_administrators_which_claim_it_is() {
+fn tenant_message_names_the_lease_but_not_its_holder() {
     let world = tenants::role_taken(tenants::alone(tenant()), ClaimState::Free);
     let text = message(&plan_tenant(&world, now()));
     let lease = lease_name(ClaimKind::Role, "i1", "orders");

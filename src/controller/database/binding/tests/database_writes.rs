@@ -9,7 +9,7 @@ use crate::controller::database::binding::claims::{ClaimKind, lease_name};
 use crate::controller::database::binding::{Observation, Operation, Resource, Step};
 
 #[test]
-fn the_record_holds_the_whole_identity() {
+fn status_records_the_tenant_and_instance_uids() {
     let step = plan_database(&with(made(), tenant().binding()), now());
     let status = status(&step);
     assert_eq!(status.instance_uid.as_deref(), Some("i1"));
@@ -79,7 +79,7 @@ fn nothing_is_dropped_if_two_databases_name_one_tenant() {
 }
 
 #[test]
-fn the_record_is_archived_and_the_instance_remembered() {
+fn reopening_archives_the_release_and_keeps_the_instance_uid() {
     let world = alone(unbound(made().released("Retain", true)));
     let step = plan_database(&world, now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Reopened");
@@ -91,7 +91,7 @@ fn the_record_is_archived_and_the_instance_remembered() {
 }
 
 #[test]
-fn the_released_text_prints_the_command_and_fits() {
+fn released_message_has_the_reopen_command_and_fits_an_event() {
     let mut database = made().released("Retain", true);
     database.metadata.name = format!("tenant-{}", "0".repeat(36));
     let step = plan_database(&alone(database), now());

@@ -72,22 +72,22 @@ pub(super) fn another() -> Tenant {
 }
 
 scenarios! {
-    the_record_follows_the_binding: with(made(), tenant().binding()) => "RecordBinding Bound/ServerNotObserved";
-    the_record_does_not_depend_on_the_completion: with(made(), complete()) => "RecordBinding Bound/ServerNotObserved";
+    binding_is_recorded_in_the_status: with(made(), tenant().binding()) => "RecordBinding Bound/ServerNotObserved";
+    binding_is_recorded_after_the_tenant_completed_it: with(made(), complete()) => "RecordBinding Bound/ServerNotObserved";
     bound_and_verified: observed(with(made(), complete())) => "RecordBinding Bound/Bound";
     tenant_gone: alone(made()) => "RecordRelease Releasing/Releasing";
     tenant_recreated: with(made(), another()) => "RecordRelease Releasing/Releasing";
-    first_the_finalizer: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
-    then_the_claims: unclaimed(with(made(), tenant())) => "TakeClaim";
+    finalizer_is_added_first: with(legacy().carrying("t1"), tenant_for_legacy()) => "AddDatabaseFinalizer";
+    claims_are_taken_after_the_finalizer: unclaimed(with(made(), tenant())) => "TakeClaim";
     between_the_claims: DatabaseWorld {
         claims: [ClaimState::Held, ClaimState::Free], ..with(made(), complete())
     } => "TakeClaim";
-    claim_loser: taken(with(made(), tenant().binding())) => "RecordBinding Bound/Conflict";
+    claims_held_by_another_database: taken(with(made(), tenant().binding())) => "RecordBinding Bound/Conflict";
     its_tenant_takes_the_claims: unclaimed(with(made(), tenant().binding())) => "Idle";
     takes_the_claims_if_its_tenant_is_blocked: unclaimed(with(made(), tenant().binding().phase("Binding", "AdmissionDenied")))
         => "TakeClaim";
     lease_removed_by_hand: unclaimed(with(made().on_record("t1"), complete())) => "TakeClaim";
-    taken_meanwhile: taken(with(made().on_record("t1"), complete())) => "RecordBinding Bound/Conflict";
+    claims_lost_after_binding: taken(with(made().on_record("t1"), complete())) => "RecordBinding Bound/Conflict";
     holder_gone: DatabaseWorld {
         claims: [stale(), ClaimState::Free],
         ..unclaimed(with(made(), complete()))
@@ -95,23 +95,23 @@ scenarios! {
 
     release_orphan: alone(made()) => "RecordRelease Releasing/Releasing";
     release_released: alone(made().released("Retain", true)) => "ReportStatus Released/Released";
-    deleted_as_captured: alone(Database {
+    deleted_if_released_with_the_delete_policy: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Delete", true)
     }) => "DeleteDatabase";
     a_status_alone_deletes_nothing: alone(made().released("Delete", true)) => "ReportStatus Released/Released";
     incomplete_release_alone_deletes_nothing: alone(made().released("Retain", false))
         => "ReportStatus Released/Released";
-    an_unknown_policy_keeps: alone(Database {
+    unknown_release_policy_retains: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Wipe", true)
     }) => "ReportStatus Released/Released";
     half_bound_existing: alone(legacy().carrying("t1").released("Retain", false)) => "AddDatabaseFinalizer";
-    half_bound_with_work_begun: alone(made().attempted().released("Retain", false))
+    half_bound_after_provisioning_began: alone(made().attempted().released("Retain", false))
         => "ReportStatus Released/Released";
     waits_for_a_foreign_finalizer: with(
         made().released("Delete", true), complete().deleting()
     ) => "ReportStatus Releasing/Releasing";
     release_forced: alone(made().on_record("t1")) => "RecordRelease Releasing/Releasing";
-    while_a_foreign_finalizer_holds: with(made().on_record("t1"), {
+    released_while_only_a_foreign_finalizer_keeps_the_tenant: with(made().on_record("t1"), {
         let mut tenant = complete().deleting();
         tenant.metadata.finalizers = vec!["foreign/one".to_owned()];
         tenant
@@ -120,20 +120,20 @@ scenarios! {
         => "RecordRelease Releasing/Releasing";
     claims_are_taken_before_the_release: unclaimed(with(made(), tenant().deleting())) => "TakeClaim";
     its_tenant_records_the_release_itself: with(made(), tenant().protected().deleting()) => "Idle";
-    a_later_policy_does_not_act: alone(Database {
+    policy_change_after_the_release_is_ignored: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Retain", true)
     }) => "ReportStatus Released/Released";
-    no_server_is_asked: DatabaseWorld { instance: None, ..alone(made().released("Retain", true)) }
+    release_needs_no_instance: DatabaseWorld { instance: None, ..alone(made().released("Retain", true)) }
         => "ReportStatus Released/Released";
 
     deleted_while_bound: seen(made().deleting().seen_with(&["t1"]), Some(complete()))
         => "ReportStatus Deleting/DeletionBlocked";
-    the_record_of_its_tenant_was_emptied: with(
+    deletion_is_blocked_if_database_ref_was_cleared: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Bound", "BindingComplete")
     ) => "ReportStatus Deleting/DeletionBlocked";
-    both_status_were_emptied: with(made().deleting(), tenant().protected())
+    deletion_is_blocked_if_both_statuses_were_cleared: with(made().deleting(), tenant().protected())
         => "ReportStatus Deleting/DeletionBlocked";
-    the_index_does_not_know_the_record_yet: with(made().on_record("t1").deleting(), complete())
+    deletion_is_blocked_by_the_bound_tenant: with(made().on_record("t1").deleting(), complete())
         => "ReportStatus Deleting/DeletionBlocked";
     deleted_with_a_pending_tenant_and_both_claims: with(
         made().on_record("t1").deleting(), tenant().protected().phase("Pending", "Conflict")
@@ -144,16 +144,16 @@ scenarios! {
     finalized_if_its_managed_tenant_lost_a_claim: taken(with(
         made().deleting(), tenant().protected().phase("Pending", "Conflict")
     )) => "RemoveDatabaseFinalizer";
-    its_tenant_has_another_one: with(
+    finalized_if_its_tenant_is_bound_elsewhere: with(
         made().deleting(), tenant().bound_to("legacy", "d9")
     ) => "RemoveDatabaseFinalizer";
-    its_tenant_never_began: with(made().deleting(), tenant()) => "RemoveDatabaseFinalizer";
+    finalized_if_its_tenant_never_began_binding: with(made().deleting(), tenant()) => "RemoveDatabaseFinalizer";
     deleted_while_its_tenant_terminates: with(made().deleting().released("Retain", true), complete().deleting())
         => "ReportStatus Deleting/Releasing";
     its_tenant_is_gone: alone(made().deleting().released("Retain", true)) => "RemoveDatabaseFinalizer";
     tenant_ref_removed: with(unbound(made().on_record("t1")), complete()) => "ReportStatus Bound/Conflict";
     tenant_ref_removed_and_tenant_gone: alone(unbound(made().on_record("t1"))) => "ReportStatus Bound/Conflict";
-    a_phase_that_says_bound_is_enough: alone(unbound(made().phase("Released", "Released")))
+    released_phase_without_tenant_ref_is_a_conflict: alone(unbound(made().phase("Released", "Released")))
         => "ReportStatus Released/Conflict";
     deleted_while_its_tenant_lives: seen(
         unbound(made().on_record("t1")).deleting().seen_with(&["t1"]), Some(complete())
@@ -171,15 +171,15 @@ scenarios! {
         => "RemoveDatabaseFinalizer";
     deletion_released: alone(made().released("Retain", true).phase("Released", "Released").deleting())
         => "RemoveDatabaseFinalizer";
-    delete_without_work_begun: alone(made().released("Delete", true).deleting()) => "RemoveDatabaseFinalizer";
-    delete_with_work_begun: alone(Database {
+    delete_before_provisioning_began: alone(made().released("Delete", true).deleting()) => "RemoveDatabaseFinalizer";
+    delete_after_provisioning_began: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().attempted().released("Delete", true).deleting()
     }) => "ReportStatus Deleting/ConflictOnDelete";
     a_status_alone_drops_nothing: alone(made().attempted().released("Delete", true).deleting())
         => "RemoveDatabaseFinalizer";
-    retain_with_work_begun: alone(made().attempted().released("Retain", true).deleting())
+    retain_after_provisioning_began: alone(made().attempted().released("Retain", true).deleting())
         => "RemoveDatabaseFinalizer";
-    work_begun_and_the_tenant_gone: alone(made().attempted().on_record("t1").deleting())
+    provisioning_began_and_the_tenant_is_gone: alone(made().attempted().on_record("t1").deleting())
         => "RecordRelease Deleting/Releasing";
     finalized_once_its_tenant_acknowledges: with(
         made().deleting(), tenant().binding().phase("Binding", "DatabaseDeleting")
@@ -246,15 +246,15 @@ scenarios! {
         let world = alone(made().released("Retain", true));
         done(world.clone(), &plan_database(&world, now()))
     } => "Idle";
-    the_loser_keeps_its_phase: taken(alone(made().released("Retain", true))) => "ReportStatus Released/Conflict";
+    released_phase_is_kept_if_the_claims_are_lost: taken(alone(made().released("Retain", true))) => "ReportStatus Released/Conflict";
 
     forged_available: alone(available()) => "ReportStatus Pending/ServerNotObserved";
-    forged_over_a_record: {
+    forged_available_phase_with_a_recorded_tenant: {
         let mut database = unbound(made().on_record("t1"));
         database.status.phase = Some("Available".to_owned());
         observed(alone(database))
     } => "ReportStatus Bound/Conflict";
-    forged_record_over_an_agreement: with(made().on_record("t9"), complete())
+    forged_status_tenant_ref_is_corrected: with(made().on_record("t9"), complete())
         => "RecordBinding Bound/ServerNotObserved";
     forged_release: with(made().released("Delete", true), complete()) => "RecordBinding Bound/ServerNotObserved";
     status_lost: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
@@ -283,9 +283,9 @@ scenarios! {
         => "ReportStatus Pending/InstanceNotFound";
     invalid_spec: alone(Database { fault: Some("spec.database: bad".to_owned()), ..legacy() })
         => "ReportStatus Pending/InvalidSpec";
-    invalid_spec_is_released_all_the_same: alone(Database { fault: Some("bad".to_owned()), ..made() })
+    database_with_an_invalid_spec_is_still_released: alone(Database { fault: Some("bad".to_owned()), ..made() })
         => "RecordRelease Releasing/Releasing";
-    half_a_tenant_ref: {
+    tenant_ref_without_a_uid: {
         let mut database = made();
         database.tenant_ref.as_mut().unwrap().uid = String::new();
         alone(database)

@@ -33,7 +33,7 @@ fn binding_is_restored_directly_if_both_statuses_were_cleared() {
 /// A Tenant that lost both its Database and its status has only its finalizer left. It looks like a Tenant after a crash or
 /// a restore from backup, so it is treated as new. That is harmless, because the team could create a new Tenant anyway.
 #[test]
-fn an_emptied_tenant_gets_what_a_new_one_would_get() {
+fn tenant_with_a_cleared_status_is_treated_as_new() {
     let free_legacy = || available().seen();
     let worlds: [fn(Tenant) -> TenantWorld; 10] = [
         alone,

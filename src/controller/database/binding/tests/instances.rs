@@ -78,7 +78,7 @@ fn instance_gets_its_finalizer_and_then_its_status() {
 }
 
 #[test]
-fn another_server_is_not_trusted_before_a_person_confirms_it() {
+fn changed_server_is_not_trusted_until_confirmed() {
     let known = |confirmed: Option<&str>| {
         let mut instance = protected();
         instance.status.system_identifier = Some("7001".to_owned());
@@ -92,9 +92,9 @@ fn another_server_is_not_trusted_before_a_person_confirms_it() {
         note: None,
     };
     assert_eq!(shown(&observed(known(None), found("7001"))), "ReportStatus Ready/Ready");
-    let doubted = observed(known(None), found("7002"));
-    assert_eq!(shown(&doubted), "ReportStatus Pending/InstanceIdentityChanged");
-    let text = message(&doubted);
+    let changed = observed(known(None), found("7002"));
+    assert_eq!(shown(&changed), "ReportStatus Pending/InstanceIdentityChanged");
+    let text = message(&changed);
     assert!(text.contains(&format!("main {}=7002", names::CONFIRMED_SERVER_ANNOTATION)), "{text}");
     assert_eq!(
         shown(&observed(known(Some("7003")), found("7002"))),

@@ -56,10 +56,10 @@ impl Simulation {
                         assert!(!drops || is_asked_for, "a drop, and no deletion was seen");
                     }
                     if status.phase.as_deref() == Some("Available") {
-                        self.check_nobody_is_owed(&object.uid, None);
+                        self.check_no_unreleased_binding(&object.uid, None);
                         assert_eq!(stored.tenant_ref, None, "available, and bound");
                         assert_eq!(stored.status.tenant_ref, None, "available, and bound recorded");
-                        self.check_nobody_has(before, &object.uid, "available, and a tenant has it");
+                        self.check_no_tenant_refers_to(before, &object.uid, "available, and a tenant has it");
                     }
                 }
                 Status::Instance(_) => {}
@@ -71,8 +71,8 @@ impl Simulation {
                     Some("Available"),
                     "BindDatabase without verification"
                 );
-                self.check_nobody_has(before, &object.uid, "bound, and another tenant has it");
-                self.check_nobody_is_owed(&object.uid, None);
+                self.check_no_tenant_refers_to(before, &object.uid, "bound, and another tenant has it");
+                self.check_no_unreleased_binding(&object.uid, None);
                 let key = format!("{}/{}", tenant_ref.namespace, tenant_ref.name);
                 let other = before.tenants.get(&key).filter(|found| found.metadata.uid == tenant_ref.uid);
                 assert!(
@@ -80,13 +80,21 @@ impl Simulation {
                 );
             }
             Operation::Delete { object } if object.resource == Resource::Database => {
-                self.check_nobody_has_alive(before, &object.uid, "deleted, and a living tenant has it");
-                self.check_nobody_alive_is_owed(before, &object.name);
+                self.check_no_live_tenant_refers_to(
+                    before,
+                    &object.uid,
+                    "deleted, and a living tenant has it",
+                );
+                self.check_not_bound_to_live_tenant(before, &object.name);
                 assert_eq!(before.databases[&object.name].status.attempt, None);
             }
             Operation::Update { object, .. } if step == StepName::RemoveDatabaseFinalizer => {
-                self.check_nobody_has_alive(before, &object.uid, "let go of, and a living tenant has it");
-                self.check_nobody_alive_is_owed(before, &object.name);
+                self.check_no_live_tenant_refers_to(
+                    before,
+                    &object.uid,
+                    "let go of, and a living tenant has it",
+                );
+                self.check_not_bound_to_live_tenant(before, &object.name);
             }
             Operation::Delete { object } => {
                 let holder = &before.leases[&object.name].holder;
@@ -122,13 +130,13 @@ impl Simulation {
 
     /// Asserts that the Database `uid` has no unreleased binding, except to the Tenant with the UID `but`. This must hold
     /// even if the objects have lost their references to each other.
-    fn check_nobody_is_owed(&self, uid: &str, but: Option<&str>) {
+    fn check_no_unreleased_binding(&self, uid: &str, but: Option<&str>) {
         let owed = self.owed.get(uid).map(String::as_str);
         assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");
     }
 
     /// Asserts that a Database that is about to be deleted is not bound to a live Tenant, even one whose status was cleared.
-    fn check_nobody_alive_is_owed(&self, before: &Server, name: &str) {
+    fn check_not_bound_to_live_tenant(&self, before: &Server, name: &str) {
         let database = &before.databases[name];
         let Some(bound) = &database.tenant_ref else { return };
         let is_owed = self.owed.get(&database.metadata.uid) == Some(&bound.uid);
@@ -144,7 +152,7 @@ impl Simulation {
     fn check_completion(&self, before: &Server, key: &str, record: &DatabaseIdentity) {
         let tenant = &before.tenants[key];
         assert!(!tenant.metadata.is_deleting, "bound while being deleted");
-        self.check_nobody_is_owed(&record.uid, Some(&tenant.metadata.uid));
+        self.check_no_unreleased_binding(&record.uid, Some(&tenant.metadata.uid));
         let database = before.databases.get(&record.name).filter(|found| found.metadata.uid == record.uid);
         if !self.config.tampering {
             let Some(database) = database else {
@@ -163,14 +171,14 @@ impl Simulation {
         }
     }
 
-    fn check_nobody_has(&self, before: &Server, uid: &str, what: &str) {
+    fn check_no_tenant_refers_to(&self, before: &Server, uid: &str, what: &str) {
         for (key, tenant) in &before.tenants {
             let has = tenant.status.database_ref.as_ref().is_some_and(|record| record.uid == uid);
             assert!(!has || self.is_forged(key), "{what}");
         }
     }
 
-    fn check_nobody_has_alive(&self, before: &Server, uid: &str, what: &str) {
+    fn check_no_live_tenant_refers_to(&self, before: &Server, uid: &str, what: &str) {
         for (key, tenant) in &before.tenants {
             let has = tenant.status.database_ref.as_ref().is_some_and(|record| record.uid == uid);
             assert!(!has || tenant.metadata.is_deleting || self.is_forged(key), "{what}");

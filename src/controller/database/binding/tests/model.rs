@@ -22,7 +22,7 @@ pub(super) struct Server {
     count: u64,
 }
 
-fn is_read(stored: &Metadata, read: &Metadata) -> bool {
+fn is_same_version(stored: &Metadata, read: &Metadata) -> bool {
     stored.uid == read.uid && stored.resource_version == read.resource_version
 }
 
@@ -161,8 +161,8 @@ impl Server {
             Operation::ReplaceStatus { object, .. }
             | Operation::HandBack { object, .. }
             | Operation::Delete { object } => self.metadata(object).map(drop),
-            Operation::Create { resource: Resource::Database, body } => exists_not(&self.databases, body),
-            Operation::Create { body, .. } => exists_not(&self.leases, body),
+            Operation::Create { resource: Resource::Database, body } => check_absent(&self.databases, body),
+            Operation::Create { body, .. } => check_absent(&self.leases, body),
         }
     }
 
@@ -235,7 +235,7 @@ impl Server {
             Resource::Instance => self.instances.get(&object.name).map(|found| &found.metadata),
             Resource::Lease => self.leases.get(&object.name).map(|found| &found.metadata),
         };
-        stored.filter(|stored| is_read(stored, object)).ok_or(Outcome::Changed)
+        stored.filter(|stored| is_same_version(stored, object)).ok_or(Outcome::Changed)
     }
 
     fn change(&mut self, object: &Metadata, change: impl FnOnce(&mut Metadata)) {
@@ -277,7 +277,7 @@ fn has(object: &Object, field: &str, value: &str) -> bool {
     found.is_some_and(|found| found == value)
 }
 
-fn exists_not<T>(objects: &BTreeMap<String, T>, body: &Value) -> Result<(), Outcome> {
+fn check_absent<T>(objects: &BTreeMap<String, T>, body: &Value) -> Result<(), Outcome> {
     let exists =
         body.pointer("/metadata/name").and_then(Value::as_str).is_some_and(|name| objects.contains_key(name));
     if exists { Err(Outcome::Changed) } else { Ok(()) }

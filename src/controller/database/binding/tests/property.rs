@@ -16,12 +16,12 @@ fn schedules() -> u64 {
 
 /// Runs one simulation for each seed, and returns the steps that the controllers took. On failure, prints the seed and the
 /// end of the log.
-fn run(config: SimulationConfig, seeds: u64, things: u64) -> BTreeSet<StepName> {
+fn run(config: SimulationConfig, seeds: u64, events: u64) -> BTreeSet<StepName> {
     let mut steps = BTreeSet::new();
     for seed in 1..=seeds {
         let mut simulation = Simulation::new(seed, config);
         let result = catch_unwind(AssertUnwindSafe(|| {
-            for _ in 0..things {
+            for _ in 0..events {
                 simulation.anything();
             }
             assert_converges(&mut simulation);

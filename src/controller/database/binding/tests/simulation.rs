@@ -107,8 +107,8 @@ impl Simulation {
         if self.depth < 3 && self.random.chance(self.config.interruptions) {
             self.depth += 1;
             // Sometimes a request is delayed while many other things happen.
-            let things = if self.random.chance(2) { 30 } else { 1 };
-            (0..things).for_each(|_| self.anything());
+            let events = if self.random.chance(2) { 30 } else { 1 };
+            (0..events).for_each(|_| self.anything());
             self.depth -= 1;
         }
     }
@@ -123,7 +123,7 @@ impl Simulation {
             0 | 1 => self.user(),
             2 if self.config.tampering => self.tamper(),
             3 => self.server.collect_garbage(),
-            _ => self.any_pass(),
+            _ => self.reconcile_any(),
         }
     }
 
@@ -132,7 +132,7 @@ impl Simulation {
         self.graphs[controller] = self.server.graph();
     }
 
-    fn any_pass(&mut self) {
+    fn reconcile_any(&mut self) {
         let keys: Vec<ObjectKey> = self.server.graph().keys().into_iter().collect();
         if let Some(key) = self.random.pick(&keys) {
             self.pass(&key);

@@ -21,7 +21,7 @@ fn done(mut world: TenantWorld, step: &Step) -> TenantWorld {
 }
 
 #[test]
-fn the_finalizer_is_in_the_list_once_and_others_stay() {
+fn adding_the_finalizer_keeps_other_finalizers() {
     let mut tenant = tenant();
     tenant.metadata.finalizers.push("foreign/one".to_owned());
     let step = plan_tenant(&alone(tenant), now());
@@ -68,7 +68,7 @@ fn after_a_409_the_newer_version_is_written() {
 }
 
 #[test]
-fn the_text_names_the_fields_and_nothing_is_written_to_the_squatter() {
+fn conflict_message_lists_the_differing_fields() {
     let squatter = Database { login_role: "x".to_owned(), tenant_ref: None, ..made() };
     let text = message(&plan_tenant(&with(tenant(), squatter), now()));
     assert!(text.contains("differs in spec.tenantRef, spec.loginRole"), "{text}");
@@ -97,7 +97,7 @@ fn binding_is_guarded_by_the_planned_version() {
 }
 
 #[test]
-fn the_binding_for_a_new_database_carries_everything_in_its_first_write() {
+fn new_database_is_created_with_tenant_ref_and_finalizer() {
     let step = plan_tenant(&alone(tenant().binding()), now());
     let Operation::Create { resource: Resource::Database, body } = &write(&step).operation else { panic!() };
     assert_eq!(body["metadata"]["name"], "tenant-t1");
@@ -186,7 +186,7 @@ fn only_the_recorded_database_is_deleted() {
 }
 
 #[test]
-fn other_finalizers_stay_in_the_list() {
+fn removing_the_finalizer_keeps_other_finalizers() {
     let mut tenant = tenant().binding().deleting();
     tenant.metadata.finalizers.push("foregroundDeletion".to_owned());
     let step = plan_tenant(&alone(tenant), now());
@@ -195,7 +195,7 @@ fn other_finalizers_stay_in_the_list() {
 }
 
 #[test]
-fn removing_a_delivery_leaves_a_half_made_binding_half_made() {
+fn binding_stays_incomplete_after_a_failed_withdrawal() {
     let world =
         TenantWorld { withdrawal: Withdrawal::Unknown, ..with(tenant().binding().deleting(), made()) };
     let mut world = done(world.clone(), &plan_tenant(&world, now()));

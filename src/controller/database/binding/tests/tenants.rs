@@ -65,12 +65,12 @@ pub(super) fn without_tenant_ref(database: Database) -> Database {
 
 scenarios! {
     binding_before_the_finalizer: alone(tenant()) => "AddTenantFinalizer";
-    before_the_finalizer_existing: wanting_legacy(tenant_for_legacy(), available()) => "AddTenantFinalizer";
+    finalizer_is_added_before_binding_an_existing_database: wanting_legacy(tenant_for_legacy(), available()) => "AddTenantFinalizer";
     binding_after_the_finalizer: alone(tenant().protected()) => "BeginBinding Binding/Binding";
-    binding_after_the_beginning: alone(tenant().binding()) => "CreateDatabase";
-    after_the_beginning_existing: wanting_legacy(tenant_for_legacy().binding(), available()) => "BindDatabase";
-    after_the_binding_own_uid_is_enough: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
-    after_the_binding_existing: {
+    database_is_created_in_the_binding_phase: alone(tenant().binding()) => "CreateDatabase";
+    existing_database_is_bound_in_the_binding_phase: wanting_legacy(tenant_for_legacy().binding(), available()) => "BindDatabase";
+    binding_completes_if_tenant_ref_has_its_uid: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
+    binding_completes_although_the_database_status_is_stale: {
         // Setting `spec.tenantRef` has bumped the generation, so the phase Available is out of date.
         let mut database = available().carrying("t1");
         database.metadata.generation = 2;
@@ -81,10 +81,10 @@ scenarios! {
     )) => "CompleteBinding Bound/BindingComplete";
     reply_lost_and_not_applied: after(StepName::CreateDatabase, Outcome::Changed, alone(tenant().binding()))
         => "CreateDatabase";
-    after_the_record: claimed(with(tenant().binding(), made().on_record("t1"))) => "CompleteBinding Bound/BindingComplete";
-    name_is_taken_by_ourselves: with(tenant().binding(), made()) => "TakeClaim";
-    binding_squatter: with(tenant().binding(), Database { tenant_ref: None, ..made() }) => "BackToPending Pending/Conflict";
-    own_but_deleting: claimed(with(tenant().binding(), made().deleting())) => "ReportStatus Binding/DatabaseDeleting";
+    binding_completes_after_the_database_recorded_it: claimed(with(tenant().binding(), made().on_record("t1"))) => "CompleteBinding Bound/BindingComplete";
+    own_database_is_not_a_name_conflict: with(tenant().binding(), made()) => "TakeClaim";
+    unbound_database_with_the_generated_name_is_a_conflict: with(tenant().binding(), Database { tenant_ref: None, ..made() }) => "BackToPending Pending/Conflict";
+    own_database_is_terminating: claimed(with(tenant().binding(), made().deleting())) => "ReportStatus Binding/DatabaseDeleting";
     binding_refused: after(StepName::CreateDatabase, refused(), alone(tenant().binding()))
         => "BackToPending Pending/AdmissionDenied";
     refused_binding_is_retried_as_a_dry_run: alone(tenant().protected().phase("Pending", "AdmissionDenied")) => "dry CreateDatabase";
@@ -100,12 +100,12 @@ scenarios! {
         with(tenant().binding().phase("Binding", "DatabaseDeleting"), made())
     ) => "BeginBinding Binding/Binding";
     completion_does_not_wait_for_the_database_status: claimed(with(tenant().binding(), made())) => "CompleteBinding Bound/BindingComplete";
-    only_what_is_stored_counts: with(tenant().binding(), Database { database: "x".to_owned(), ..made() })
+    database_that_differs_from_the_spec_is_a_conflict: with(tenant().binding(), Database { database: "x".to_owned(), ..made() })
         => "BackToPending Pending/Conflict";
-    by_hand_first_the_finalizer: with(tenant_for_legacy(), legacy().carrying("t1")) => "AddTenantFinalizer";
-    by_hand_then_the_beginning: with(tenant_for_legacy().protected(), legacy().carrying("t1"))
+    manual_binding_adds_the_tenant_finalizer: with(tenant_for_legacy(), legacy().carrying("t1")) => "AddTenantFinalizer";
+    manual_binding_enters_the_binding_phase: with(tenant_for_legacy().protected(), legacy().carrying("t1"))
         => "BeginBinding Binding/Binding";
-    by_hand_then_the_databases_finalizer: with(tenant_for_legacy().binding(), legacy().carrying("t1"))
+    manual_binding_adds_the_database_finalizer: with(tenant_for_legacy().binding(), legacy().carrying("t1"))
         => "AddDatabaseFinalizer";
     webhook_lags: after(StepName::CreateDatabase, Outcome::NotSeenYet { times: 2 }, alone(tenant().binding()))
         => "Wait";
@@ -120,7 +120,7 @@ scenarios! {
     ) => "ReportStatus Pending/NotAvailable";
     free_again: wanting_legacy(tenant_for_legacy().phase("Pending", "NotAvailable"), available())
         => "AddTenantFinalizer";
-    race_gone: alone(tenant_for_legacy().phase("Pending", "Conflict")) => "ReportStatus Pending/NotAvailable";
+    conflict_clears_if_the_database_is_gone: alone(tenant_for_legacy().phase("Pending", "Conflict")) => "ReportStatus Pending/NotAvailable";
     the_namespace_is_part_of_the_identity: {
         let mut database = made();
         database.tenant_ref.as_mut().unwrap().namespace = "elsewhere".to_owned();
@@ -131,7 +131,7 @@ scenarios! {
         database.status.instance_uid = Some("i0".to_owned());
         with(tenant().binding(), database)
     } => "ReportStatus Binding/InstanceIdentityChanged";
-    live_read_decides: wanting_legacy(tenant_for_legacy().binding(), other()) => "BackToPending Pending/Conflict";
+    database_bound_to_another_tenant_is_a_conflict: wanting_legacy(tenant_for_legacy().binding(), other()) => "BackToPending Pending/Conflict";
     created_for_another_tenant: {
         let mut tenant = tenant_for_legacy();
         tenant.target = crate::controller::database::binding::Target::Existing { name: "tenant-t2".to_owned() };
@@ -144,17 +144,17 @@ scenarios! {
     lost_race_returns_to_pending: wanting_legacy(tenant_for_legacy().binding(), other())
         => "BackToPending Pending/Conflict";
     claims_are_checked_before_any_write: role_taken(alone(tenant()), ClaimState::Free) => "ReportStatus Pending/Conflict";
-    loser_deletes_what_was_never_used: role_taken(
+    lost_claim_deletes_the_unprovisioned_database: role_taken(
         with(tenant().binding(), made()), ClaimState::Held
     ) => "DeleteDatabase";
-    loser_goes_back: role_taken(with(tenant().binding(), made().deleting()), ClaimState::Free)
+    lost_claim_returns_to_pending: role_taken(with(tenant().binding(), made().deleting()), ClaimState::Free)
         => "BackToPending Pending/Conflict";
     loser_keeps_a_database_once_provisioning_began: role_taken(
         with(tenant().binding(), made().attempted()), ClaimState::Held
     ) => "BackToPending Pending/Conflict";
-    two_carry_the_uid: world(tenant().binding(), vec![made().seen(), legacy().carrying("t1").seen()])
+    two_databases_name_the_tenant: world(tenant().binding(), vec![made().seen(), legacy().carrying("t1").seen()])
         => "BackToPending Pending/Conflict";
-    bound_and_another_carries: world(
+    second_database_names_a_bound_tenant: world(
         tenant().bound_to("tenant-t1", "d1"), vec![made().seen(), legacy().carrying("t1").seen()]
     ) => "ReportStatus Bound/Conflict";
 
@@ -172,7 +172,7 @@ scenarios! {
 
     release_before_the_finalizer: alone(tenant().deleting()) => "Idle";
     release_after_the_finalizer: alone(tenant().protected().deleting()) => "RemoveTenantFinalizer";
-    release_after_the_beginning: alone(tenant().binding().deleting()) => "RemoveTenantFinalizer";
+    deleted_in_the_binding_phase: alone(tenant().binding().deleting()) => "RemoveTenantFinalizer";
     half_bound: with(tenant().binding().deleting(), made()) => "RecordRelease Releasing/Releasing";
     half_bound_and_recorded: with(tenant().binding().deleting(), made().released("Retain", false))
         => "DeleteDatabase";
@@ -181,13 +181,13 @@ scenarios! {
     half_bound_existing: with(
         tenant_for_legacy().binding().deleting(), available().carrying("t1").released("Retain", false)
     ) => "RemoveTenantFinalizer";
-    half_bound_with_work_begun: with(
+    half_bound_after_provisioning_began: with(
         tenant().binding().deleting(), made().attempted().released("Retain", false)
     ) => "RemoveTenantFinalizer";
-    not_where_the_record_was_emptied: with(
+    database_is_kept_if_database_ref_was_cleared: with(
         tenant().protected().phase("Bound", "BindingComplete").deleting(), made().released("Retain", false)
     ) => "RemoveTenantFinalizer";
-    a_policy_of_the_platform_refuses: after(
+    refused_database_deletion_does_not_block_the_tenant: after(
         StepName::DeleteDatabase, refused(),
         with(tenant().binding().deleting(), made().released("Retain", false))
     ) => "RemoveTenantFinalizer";
@@ -195,11 +195,11 @@ scenarios! {
         StepName::DeleteDatabase, Outcome::Unavailable,
         with(tenant().binding().deleting(), made().released("Retain", false))
     ) => "Wait";
-    the_binding_landed_late: with(tenant().protected().deleting(), made()) => "RecordRelease Releasing/Releasing";
+    database_created_after_the_deletion_is_released: with(tenant().protected().deleting(), made()) => "RecordRelease Releasing/Releasing";
     cleared_record_and_terminating_database: with(
         tenant().protected().phase("Bound", "BindingComplete"), made().on_record("t1").deleting()
     ) => "CompleteBinding Bound/DatabaseDeleting";
-    its_status_was_emptied: with(tenant().protected(), made().deleting())
+    cleared_status_and_terminating_database: with(tenant().protected(), made().deleting())
         => "CompleteBinding Bound/DatabaseDeleting";
     pending_tenant_stays_pending_while_its_database_terminates: claimed(with(
         tenant().protected().phase("Pending", "Conflict"), made().on_record("t1").deleting()
@@ -226,14 +226,14 @@ scenarios! {
     after_the_release: with(tenant().bound_to("tenant-t1", "d1").deleting(), made().released("Retain", true))
         => "RemoveTenantFinalizer";
     namespace_terminating: TenantWorld { is_terminating: true, ..alone(tenant()) } => "Idle";
-    no_server_is_asked: TenantWorld {
+    release_needs_no_instance: TenantWorld {
         instance: None,
         ..with(tenant().bound_to("tenant-t1", "d1").deleting(), made().on_record("t1"))
     } => "RecordRelease Releasing/Releasing";
     delivery_that_cannot_be_read_waits: TenantWorld {
         withdrawal: Withdrawal::Unknown, ..alone(tenant().binding().deleting())
     } => "ReportStatus Binding/Releasing";
-    never_owned: wanting_legacy(
+    database_of_another_tenant_is_not_released: wanting_legacy(
         tenant_for_legacy().protected().phase("Pending", "Conflict").deleting(), other()
     ) => "RemoveTenantFinalizer";
     namespace_terminating_while_binding: TenantWorld {
@@ -245,12 +245,12 @@ scenarios! {
     deletion_lost: alone(tenant().bound_to("tenant-t1", "d1")) => "ReportStatus Lost/DatabaseLost";
     cleared_record_and_no_database: alone(tenant().protected().phase("Bound", "BindingComplete"))
         => "ReportStatus Bound/Conflict";
-    its_record_was_emptied_by_a_later_version: alone(tenant().protected().phase("Later", "BindingComplete"))
+    cleared_record_and_unknown_phase: alone(tenant().protected().phase("Later", "BindingComplete"))
         => "ReportStatus Bound/Conflict";
-    its_record_was_emptied_and_its_spec_is_wrong: alone(Tenant {
+    cleared_record_and_invalid_spec: alone(Tenant {
         fault: Some("spec: bad".to_owned()), ..tenant().protected().phase("Bound", "BindingComplete")
     }) => "ReportStatus Bound/InvalidSpec";
-    it_was_lost_and_its_record_was_emptied: alone(tenant().protected().phase("Lost", "DatabaseLost"))
+    cleared_record_and_lost_phase: alone(tenant().protected().phase("Lost", "DatabaseLost"))
         => "ReportStatus Lost/DatabaseLost";
     restored_tenant_ref_is_recorded_again: claimed(
         with(tenant().protected().phase("Lost", "DatabaseLost"), made().on_record("t1"))
@@ -260,7 +260,7 @@ scenarios! {
     cleared_record_does_not_bind_an_available_database: wanting_legacy(
         tenant_for_legacy().protected().phase("Lost", "DatabaseLost"), available()
     ) => "ReportStatus Lost/DatabaseLost";
-    the_name_is_not_the_database: wanting_legacy(
+    database_with_the_same_name_and_another_uid_is_not_bound: wanting_legacy(
         tenant_for_legacy().bound_to("legacy", "d0").phase("Lost", "DatabaseLost"), available()
     ) => "ReportStatus Lost/DatabaseLost";
     recreated_between_the_binding_and_the_completion: with(tenant_for_legacy().binding(), legacy())
@@ -270,7 +270,7 @@ scenarios! {
     ) => "ReportStatus Bound/Conflict";
     deleted_tenant_records_itself_if_no_record_is_left: with(terminating(), without_tenant_ref(made())) => "RecordBinding Bound/Conflict";
     deleted_tenant_is_already_recorded: with(terminating(), without_tenant_ref(made().on_record("t1"))) => "RemoveTenantFinalizer";
-    on_record_for_another: with(terminating(), without_tenant_ref(made().on_record("t2"))) => "RemoveTenantFinalizer";
+    deleted_tenant_does_not_overwrite_another_tenants_record: with(terminating(), without_tenant_ref(made().on_record("t2"))) => "RemoveTenantFinalizer";
     release_of_another_tenant_is_not_a_record: {
         let mut database = without_tenant_ref(made().released("Retain", true));
         database.status.tenant_ref = None;
@@ -287,16 +287,16 @@ scenarios! {
         tenant().bound_to("tenant-t1", "d0").deleting(), without_tenant_ref(made())
     ) => "RemoveTenantFinalizer";
     database_is_terminating_too: with(terminating(), without_tenant_ref(made()).deleting()) => "RemoveTenantFinalizer";
-    named_otherwise: with(terminating().asking_for_legacy(), without_tenant_ref(made())) => "RecordBinding Bound/Conflict";
+    deleted_tenant_records_itself_although_its_spec_changed: with(terminating().asking_for_legacy(), without_tenant_ref(made())) => "RecordBinding Bound/Conflict";
     unrecorded_tenant_is_deleted_after_tenant_ref_was_replaced: with(terminating(), made().carrying("t2")) => "RecordBinding Bound/Conflict";
     recorded_tenant_is_deleted_after_tenant_ref_was_replaced: with(terminating(), made().carrying("t2").on_record("t1"))
         => "RemoveTenantFinalizer";
-    a_forged_record_does_not_outweigh_two_that_agree: world(
+    forged_database_ref_does_not_affect_another_binding: world(
         terminating(), vec![made().carrying("t2").seen_with(&["t2"])]
     ) => "RemoveTenantFinalizer";
-    tenant_ref_replaced_the_old: with(tenant().bound_to("tenant-t1", "d1"), made().carrying("t2"))
+    replaced_tenant_ref_is_a_conflict_for_the_old_tenant: with(tenant().bound_to("tenant-t1", "d1"), made().carrying("t2"))
         => "ReportStatus Bound/Conflict";
-    tenant_ref_replaced_the_new: with(
+    replaced_tenant_ref_is_a_conflict_for_the_new_tenant: with(
         Tenant { target: tenant_for_legacy().target, ..tenant() }.binding(), legacy().on_record("t2").carrying("t1")
     ) => "BackToPending Pending/Conflict";
     replaced_and_the_record_lost: world(
@@ -330,7 +330,7 @@ scenarios! {
     webhook_unavailable: after(StepName::CreateDatabase, Outcome::Unavailable, alone(tenant().binding()))
         => "ReportStatus Binding/AdmissionUnavailable";
     webhook_back: alone(tenant().binding().phase("Binding", "AdmissionUnavailable")) => "CreateDatabase";
-    verb_missing: after(
+    binding_an_existing_database_is_refused: after(
         StepName::BindDatabase, refused(), wanting_legacy(tenant_for_legacy().binding(), available())
     ) => "BackToPending Pending/AdmissionDenied";
     claim_refused: after(StepName::TakeClaim, refused(), with(tenant().binding(), made()))
@@ -338,12 +338,12 @@ scenarios! {
 
     forged_record: wanting_legacy(tenant_for_legacy().bound_to("legacy", "d9"), other())
         => "ReportStatus Bound/Conflict";
-    status_alone_is_no_proof: TenantWorld {
+    available_status_needs_a_verification: TenantWorld {
         observation: crate::controller::database::binding::Observation::NotYet, ..wanting_legacy(tenant_for_legacy(), available())
     } => "ReportStatus Pending/NotAvailable";
     database_without_claims_is_not_available: TenantWorld { claims: free(), ..wanting_legacy(tenant_for_legacy(), available()) }
         => "ReportStatus Pending/NotAvailable";
-    role_of_another: role_taken(alone(tenant()), ClaimState::Free) => "ReportStatus Pending/Conflict";
+    role_claimed_by_another_database: role_taken(alone(tenant()), ClaimState::Free) => "ReportStatus Pending/Conflict";
     undecodable_spec: alone(Tenant {
         target: crate::controller::database::binding::Target::Invalid, fault: Some("spec: bad".to_owned()), ..tenant()
     }) => "ReportStatus Pending/InvalidSpec";
@@ -354,6 +354,6 @@ scenarios! {
         claims: held(), observation: verified(),
         ..world(tenant_for_legacy(), vec![available().seen_with(&["t2"])])
     } => "ReportStatus Pending/NotAvailable";
-    a_false_record_of_release_is_left_to_the_database: with(tenant().binding(), made().released("Retain", true))
+    forged_release_is_left_to_the_database_reconcile: with(tenant().binding(), made().released("Retain", true))
         => "Idle";
 }

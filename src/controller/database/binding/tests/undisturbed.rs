@@ -65,7 +65,7 @@ fn incomplete_binding_leaves_nothing_behind() {
 }
 
 #[test]
-fn a_loser_binds_once_the_database_is_free_again() {
+fn second_tenant_binds_after_the_database_is_reopened() {
     let mut simulation = quiet(true);
     simulation.server.create_database(legacy());
     settle(&mut simulation);

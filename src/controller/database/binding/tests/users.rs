@@ -178,7 +178,7 @@ impl Simulation {
     }
 
     /// Whether the Database in the Tenant's `status.databaseRef` refers back to the Tenant, in its spec or its status.
-    fn is_named_elsewhere(&self, key: &str) -> bool {
+    fn is_named_by_its_database(&self, key: &str) -> bool {
         let Some(tenant) = self.server.tenants.get(key) else { return false };
         let uid = &tenant.metadata.uid;
         let recorded = tenant.status.database_ref.as_ref();
@@ -243,7 +243,7 @@ impl Simulation {
                 lease.and_then(|lease| self.server.leases.remove(&lease));
             }
             7 => {
-                if !self.is_named_elsewhere(key) {
+                if !self.is_named_by_its_database(key) {
                     self.forget(key);
                 }
                 self.server.edit_tenant(key, |tenant| tenant.status.database_ref = None);

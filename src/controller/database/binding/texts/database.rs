@@ -192,8 +192,9 @@ pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String
     if let Some(other) = found.filter(|found| !found.records(contested)).and_then(Tenant::recorded_database) {
         records.push(format!("status.databaseRef of that tenant names {} instead", database(other)));
     }
-    let is_said = |other: &TenantRef| spec.as_ref() == Some(other) || status.tenant_ref == Some(other.into());
-    let others = graph.referrers(contested).map(Tenant::identity).filter(|other| !is_said(other));
+    let is_listed =
+        |other: &TenantRef| spec.as_ref() == Some(other) || status.tenant_ref == Some(other.into());
+    let others = graph.referrers(contested).map(Tenant::identity).filter(|other| !is_listed(other));
     let others: Vec<String> = others.map(|other| tenant(&other)).collect();
     if !others.is_empty() {
         records.push(format!("status.databaseRef of {} names this database", others.join(" and of ")));

@@ -30,7 +30,7 @@ const CONNECTIONS: usize = 8;
 const REPLY_BYTES: usize = 1 << 20;
 /// A 403 triggers a new login only if the token is older than this. For a newer token, the cause must be a missing
 /// permission, and logging in again would not help.
-const FRESH: Duration = Duration::from_secs(5);
+const MIN_TOKEN_AGE: Duration = Duration::from_secs(5);
 
 type AnyError = Box<dyn Error + Send + Sync>;
 
@@ -86,7 +86,10 @@ impl Session {
             if reply.status != 403 {
                 return Ok(reply);
             }
-            self.token.lock().await.take_if(|held| held.secret == token && held.since.elapsed() > FRESH);
+            self.token
+                .lock()
+                .await
+                .take_if(|held| held.secret == token && held.since.elapsed() > MIN_TOKEN_AGE);
             let next = self.token().await?;
             if next == token { Ok(reply) } else { self.send(&method, path, Some(&next), body).await }
         };
