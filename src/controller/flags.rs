@@ -12,7 +12,7 @@ use crate::process::exit::StartError;
 use crate::process::flags::{SharedFlags, dns_label, duration_between};
 use crate::rules::secret_contract::state::Settings;
 
-/// Validates SecretContracts against the Secrets in the cluster and reports in their status; binds PostgreSQL
+/// Validates SecretContracts against the Secrets in the cluster and reports the result in their status. Manages PostgreSQL
 /// Instances, Databases and Tenants.
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "covenant-controller", version)]
@@ -21,7 +21,7 @@ pub struct Flags {
     #[command(flatten)]
     pub shared: SharedFlags,
 
-    /// Namespace whose contracts and tenants are reconciled. Repeatable; none given: all namespaces.
+    /// Namespace whose contracts and tenants are reconciled. Repeatable. By default, all namespaces are reconciled.
     #[arg(
         long = "watch-namespace",
         env = "COVENANT_WATCH_NAMESPACE",
@@ -31,7 +31,7 @@ pub struct Flags {
     )]
     pub watch_namespaces: Vec<String>,
 
-    /// Whether replicas elect a leader, with the Lease covenant-controller. `false` is for a single process alone.
+    /// Whether replicas elect a leader, using the Lease covenant-controller. Set `false` only if you run a single process.
     #[arg(
         long,
         env = "COVENANT_LEADER_ELECT",
@@ -43,11 +43,12 @@ pub struct Flags {
     )]
     pub leader_elect: bool,
 
-    /// What issues the webhook's certificate and maintains caBundle: this process, in two Secrets, or an external issuer.
+    /// Who issues the webhook's certificate and maintains caBundle: an external issuer, or this process, which uses two
+    /// Secrets.
     #[arg(long, env = "COVENANT_CERTIFICATES", value_name = "WHO", default_value = "external")]
     pub certificates: Certificates,
 
-    /// Time after which a contract is checked again although nothing has changed, from 10s to 24h.
+    /// How often a contract is checked again when nothing has changed, from 10s to 24h.
     #[arg(
         long,
         env = "COVENANT_RECHECK_INTERVAL",
@@ -57,7 +58,7 @@ pub struct Flags {
     )]
     pub recheck_interval: Duration,
 
-    /// How far in the future a declared rotation time may lie, from 0s to 1h.
+    /// How far in the future a Secret's declared rotation time may be, to allow for clock differences, from 0s to 1h.
     #[arg(
         long,
         env = "COVENANT_CLOCK_SKEW",
@@ -67,8 +68,8 @@ pub struct Flags {
     )]
     pub clock_skew: Duration,
 
-    /// Steps that all patterns of one Secret may cost together, at most 100000000. A step is one state of a pattern at
-    /// one character.
+    /// Limit on the work of matching all patterns against one Secret, in steps, at most 100000000. A step is one state of a
+    /// pattern applied to one character.
     #[arg(
         long,
         env = "COVENANT_EVALUATION_STEPS",
@@ -88,7 +89,8 @@ pub struct Flags {
     )]
     pub denied_secret_types: Vec<String>,
 
-    /// How many workloads of the cluster are restarted at a time because their Secret changed; 0 stops all restarts.
+    /// Maximum number of workloads in the cluster that are restarted at the same time after their Secrets change; 0 disables
+    /// restarts.
     #[arg(long, env = "COVENANT_RESTARTS_AT_ONCE", value_name = "NUMBER", default_value_t = 5)]
     pub restarts_at_once: u16,
 
@@ -112,7 +114,7 @@ pub struct Flags {
     )]
     pub restart_interval: Duration,
 
-    /// Where the passwords of new databases are stored. An existing one moves there when it is rotated.
+    /// Where the passwords of new databases are stored. An existing password moves there when it is next rotated.
     #[arg(long, env = "COVENANT_CREDENTIAL_STORE", value_name = "PLACE", default_value = "cluster")]
     pub credential_store: StoreKind,
 
@@ -131,7 +133,7 @@ pub enum Certificates {
 }
 
 impl Flags {
-    /// The OpenBao server, if there is one.
+    /// Builds the OpenBao client, or returns `None` if no OpenBao address is configured.
     pub fn openbao(&self) -> Result<Option<OpenBao>, StartError> {
         if self.credential_store == StoreKind::OpenBao && self.openbao.address.is_none() {
             return Err(StartError::configuration(
@@ -142,7 +144,7 @@ impl Flags {
         OpenBao::new(&self.openbao)
     }
 
-    /// The restart settings.
+    /// The settings for restarting workloads after their Secret changes.
     pub(super) fn restarts(&self) -> plan::Settings {
         plan::Settings {
             at_once: self.restarts_at_once.into(),
@@ -161,7 +163,7 @@ impl Flags {
     }
 }
 
-/// Converts a duration. The values used here are far below the limits of either type.
+/// Converts to a `SignedDuration`. Saturates on overflow, which the controller's durations never reach.
 pub(super) fn signed(duration: Duration) -> SignedDuration {
     SignedDuration::try_from(duration).unwrap_or(SignedDuration::MAX)
 }

@@ -1,8 +1,8 @@
-//! The controllers, one folder each: [`contract`], [`database`] and [`certificates`]. `runtime` runs their reconciles, and
-//! `run` is the whole process.
+//! The three controllers: [`contract`], [`database`] and [`certificates`]. `runtime` schedules their reconciles, and `run`
+//! is the entry point of the process.
 //!
-//! Each has a planner that decides without I/O. The planners compile without any feature; the modules that do I/O need the
-//! feature `controller`.
+//! Each controller has a planner that decides without I/O. The planners compile without any Cargo feature; the modules that
+//! do I/O need the feature `controller`.
 
 pub mod certificates;
 pub mod contract;

@@ -1,13 +1,13 @@
-//! The name of an object within its kind.
+//! The namespace and name that identify an object of a known kind.
 
 use std::fmt;
 
 /// Namespace and name of an object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ObjectName {
-    /// Empty for a cluster-scoped object.
+    /// The object's namespace; empty for a cluster-scoped object.
     pub namespace: String,
-    /// The name.
+    /// The object's `metadata.name`.
     pub name: String,
 }
 

@@ -38,7 +38,8 @@ use crate::rules::secret_contract::state::Evaluator;
 /// How long running reconciles may take to finish during shutdown.
 const DRAIN: Duration = Duration::from_secs(20);
 
-/// Runs the controller until it receives a termination signal. Exit code 2 means that it never started.
+/// Runs the controller until it receives a termination signal. Fails if it cannot start, loses leadership or gets a second
+/// signal.
 pub async fn run(flags: Flags) -> Result<(), StartError> {
     let openbao = flags.openbao()?;
     let kubeconfig = flags.shared.kubeconfig.as_deref();
@@ -61,7 +62,7 @@ pub async fn run(flags: Flags) -> Result<(), StartError> {
 
     let identity = identity();
     tracing::info!("covenant-controller {} starts as {identity}", env!("CARGO_PKG_VERSION"));
-    // The election has its own unfenced client: the Lease is all that a non-leader may write.
+    // Leader election uses a separate client, because `client` refuses all writes until this process is the leader.
     let election =
         flags.leader_elect.then(|| Election::new(elector, &flags.shared.namespace, &identity, fence.clone()));
     let process = Controller { flags, fence, client, store, metrics, readiness, identity };
@@ -124,7 +125,6 @@ impl Controller {
         let installation = Arc::new(self.flags.shared.rules.installation());
         let evaluator = Arc::new(Evaluator::new(self.flags.settings()));
         let events = Events::new(self.client.clone(), names::CONTROLLER, &self.identity);
-        // Deduplicate the namespaces.
         let namespaces: BTreeSet<&String> = self.flags.watch_namespaces.iter().collect();
         let scopes: Vec<Option<String>> = match namespaces.len() {
             0 => vec![None],
@@ -179,7 +179,8 @@ impl Controller {
         self.readiness.register(name, "not listed yet")
     }
 
-    /// The reconciles of the contracts of one namespace, or of all.
+    /// Returns the future that watches and reconciles the SecretContracts in the namespace `scope`, or in all namespaces if
+    /// it is `None`.
     fn contracts(
         &self,
         scope: Option<&String>,

@@ -1,10 +1,12 @@
 //! The controller of PostgreSQLInstance, PostgreSQLDatabase and PostgreSQLTenant.
 //!
-//! Start with `reconcile`: one loop for all three kinds. It asks the `store` for the next step, which [`binding`] decides, and
-//! either writes an object through `api` or runs an action on the [`backend`]. `watches` keep the store up to date.
+//! Start reading at `reconcile`, the loop that all three kinds share. It asks the in-memory `store` for the next step, which
+//! [`binding`] decides. It then either writes an object through `api` or calls the [`backend`]. `watches` keeps the store up
+//! to date.
 //!
-//! The backend works outside these objects: [`provision`] decides the next statement, [`postgres`] runs it, [`credentials`]
-//! stores passwords, [`rotation`] replaces them, and [`delivery`] writes the Tenant's Secret. None of them knows the store or the queue.
+//! The backend works on PostgreSQL servers and Secrets: [`provision`] decides the next SQL statement, [`postgres`] runs it,
+//! [`credentials`] stores passwords, [`rotation`] replaces them, and [`delivery`] writes the Tenant's Secret. None of these
+//! modules uses `store` or the work queue.
 
 #[cfg(feature = "controller")]
 mod api;

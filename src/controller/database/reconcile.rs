@@ -1,6 +1,7 @@
-//! One reconcile of an Instance, a Database or a Tenant: plan one step, carry it out, record the result, plan again.
+//! The reconcile loop for Instances, Databases and Tenants: plan one step, run it, record the result, and plan again.
 //!
-//! Nothing is decided here. Every step is safe to repeat, so a reconcile can end anywhere and the next one continues.
+//! The planners in `binding` make all decisions. Every step is idempotent, so a reconcile can stop anywhere and the next one
+//! continues.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -22,11 +23,12 @@ use crate::controller::runtime::fair::Permit;
 use crate::controller::runtime::retry;
 use crate::rules::facts::ReadFailure;
 
-/// The most writes and actions of one reconcile. A binding takes seven and a release four; more means a cycle.
+/// The maximum number of writes and backend calls in one reconcile. Binding a Tenant takes seven and releasing one takes
+/// four, so reaching this limit means that the planner is looping.
 const MAX_STEPS: usize = 16;
-/// How many conflicts a reconcile retries at once.
+/// How many write conflicts a reconcile retries without a delay.
 const MAX_CONFLICTS: u32 = 5;
-/// The pause after more conflicts than that.
+/// The requeue delay after more than `MAX_CONFLICTS` conflicts.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(500);
 
 /// Reconciles the objects of one kind.
@@ -37,12 +39,13 @@ pub(super) struct KindReconciler {
 }
 
 impl Reconciler for KindReconciler {
-    // A reconcile that waits for a dead server must not occupy a worker. Permits limit the requests instead.
+    // Unlimited, so that reconciles waiting for an unreachable PostgreSQL server cannot starve the others. `api_permits`
+    // limits the load on the API server instead.
     const CONCURRENCY: usize = usize::MAX;
 
     async fn reconcile(&self, name: &ObjectName) -> Result<Next, RequestError> {
         let key = (self.resource, name.clone());
-        // Every object is enqueued once the store has synced.
+        // It is safe to skip an object before the store has synced, because all objects are enqueued at that point.
         if !self.shared.controller.serves(&key) || !self.shared.store.lock().has_synced() {
             return Ok(Next::Change);
         }
@@ -62,13 +65,15 @@ struct Reconcile<'a> {
     api: Api<'a>,
     permit: Option<Permit<'a>>,
     reads: LiveReads,
-    /// What the planner knows besides the store.
+    /// Planner inputs that are not in the store, such as the outcome of the last write.
     context: Context,
-    /// The result of a delivery in this reconcile. The store keeps only those that succeeded.
+    /// The result of writing the Tenant's Secret in this reconcile. Needed because the store does not keep failed
+    /// deliveries.
     delivery: Option<Delivery>,
-    /// The write that failed, in this reconcile or so recently that its backoff has not ended. It is not sent again.
+    /// A write that must not be retried yet, because it failed in this reconcile or is still in backoff from an earlier one.
     failed_write: Option<StepName>,
-    /// The last request that failed. The reconcile goes on to report it in the status, and then returns it.
+    /// The error of the last failed request. The reconcile continues so that it can update the status, and then returns this
+    /// error.
     error: Option<RequestError>,
     steps: usize,
     conflicts: u32,
@@ -107,7 +112,8 @@ impl<'a> Reconcile<'a> {
                 Plan::ReadCrds => self.read_crds().await,
                 Plan::Run(action) => Box::pin(self.run_action(*action)).await,
                 Plan::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
-                // A write needs live reads first. Each read may change the plan, so plan again after it.
+                // Before a write, re-read the objects that it depends on from the API server. Plan again after each read,
+                // because the result may change the plan.
                 Plan::Write(write) => match self.next_read().await {
                     None => self.write(&write).await,
                     Some(read) => {
@@ -128,10 +134,10 @@ impl<'a> Reconcile<'a> {
         self.shared.store.lock().plan(&self.key, &mut self.context, self.delivery.as_ref(), Instant::now())
     }
 
-    /// Ends a reconcile that cannot go on now.
+    /// Ends a reconcile that cannot make progress, and schedules a retry with backoff.
     fn back_off(self) -> Result<Next, RequestError> {
         let (mut store, now) = (self.shared.store.lock(), Instant::now());
-        // A reconcile during a write's backoff does not extend that backoff.
+        // If this reconcile only skipped a write that is still in backoff, do not extend the backoff.
         let is_backing_off = self.error.is_none()
             && self.failed_write.is_some()
             && store.failed_write(&self.key, now) == self.failed_write;
@@ -142,7 +148,8 @@ impl<'a> Reconcile<'a> {
         self.error.map_or(Ok(Next::After(pause)), Err)
     }
 
-    /// Takes a permit for the API server. Namespaces take turns; a Database counts towards its Tenant's namespace.
+    /// Acquires a permit to call the API server, unless this reconcile has one. Permits are shared fairly between
+    /// namespaces. A Database is cluster-scoped, so it counts towards its Tenant's namespace.
     async fn acquire_permit(&mut self) {
         if self.permit.is_none() {
             let namespace = match self.shared.store.lock().graph().get(&self.key) {
@@ -187,9 +194,11 @@ impl<'a> Reconcile<'a> {
 
     fn write_succeeded(&mut self, write: &Write) {
         self.reads.written(write, self.shared.store.lock().graph());
-        // A dry run that was admitted counts until the binding itself is written.
+        // Forget the previous write's outcome, unless it was a successful dry run. The planner needs that result until it
+        // has written the binding.
         self.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
-        // Reporting a failure does not fix it.
+        // A status write may only be reporting the earlier failure, so it must not make the failed write eligible for a
+        // retry.
         if !matches!(write.name, StepName::ReportStatus | StepName::BackToPending) {
             self.failed_write = None;
         }
@@ -207,7 +216,7 @@ impl<'a> Reconcile<'a> {
         tracing::debug!(kind = self.kind.as_str(), namespace, name, %error, "{} not done", write.name);
         match outcome {
             Outcome::Changed => return self.conflicts += 1,
-            // The webhook's cache lags for a moment, which is no failure.
+            // The webhook's cache has not caught up yet. Retry later without reporting an error.
             Outcome::NotSeenYet { .. } => {}
             _ => {
                 let message = format!("{}: {}", write.name, error.message);
@@ -222,7 +231,8 @@ impl<'a> Reconcile<'a> {
     async fn run_action(&mut self, action: BackendCall) {
         let (shared, backend) = (self.shared, &self.shared.controller.backend);
         self.steps += 1;
-        // An action may wait a long time for a server. Release the permit meanwhile, and expire the live reads.
+        // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
+        // stale.
         self.permit = None;
         self.reads.expire();
         match action {
@@ -259,7 +269,8 @@ impl<'a> Reconcile<'a> {
         }
     }
 
-    /// Gives every change that the backend has made a log line, a metric and, where it has a reason, an Event.
+    /// Logs and counts each change in the backend's `report`, records an Event for the kinds of change that have one, and
+    /// returns the report's result.
     fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
         let (controller, Metadata { namespace, name, .. }) = (&self.shared.controller, object);
         for Change { kind, message } in report.changes {

@@ -1,7 +1,8 @@
-//! Lets deletions end in a controller that starts while one of the three CRDs is gone.
+//! Removes finalizers during an uninstall, if the controller starts after one of the three PostgreSQL CRDs was deleted.
 //!
-//! The reconcilers wait for all three CRDs. Without this, the finalizers on the remaining objects would block their deletion, and
-//! that of their namespaces and CRDs. Nothing is dropped here: deleting a CRD is never a request to drop data.
+//! The reconcilers do not start until all three CRDs exist. The finalizers on the remaining objects would then block the
+//! deletion of those objects, their namespaces and their CRDs. No database is dropped here: deleting a CRD is never a
+//! request to drop data.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::rules::facts::ReadFailure;
 
-/// The pause before each check.
+/// How often to check whether a CRD has been deleted.
 const PAUSE: Duration = Duration::from_secs(2);
 
 const FINALIZERS: [(Resource, &str); 3] = [
@@ -47,7 +48,7 @@ async fn finalize(shared: &Shared, resource: Resource, finalizer: &str) -> Resul
             RequestError::new(failure, format!("cannot list {}: {failure}", kind.plural()))
         })?,
     };
-    // One object that cannot be written must not hold up the others.
+    // Continue after a failed write, so that one object does not block the others.
     let mut result = Ok(());
     for mut object in objects {
         let Some(metadata) = Metadata::of_object(resource, &object) else { continue };

@@ -1,4 +1,5 @@
-//! Keeps the store up to date: watches of the three kinds, of the claims' Leases, and of the delivered Secrets.
+//! The watches that keep the store up to date. They cover Instances, Databases, Tenants, the Leases that reserve database
+//! and role names, and the delivered Secrets.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -18,7 +19,8 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::watch;
 use crate::process::health::{Check, Checks};
 
-/// Watches all objects of a kind, also in namespaces that are not served: any Tenant's status may name a Database.
+/// Watches all objects of a kind. This ignores `--watch-namespace`, because a Tenant in any namespace may refer to a
+/// Database.
 pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let controller = &shared.controller;
     let mut events = if let Some(kind) = resource.kind() {
@@ -31,7 +33,8 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let mut unlisted = HashMap::new();
     while let Some(event) = events.next().await {
         match event {
-            // Only objects known before the list began can be missing from it: a reconcile may create one meanwhile.
+            // Remember the objects known now, and remove those that the list does not return. An object that a reconcile
+            // creates during the list is not in this set, so it is not removed by mistake.
             Event::Init => {
                 let entry = |object: &Object| (object.metadata().uid.clone(), object.metadata().key());
                 unlisted = shared.store.lock().graph().objects(resource).map(entry).collect();
@@ -40,7 +43,8 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
                 unlisted.remove(raw::text(object.get("metadata"), "uid").unwrap_or_default());
                 if let (Some(key), Some(kind)) = (shared.apply(resource, &object), resource.kind()) {
                     controller.metrics.objects.count(kind, &key.1, &object);
-                    // A changed status or finalizer counts too. A needless reconcile makes no request.
+                    // Enqueue even if only the status or a finalizer changed. A reconcile with nothing to do makes no API
+                    // request.
                     shared.enqueue(key);
                 }
             }
@@ -67,7 +71,8 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         None => Api::all_with(client, &secrets),
     };
     let labels = format!("{}={},{}", names::MANAGED_BY_LABEL, names::MANAGED_BY, names::TENANT_UID_LABEL);
-    // Not part of readiness: a controller that may not list Secrets still delivers them.
+    // Use a detached check that does not affect readiness: the controller can deliver Secrets without permission to list
+    // them.
     let check = Checks::new().register("delivered-secrets", "not listed yet");
     let mut events =
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();
@@ -76,13 +81,14 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
             Event::Apply(secret) | Event::Delete(secret) => {
                 let owners = secret.owner_references().iter();
                 let owners = owners.filter(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
-                // A Secret of the External Secrets Operator names its Tenant only in the label.
+                // A Secret written by the External Secrets Operator has no owner reference to the Tenant, so use the label
+                // too.
                 let label = secret.labels().get(names::TENANT_UID_LABEL);
                 for uid in owners.map(|owner| &owner.uid).chain(label).collect::<BTreeSet<_>>() {
                     shared.update(|store| store.invalidate_delivery(uid));
                 }
             }
-            // Changes from before the list produce no events.
+            // Recheck all Secrets after a list, because changes made while the watch was down produce no events.
             Event::InitDone => shared.update(Store::invalidate_all_deliveries),
             Event::Init | Event::InitApply(_) => {}
         }

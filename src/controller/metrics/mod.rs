@@ -20,7 +20,7 @@ use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::binding::StepName;
 use crate::process::metrics::{Labels, add};
 
-/// Histogram buckets in seconds, from a read-only reconcile to one that hits the evaluation limits.
+/// Histogram buckets in seconds. They range from a reconcile that only reads to a reconcile that hits the evaluation limits.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];
 
 /// All metrics of the controller. Clones share them.
@@ -139,7 +139,7 @@ impl Metrics {
         self.writes.get_or_create(&[("kind", kind.as_str())]).inc();
     }
 
-    /// Counts a write of the binding protocol, by result.
+    /// Counts a write by the database controller, by step name and result.
     pub(super) fn step(&self, step: StepName, result: &'static str) {
         self.steps.get_or_create(&[("step", step.as_str()), ("result", result)]).inc();
         if step == StepName::TakeClaim && result == "overtaken" {
@@ -147,7 +147,7 @@ impl Metrics {
         }
     }
 
-    /// Counts a change that the backend made.
+    /// Counts a change to a PostgreSQL server or a delivered Secret.
     pub(super) fn change(&self, kind: ChangeKind) {
         self.changes.get_or_create(&[("change", kind.as_str())]).inc();
     }
@@ -157,12 +157,12 @@ impl Metrics {
         self.restarts.get_or_create(&[("state", state.as_str())]).inc();
     }
 
-    /// Whether this process leads.
+    /// Records whether this process is the leader.
     pub(super) fn leads(&self, leads: bool) {
         self.leader.set(i64::from(leads));
     }
 
-    /// Whether every `caBundle` is as it should be.
+    /// Records whether every `caBundle` in the webhook configuration is up to date.
     pub(super) fn bundle_in_sync(&self, is_in_sync: bool) {
         self.bundle_in_sync.set(i64::from(is_in_sync));
     }
@@ -172,13 +172,13 @@ impl Metrics {
         self.certificate_steps.get_or_create(&[("step", step), ("result", result)]).inc();
     }
 
-    /// Counts a restored field of the webhook configuration.
+    /// Counts a correction of `field` in the webhook configuration.
     pub(super) fn configuration_repaired(&self, field: &'static str) {
         self.configuration_repairs.get_or_create(&[("field", field)]).inc();
     }
 
-    /// Moves a contract between the Ready gauges. `before` is `None` for a new contract, and `now` for
-    /// a deleted one.
+    /// Updates `covenant_contracts` when a contract's Ready status changes. `before` is `None` for a new contract, and `now`
+    /// is `None` for a deleted contract.
     pub(super) fn contract(&self, before: Option<ConditionStatus>, now: Option<ConditionStatus>) {
         let gauge =
             |status: ConditionStatus| self.contracts.get_or_create(&[("ready", status.as_str())]).clone();

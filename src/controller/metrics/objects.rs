@@ -19,13 +19,13 @@ use crate::controller::ObjectName;
 use crate::format::rfc3339;
 use crate::process::metrics::{Labels, add};
 
-/// The labels that an object is counted under. Only known values are used, because users can write a status
-/// and a series is never removed.
+/// The metric labels of one object. Only known phases and reasons become labels, because users can write arbitrary text to a
+/// status and could otherwise create unlimited series.
 #[derive(Clone, Copy)]
 struct Counted {
     phase: &'static str,
     not_ready: Option<&'static str>,
-    /// Why the rotation of a Tenant is not complete, and since when, in seconds since 1970.
+    /// The reason of a RotationComplete condition that is not True, and its transition time in Unix seconds.
     rotation: Option<(RotationReason, i64)>,
 }
 
@@ -53,7 +53,7 @@ impl Counted {
     }
 }
 
-/// The gauges. Clones share them.
+/// The gauges for Instances, Databases and Tenants. Clones share the same gauges.
 #[derive(Clone)]
 pub(crate) struct ObjectGauges {
     tenants: Family<Labels<1>, Gauge>,
@@ -82,7 +82,7 @@ impl ObjectGauges {
         }
     }
 
-    /// Counts this version of an object instead of the one before.
+    /// Updates the gauges for a new or changed object.
     pub(crate) fn count(&self, kind: Kind, name: &ObjectName, object: &Value) {
         let counted = Counted::of(kind, object);
         let before = self.counted.lock().insert((kind, name.clone()), counted);

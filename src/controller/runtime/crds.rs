@@ -21,8 +21,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// How many missing items are listed for each kind.
 const MAX_LISTED: usize = 5;
 
-/// Waits until the CRDs of `kind`'s API group are up to date, and returns false if `stop` comes first.
-/// Meanwhile it logs what is missing and fails `checks`.
+/// Waits until the CRDs of `kind`'s API group are up to date. While waiting, logs what is missing and fails the readiness
+/// `checks`. Returns false if `stop` is cancelled first.
 pub(crate) async fn are_served(
     client: &Client,
     kind: Kind,
@@ -67,7 +67,7 @@ async fn document(client: &Client, kind: Kind) -> Result<Value, RequestError> {
     }
 }
 
-/// Describes what the CRDs of `kind`'s API group lack, with the remedy.
+/// Returns an error message that lists what the installed CRDs of `kind`'s API group lack, or `None` if they are up to date.
 fn problems(document: &Value, kind: Kind) -> Option<String> {
     let kinds = Kind::ALL.into_iter().filter(|other| other.group() == kind.group());
     let problems: Vec<String> = kinds.filter_map(|kind| problem(document, kind)).collect();
@@ -108,7 +108,7 @@ fn problem(document: &Value, kind: Kind) -> Option<String> {
     })
 }
 
-/// The schema under which the kind is served.
+/// Finds the schema of `kind` in the API server's OpenAPI document.
 fn schema(document: &Value, kind: Kind) -> Option<&Value> {
     let schemas = document.pointer("/components/schemas")?.as_object()?;
     schemas.values().find(|schema| {
@@ -126,13 +126,14 @@ fn has_status(document: &Value, kind: Kind) -> bool {
     document.get("paths").and_then(|paths| paths.get(&path)).is_some()
 }
 
-/// Collects the paths of the fields in our schema that the served schema lacks, without their children.
+/// Appends to `missing` the path of each field in `wanted` that the `served` schema lacks. Children of a missing field are
+/// not listed.
 fn properties(wanted: &JSONSchemaProps, served: &Value, path: &str, missing: &mut Vec<String>) {
     let drops_nothing = served.get("x-kubernetes-preserve-unknown-fields") == Some(&Value::Bool(true));
     for (name, field) in wanted.properties.iter().flatten() {
         let below = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
         match served.get("properties").and_then(|properties| properties.get(name)) {
-            // The API server publishes its own schema for `metadata`.
+            // Skip `metadata`: the API server replaces its schema with a built-in one.
             _ if below == "metadata" => {}
             Some(found) => properties(field, found, &below, missing),
             None if drops_nothing => {}

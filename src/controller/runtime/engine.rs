@@ -23,7 +23,7 @@ use crate::rules::facts::ReadFailure;
 /// An object to enqueue, with its priority.
 pub(crate) type Trigger = (ObjectName, Priority);
 
-/// The trigger for a change of an object or of one of its dependencies.
+/// Builds a high-priority trigger, for when an object or one of its dependencies has changed.
 pub(crate) const fn urgent(object: ObjectName) -> Trigger {
     (object, Priority::Urgent)
 }
@@ -33,9 +33,9 @@ pub(crate) const fn urgent(object: ObjectName) -> Trigger {
 pub(crate) enum Next {
     /// Do not requeue; wait for a change.
     Change,
-    /// After this time.
+    /// Requeue after this delay, at high priority.
     After(Duration),
-    /// After this time, or later where other reconciles are more urgent.
+    /// Requeue after this delay, at low priority.
     Routine(Duration),
 }
 
@@ -44,17 +44,17 @@ pub(crate) trait Reconciler: Send + Sync {
     /// How many objects are reconciled concurrently.
     const CONCURRENCY: usize;
 
-    /// Reads the object of this name and what it depends on, and brings its status up to date.
+    /// Reconciles the named object, and returns when to requeue it.
     fn reconcile(&self, object: &ObjectName) -> impl Future<Output = Result<Next, RequestError>> + Send;
 
-    /// When to retry after an error, for a reconciler with a backoff of its own. Otherwise the class of the error decides.
+    /// Overrides the retry delay after an error. If this returns `None`, the delay depends on the error's class.
     fn retry_after(&self, _object: &ObjectName) -> Option<Duration> {
         None
     }
 }
 
-/// Reconciles the objects that `due` yields. After `stop` it starts no new reconcile, and waits for the
-/// running ones.
+/// Reconciles each object that the stream `due` yields. When `stop` is cancelled, waits for the running reconciles and
+/// returns.
 pub(crate) async fn run<R: Reconciler>(
     kind: Kind,
     reconciler: &R,
@@ -67,8 +67,8 @@ pub(crate) async fn run<R: Reconciler>(
     let mut failures = HashMap::new();
     let mut running = FuturesUnordered::new();
     loop {
-        // Routine reconciles get a quarter of the workers. More would load the API server and delay urgent
-        // ones.
+        // Start low-priority reconciles only while fewer than a quarter of the workers are busy. More would load the API
+        // server and delay urgent reconciles.
         let is_busy = running.len() >= R::CONCURRENCY.div_ceil(4);
         tokio::select! {
             // Drain the triggers before dequeuing, so that several changes of one object cause one reconcile.
@@ -136,7 +136,7 @@ fn failed(
     }
     let count = failures.entry(object.clone()).or_default();
     *count = count.saturating_add(1);
-    // A conflict is the normal way to learn that another writer was faster.
+    // Conflicts with other writers are normal, so warn only if they keep happening.
     if error.class() == FailureClass::Conflict && *count < 5 {
         tracing::debug!(kind, namespace, name, error = %error, "conflict, trying again");
     } else {
@@ -160,7 +160,8 @@ mod tests {
 
     use super::*;
 
-    /// Records the reconciles in order. The object's name selects the behaviour.
+    /// A fake reconciler that records which objects it is called for. It panics, fails or requeues depending on the object's
+    /// name.
     #[derive(Default)]
     struct Recording(Mutex<Vec<String>>);
 

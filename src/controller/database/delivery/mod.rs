@@ -1,8 +1,8 @@
-//! Delivers a credential to its Tenant as a Secret.
+//! Delivers a database's credential to its Tenant, as a Secret in the Tenant's namespace.
 //!
-//! [`Delivery`] says, without I/O, what the Secret must hold. For a credential in the cluster, [`deliver`] writes the Secret,
-//! after [`check_guard`] has found that the API server restricts the controller to such Secrets. For a credential in OpenBao,
-//! the controller writes an [`ExternalSecret`].
+//! [`Delivery`] computes the Secret's content, without I/O. If the credential is stored in the cluster, [`deliver`] writes
+//! the Secret. Before that, [`check_guard`] checks that the API server restricts which Secrets the controller may write. If
+//! the credential is stored in OpenBao, the controller writes an [`ExternalSecret`] instead.
 
 mod content;
 mod external;

@@ -1,4 +1,5 @@
-//! The metadata of the Secret that is delivered to a PostgreSQLTenant, and what to do about the Secret that exists. No I/O.
+//! Builds the metadata of a PostgreSQLTenant's Secret, and decides whether to create, update or recreate that Secret. No
+//! I/O.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +14,10 @@ use crate::controller::database::credentials::Credential;
 use crate::controller::database::credentials::metadata::Metadata;
 use crate::controller::database::provision::Endpoint;
 
-/// The type of the Secret.
+/// The `type` field of every delivered Secret.
 pub(super) const TYPE: &str = "servicebinding.io/postgresql";
 
-/// What is delivered, and to whom.
+/// The inputs for building a Tenant's Secret: the Tenant, the server's endpoint and the credential.
 #[derive(Clone, Debug)]
 pub struct Delivery<'a> {
     /// The Tenant's namespace.
@@ -25,25 +26,26 @@ pub struct Delivery<'a> {
     pub tenant: &'a str,
     /// The Tenant's UID.
     pub tenant_uid: &'a str,
-    /// The UID of a former Tenant of this name that had the same database. What was delivered to it is taken over.
+    /// The UID of an earlier Tenant with the same name and the same database. The current Tenant adopts its Secret.
     pub former_tenant_uid: Option<&'a str>,
     /// The name of the Secret.
     pub secret: &'a str,
     /// The UID of the Tenant's PostgreSQLDatabase.
     pub database_uid: &'a str,
-    /// How the server is reached.
+    /// The server's host, port and TLS settings.
     pub endpoint: &'a Endpoint,
     /// The name of the database on the server.
     pub database: &'a str,
-    /// The role that owns the database. After a rotation, the login may be its twin.
+    /// The role that owns the database. After a rotation, `credential` may be for the owner's twin, a second login role.
     pub login_role: &'a str,
-    /// The login.
+    /// The user name and password to deliver.
     pub credential: &'a Credential,
     /// The Tenant's `spec.delivery`.
     pub spec: &'a DeliverySpec,
 }
 
-/// The names of the labels and annotations that came from `spec.delivery`. Those that others have set are never removed.
+/// The keys of the labels and annotations that Covenant copied from `spec.delivery` to the Secret. They are recorded so that
+/// Covenant can remove them later without removing keys that others have set.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 struct DeliveredMetadata {
@@ -51,25 +53,25 @@ struct DeliveredMetadata {
     annotations: Vec<String>,
 }
 
-/// What to do next about the Secret.
+/// The next action on a Tenant's Secret.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum SecretStep {
-    /// It is up to date.
+    /// The Secret is up to date.
     Keep,
-    /// There is none.
+    /// The Secret does not exist.
     Create,
-    /// Something in it differs.
+    /// The Secret's data or metadata is out of date and must be patched.
     Change,
-    /// It differs and cannot be changed: it is deleted, and recreated.
+    /// The Secret is immutable, so it must be deleted and recreated.
     Renew,
-    /// It is being deleted.
+    /// The Secret is being deleted.
     Wait,
-    /// It is not ours, for this reason.
+    /// The Secret does not belong to this Tenant and must not be changed. Holds the message for the user.
     Leave(String),
 }
 
 impl Delivery<'_> {
-    /// Whether a Secret has exactly this data, and the labels and annotations.
+    /// Whether `secret` has exactly `data`, plus all labels and annotations from `spec.delivery`.
     pub(super) fn is_held_by(&self, secret: &StoredSecret, data: &Data<'_>) -> bool {
         let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
         secret.keys().count() == data.len()
@@ -82,7 +84,8 @@ impl Delivery<'_> {
                 .all(|(key, value)| metadata.annotation(key).as_ref() == Some(value))
     }
 
-    /// The metadata to create the Secret with, or to merge into `found`. Owners that others have added stay.
+    /// Returns the metadata for a new Secret, or a merge patch for the existing Secret `found`. Keeps other owner
+    /// references.
     pub(super) fn metadata(&self, found: Option<&StoredSecret>) -> Value {
         let found = found.and_then(StoredSecret::metadata::<Metadata<'_>>).unwrap_or_default();
         let mut before = DeliveredMetadata::default();
@@ -111,7 +114,7 @@ impl Delivery<'_> {
         })
     }
 
-    /// The [`DeliveredMetadata`] as JSON; none if `spec.delivery` has no labels and annotations.
+    /// Serializes the [`DeliveredMetadata`] as JSON. Returns `None` if `spec.delivery` has neither labels nor annotations.
     fn record(&self) -> Option<String> {
         let DeliverySpec { labels, annotations, .. } = self.spec;
         let record = DeliveredMetadata {
@@ -121,7 +124,7 @@ impl Delivery<'_> {
         (!labels.is_empty() || !annotations.is_empty()).then(|| json!(record).to_string())
     }
 
-    /// The labels by which Covenant finds what it has delivered.
+    /// The labels that Covenant uses to find the Secrets and ExternalSecrets that it has delivered.
     pub(super) fn own_labels(&self) -> BTreeMap<String, String> {
         let labels = [
             (names::MANAGED_BY_LABEL, names::MANAGED_BY),
@@ -142,7 +145,8 @@ impl Delivery<'_> {
         self.spec.annotations.clone().into_iter().chain(own).collect()
     }
 
-    /// The Tenant is not the Secret's controller: others refuse to fill a Secret that has one.
+    /// The owner reference to the Tenant. It sets `controller: false`, because other operators refuse to write to a Secret
+    /// that already has a controller.
     pub(super) fn owner(&self) -> Value {
         json!({
             "apiVersion": Kind::PostgreSQLTenant.api_version(),
@@ -153,12 +157,12 @@ impl Delivery<'_> {
         })
     }
 
-    /// Whether this UID is the Tenant's, or that of its predecessor.
+    /// Whether `uid` is the Tenant's UID or `former_tenant_uid`.
     pub(super) fn is_recipient(&self, uid: Option<&str>) -> bool {
         uid.is_some_and(|uid| uid == self.tenant_uid || Some(uid) == self.former_tenant_uid)
     }
 
-    /// What to do about the Secret that was found under the name.
+    /// Decides the next action by comparing the existing Secret, `found`, with the desired `data` and metadata.
     pub(super) fn step(&self, found: Option<&StoredSecret>, data: &Data<'_>) -> SecretStep {
         let Some(found) = found else { return SecretStep::Create };
         let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
@@ -184,7 +188,8 @@ impl Delivery<'_> {
         match (is_same, found.immutable) {
             (true, false) => SecretStep::Keep,
             (false, false) => SecretStep::Change,
-            // A recreated Secret is briefly missing, which does less harm now than during a password change.
+            // Recreate an immutable Secret even if it is up to date. That leaves it missing for a moment, which does less
+            // harm now than during a password change.
             (_, true) => SecretStep::Renew,
         }
     }
@@ -204,7 +209,7 @@ impl Delivery<'_> {
     }
 }
 
-/// Whether the object with this UID is among the owners of a Secret.
+/// Whether `secret` has an owner reference with this UID.
 pub(super) fn is_owned(secret: &StoredSecret, uid: &str) -> bool {
     let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
     metadata.owner_references.iter().any(|owner| owner["uid"] == uid)

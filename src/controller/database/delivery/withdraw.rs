@@ -1,5 +1,5 @@
-//! Deletes the ExternalSecrets of a Tenant before its database is released. A Secret that the controller wrote itself is
-//! garbage collected with its Tenant.
+//! Deletes a Tenant's ExternalSecrets before its database is released. A Secret that the controller wrote directly needs no
+//! such step, because it is garbage collected with the Tenant.
 
 use kube::Client;
 use serde_json::Value;
@@ -12,15 +12,15 @@ use crate::rules::facts::ReadFailure;
 /// The result of [`withdraw`].
 #[derive(Clone, Debug)]
 pub struct Withdrawn {
-    /// How far it has come.
+    /// Whether the deletions are finished or must be retried.
     pub state: Withdrawal,
     /// The result of each deletion, as a label for the metrics.
     pub deletions: Vec<&'static str>,
 }
 
-/// Deletes the ExternalSecrets of a Tenant. They are found by their labels, because an orphaned one has no owner.
+/// Deletes a Tenant's ExternalSecrets. Selects them by label, because an orphaned ExternalSecret has no owner reference.
 ///
-/// Nothing was delivered where the kind does not exist, or where this controller may not list it.
+/// A 403 or 404 on the list counts as success: without the CRD or the permission, the controller cannot have created any.
 pub async fn withdraw(client: &Client, api_versions: &[String], tenant: &Metadata) -> Withdrawn {
     let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, &tenant.uid)];
     let mut state = Withdrawal::Done;
@@ -29,14 +29,15 @@ pub async fn withdraw(client: &Client, api_versions: &[String], tenant: &Metadat
         match objects::list_labelled(client, &path, &labels).await {
             Ok(list) => return delete_all(client, &path, &list).await,
             Err(ReadFailure::Status(403 | 404)) => {}
-            // Another version may still work: a conversion webhook that is down affects only some.
+            // Try the next API version: a conversion webhook that is down breaks only some versions.
             Err(_) => state = Withdrawal::Unknown,
         }
     }
     Withdrawn { state, deletions: Vec::new() }
 }
 
-/// The External Secrets Operator may be gone for good, so this waits neither for its finalizer nor for its webhook.
+/// Deletes the listed ExternalSecrets. Does not wait for the External Secrets Operator's finalizer, and does not retry if
+/// its webhook fails, because the operator may have been uninstalled.
 async fn delete_all(client: &Client, path: &str, list: &[Value]) -> Withdrawn {
     let mut deletions = Vec::new();
     for object in list.iter().filter(|object| object.pointer("/metadata/deletionTimestamp").is_none()) {

@@ -1,5 +1,4 @@
-//! Brings the Secret in the Tenant's namespace into the state that `delivery` asks for. It reads first and writes only what
-//! differs.
+//! Creates or updates the Secret in the Tenant's namespace. Reads the Secret first, and skips the write if it is up to date.
 
 use kube::Client;
 
@@ -11,13 +10,13 @@ use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::credentials::secrets::{binding_is_missing, is_transient};
 use crate::rules::facts::Lookup;
 
-/// Why a delivery failed. The messages name the object and the remedy.
+/// Why a Tenant's Secret could not be delivered.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DeliveryError {
-    /// There is a Secret of that name that is not ours. It is never touched.
+    /// A Secret with this name exists and does not belong to the Tenant. Covenant never changes it.
     #[error("{0}")]
     NameTaken(String),
-    /// The External Secrets Operator has not written it yet.
+    /// The External Secrets Operator has not written the Secret yet.
     #[error("{0}")]
     Pending(String),
     /// A permanent error that a user must fix.
@@ -33,7 +32,7 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
     sync(client, delivery).await.map(drop)
 }
 
-/// The same, and returns whether the Secret had to be written.
+/// Like [`deliver`], but also returns whether the Secret had to be written.
 pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<bool, DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
@@ -63,7 +62,7 @@ pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<boo
     )))
 }
 
-/// Reads the Secret with the delivery's name, if it exists.
+/// Reads the Tenant's Secret from the API server. Returns `None` if it does not exist.
 pub(super) async fn read_secret(
     client: &Client,
     delivery: &Delivery<'_>,

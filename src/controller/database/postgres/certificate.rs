@@ -1,4 +1,4 @@
-//! Verifies the certificate of a server as libpq does, and explains a refusal with the fix that fits it.
+//! Verifies a server's TLS certificate the way libpq does. Each error message tells the user how to fix the problem.
 
 use std::io;
 use std::sync::Arc;
@@ -17,20 +17,21 @@ use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::provision::Endpoint;
 
-/// Where the CAs come from, as messages name it.
+/// How error messages refer to the place where the trusted CAs are configured.
 const CA_FILE: &str = "ca.crt of the administrator's Secret";
 
-/// Verifies as much of a certificate as the mode asks for. In every mode the server must show that it has the key.
+/// Verifies a server's certificate as strictly as the endpoint's `sslMode` requires. The handshake signature is verified in
+/// every mode.
 #[derive(Debug)]
 pub struct ServerVerifier {
     endpoint: Endpoint,
-    /// The endpoint's own CAs. If there are none, the public CAs are trusted.
+    /// The CAs configured for the endpoint. If there are none, the public CAs are trusted.
     cas: Vec<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl ServerVerifier {
-    /// Reads the CAs of the endpoint.
+    /// Creates a verifier for `endpoint`. Fails if its CA certificates cannot be parsed.
     pub fn new(endpoint: &Endpoint, algorithms: WebPkiSupportedAlgorithms) -> Result<Self, PgError> {
         let mut cas = Vec::new();
         if let Some(pem) = &endpoint.authorities {
@@ -46,8 +47,8 @@ impl ServerVerifier {
         Ok(Self { endpoint: endpoint.clone(), cas, algorithms })
     }
 
-    /// When the last of the endpoint's CAs that issued one of these certificates expires, in seconds since 1970. None if the
-    /// mode uses no CA.
+    /// Returns the latest expiry, in Unix seconds, among the configured CAs that issued a certificate in `presented`.
+    /// Returns `None` if there is no such CA, or if `sslMode` is `require`.
     pub fn ca_expiry(&self, presented: &[CertificateDer<'_>]) -> Option<i64> {
         if self.endpoint.ssl_mode == SslMode::Require {
             return None;
@@ -72,7 +73,8 @@ impl ServerVerifier {
                 "the server's certificate has expired or is not valid yet: renew it and reload the server, or correct the clock",
             ));
         }
-        // webpki ignores the dates of a trust anchor. OpenSSL does not, so applications would fail where Covenant succeeds.
+        // Filter out CAs that are not currently valid. webpki ignores a trust anchor's dates but OpenSSL checks them, so
+        // Covenant would otherwise connect where applications cannot.
         let is_current =
             |ca: &&CertificateDer<'_>| x509::parse(ca).is_some_and(|ca| x509::is_current(&ca, seconds));
         let cas: Vec<_> = self.cas.iter().filter(is_current).collect();
@@ -86,7 +88,8 @@ impl ServerVerifier {
                 self.verify_with_webpki(leaf, chain, &cas, now)
                     .map_err(|error| self.explain(&error, &certificate, chain, seconds))?;
             }
-            // webpki does not read version 1, and does not apply a CA's name constraints to a common name.
+            // Check the chain ourselves in two cases: webpki cannot parse X.509 version 1, and it does not apply a CA's name
+            // constraints to a common name.
             if (is_version_1 || (is_full && names.uses_common_name(&self.endpoint.host)))
                 && !x509::has_unconstrained_path(&certificate, chain, &cas, seconds, self.algorithms.all)
             {
@@ -166,7 +169,7 @@ impl ServerVerifier {
         })
     }
 
-    /// No trusted CA signed the certificate.
+    /// Builds the error for a certificate that no trusted CA has signed.
     fn untrusted(&self, leaf: &X509Certificate<'_>, chain: &[CertificateDer<'_>], now: i64) -> PgError {
         let intermediates: Vec<_> = chain.iter().filter_map(|der| x509::parse(der)).collect();
         let is_issuer = |ca: &X509Certificate<'_>| {
@@ -195,7 +198,7 @@ fn refused(message: &str) -> PgError {
     PgError::new(PgErrorKind::Certificate, message)
 }
 
-/// The key of a certificate of any X.509 version; the helpers of rustls read only version 3.
+/// Extracts the public key from a certificate of any X.509 version. The helpers in rustls support only version 3.
 fn public_key<'a>(certificate: &'a CertificateDer<'_>) -> Result<SubjectPublicKeyInfoDer<'a>, Error> {
     let parsed = x509::parse(certificate).ok_or(CertificateError::BadEncoding)?;
     Ok(parsed.tbs_certificate.subject_pki.raw.into())
@@ -245,7 +248,7 @@ impl ServerCertVerifier for ServerVerifier {
     }
 }
 
-/// Why a TLS handshake failed. The text is the same at each attempt.
+/// Converts a TLS handshake failure into an error for users. The message does not vary between retries.
 pub fn handshake_error(error: &io::Error) -> PgError {
     let Some(tls) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
         return PgError::broken(PgErrorKind::Unreachable, error);

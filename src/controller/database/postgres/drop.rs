@@ -1,5 +1,8 @@
-//! The steps of a drop, and what blocks them. The caller decides what may be dropped. Before an irreversible step, the marker
-//! and the recorded identity are compared again.
+//! Runs the steps that drop a database and its roles, and finds out what blocks them. The caller decides what may be
+//! dropped.
+//!
+//! Before an irreversible step, the code rechecks the role's *marker* (a comment that holds the PostgreSQLDatabase's UID)
+//! and the recorded *identity* (the server's system identifier and the OIDs of database and role).
 
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Row};
@@ -13,19 +16,20 @@ use crate::controller::database::provision::{
 };
 
 impl Session {
-    /// Closes the logins of these roles and removes their passwords, in one transaction. Nothing changes unless all have the
-    /// marker of this UID.
+    /// Sets NOLOGIN on `roles` and removes their passwords, in one transaction. Fails without a change unless each role's
+    /// comment is the marker for `uid`.
     pub async fn close_for_drop(&self, roles: &[&str], uid: &str) -> Result<(), PgError> {
         self.change_marked("cannot close the logins", roles, uid, None).await
     }
 
-    /// Drops a role under its own name, if it has the marker of this UID.
+    /// Drops `role` without renaming it first. Fails unless its comment is the marker for `uid`.
     pub async fn drop_marked_role(&self, role: &str, uid: &str) -> Result<(), PgError> {
         let action = format!("cannot drop role \"{role}\"");
         self.change_marked(&action, &[role], uid, Some(statements::drop_role(role))).await
     }
 
-    /// Closes the roles, which locks them, reads their markers, and runs `then` in the same transaction.
+    /// In one transaction, sets NOLOGIN on each role, checks its marker comment, and finally runs the statement `then`.
+    /// Setting NOLOGIN comes first because it locks the role.
     async fn change_marked(
         &self,
         action: &str,
@@ -51,9 +55,9 @@ impl Session {
         self.within(SHORT, action, work).await
     }
 
-    /// Closes the database, ends the sessions in it, and renames it and its role for the drop. Without a database only the
-    /// role is renamed. Nothing changes unless both have the recorded identity: the server is asked again in the transaction
-    /// that renames them.
+    /// Blocks new connections to `database`, ends its sessions, and renames it and `role` to `covenant-drop-<uid>`. If
+    /// `database` is `None`, only the role is renamed. Each transaction checks the OIDs against `identity` before it
+    /// commits.
     pub async fn rename_for_drop(
         &self,
         database: Option<&str>,
@@ -73,9 +77,10 @@ impl Session {
             if let Some(database) = database {
                 check_nothing_is_left_inside(&client, database).await?;
                 let found = find(&*client, database, role, uid).await?.database;
-                // A half-dropped database accepts neither connections nor this statement.
+                // Skip closing the database if an earlier DROP DATABASE was interrupted: it already refuses connections, and
+                // ALTER DATABASE would fail.
                 if !found.is_some_and(|found| found.is_half_dropped) {
-                    // Committed on its own: until others see it, a busy pool would connect again.
+                    // Commit this before ending the sessions. Otherwise a busy connection pool would reconnect at once.
                     let transaction = client.transaction().await?;
                     transaction.batch_execute(&statements::close_database(database)).await?;
                     let found = find(&transaction, database, role, uid).await?;
@@ -96,24 +101,24 @@ impl Session {
         self.within(LONG, &action, work).await
     }
 
-    /// Drops the database that [`Self::rename_for_drop`] has renamed, if it is there.
+    /// Drops the database that [`Self::rename_for_drop`] has renamed, if it exists.
     pub async fn drop_renamed_database(&self, uid: &str) -> Result<(), PgError> {
         let client = self.client.lock().await;
         self.drop_database(&client, &drop_name(uid)).await
     }
 
-    /// Drops the role that [`Self::rename_for_drop`] has renamed, if it is there.
+    /// Drops the role that [`Self::rename_for_drop`] has renamed, if it exists.
     pub async fn drop_renamed_role(&self, uid: &str) -> Result<(), PgError> {
         let role = drop_name(uid);
         self.run(SHORT, &format!("cannot drop role \"{role}\""), &statements::drop_role(&role)).await
     }
 
-    /// Drops a database under its own name, by the login of the role that owns it, if it still has the recorded identity.
-    /// The session must be in another database.
+    /// Drops `database` without renaming it first. Fails if its OID or the server differs from `identity`. This session must
+    /// be logged in as the database's owner, and connected to a different database.
     pub async fn drop_own_database(&self, database: &str, identity: &ServerIdentity) -> Result<(), PgError> {
         let client = self.client.lock().await;
         let query = async {
-            // The role's own settings may make its sessions act as a role that does not own the database.
+            // Undo any `ALTER ROLE … SET role`, which could make this session act as a role that does not own the database.
             client.batch_execute(statements::ACT_AS_LOGIN).await?;
             self.check_server(&client, identity).await?;
             match find(&*client, database, "", "").await?.database {
@@ -125,15 +130,16 @@ impl Session {
         self.drop_database(&client, database).await
     }
 
-    /// Reads from the catalogs what blocks the drop of these remains. The server's errors say that only in part, and in the
-    /// server's language.
+    /// Queries the system catalogs for anything that blocks dropping the database and roles in `remains`. The server's error
+    /// messages are not used, because they are incomplete and may be translated.
     pub async fn drop_blockers(&self, remains: &Remains) -> Result<DropBlockers, PgError> {
         let client = self.client.lock().await;
         let work = async {
             let user = client.query_typed_one(statements::CURRENT_ROLE, &[]).await?.try_get(0)?;
             let database = remains.database.as_deref().unwrap_or_default();
             let mut rows = blocker_rows(&client, statements::DROP_BLOCKERS, database, &remains.roles).await?;
-            // While the database exists, REASSIGN OWNED would give it away too.
+            // Report the roles' dependencies only after the database is dropped. The advice for them is REASSIGN OWNED,
+            // which would also transfer the database to another owner.
             if remains.database.is_none() {
                 rows.extend(blocker_rows(&client, statements::ROLE_DEPENDENCIES, "", &remains.roles).await?);
             }
@@ -142,7 +148,7 @@ impl Session {
         self.within(SHORT, "cannot read what blocks the drop", work).await
     }
 
-    /// Fails on another server than the recorded one.
+    /// Fails if the server's system identifier differs from the one recorded in `identity`.
     async fn check_server(&self, client: &Client, identity: &ServerIdentity) -> Result<(), PgError> {
         let is_recorded = identity.system_identifier.is_empty()
             || self.system_identifier(client).await? == identity.system_identifier;
@@ -170,7 +176,8 @@ async fn blocker_rows(
     Ok(client.query_typed(query, &parameters).await?)
 }
 
-/// Each row has a kind, a name, and for some kinds a detail.
+/// Parses the rows of `DROP_BLOCKERS` and `ROLE_DEPENDENCIES`. The columns are the blocker's kind, a name and an optional
+/// detail.
 fn blockers(rows: &[Row]) -> Result<Vec<DropBlocker>, PgError> {
     let (mut all, mut roles, mut has_superuser) = (Vec::new(), Vec::new(), false);
     for row in rows {
@@ -201,8 +208,8 @@ fn blockers(rows: &[Row]) -> Result<Vec<DropBlocker>, PgError> {
     Ok(all)
 }
 
-/// Prepared transactions and subscriptions block a drop, and can be removed only from inside the database. So this comes
-/// before the database is closed.
+/// Fails if the database has prepared transactions or subscriptions. They block a drop and can be removed only while
+/// connected to the database, so call this before blocking connections.
 async fn check_nothing_is_left_inside(client: &Client, database: &str) -> Result<(), PgError> {
     let blockers = blockers(&blocker_rows(client, statements::DROP_BLOCKERS, database, &[]).await?)?;
     let is_inside =
@@ -213,11 +220,11 @@ async fn check_nothing_is_left_inside(client: &Client, database: &str) -> Result
     Ok(())
 }
 
-/// What [`Session::rename_for_drop`] must find.
+/// The role comment and OIDs that [`Session::rename_for_drop`] checks before it commits.
 struct Expected {
     marker: String,
     role: i64,
-    /// None if only the role is left.
+    /// The database's OID, or `None` if only the role remains.
     database: Option<i64>,
 }
 

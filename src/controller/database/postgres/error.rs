@@ -1,52 +1,54 @@
-//! Why a connection or a statement failed: a closed list of kinds, because what to do next depends on the kind alone.
+//! Errors from connecting to PostgreSQL or running a statement. Callers decide how to react from the [`PgErrorKind`] alone.
 //!
-//! A kind never depends on the text of a message, which is in the language of the server.
+//! The kind is never derived from the server's message, which may be translated.
 
 use std::error::Error;
 use std::io;
 
 use tokio_postgres::error::{DbError, SqlState};
 
-/// How long a message may be, in bytes.
+/// The maximum length of an error message, in bytes.
 const LONGEST_MESSAGE: usize = 1024;
 
-/// What kind of failure it was.
+/// The category of a [`PgError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum PgErrorKind {
-    /// No connection to the address and port, or the server closed it before the login was done.
+    /// The TCP connection failed, or the server closed it before the login finished.
     Unreachable,
-    /// The host name has no address.
+    /// The host name does not resolve.
     Unresolved,
-    /// A connection pooler answers instead of the server.
+    /// The endpoint is a connection pooler, not the PostgreSQL server itself.
     Pooler,
-    /// No answer in time. The statement was cancelled, and the session is closed.
+    /// The server did not answer in time. The statement was cancelled, and the session is closed.
     TimedOut,
     /// TLS is required, and the server does not offer it.
     NoTls,
     /// The TLS handshake failed, or the CAs cannot be read. The message includes the fix.
     Certificate,
-    /// The server asks for the password in clear text, or for none at all. A login there would not verify the password.
+    /// The server asks for a cleartext password, or requires no password. Covenant aborts such a login.
     ClearPassword,
-    /// Wrong password, no such role, or a role that has expired: servers do not tell them apart.
+    /// The password is wrong or has expired, or the role does not exist. The server returns the same error for all three.
     PasswordRefused,
-    /// The role may not log in, or no line of `pg_hba.conf` lets it in from here.
+    /// The role has NOLOGIN, or `pg_hba.conf` does not allow this connection.
     LoginNotAllowed,
-    /// The server starts, stops or recovers.
+    /// The server is starting up, shutting down or recovering.
     Starting,
-    /// The server has no free connection, and has not looked at the password.
+    /// The server has no free connection slot, and refused the login before checking the password.
     Full,
-    /// After a login: the password is correct, but the role or the database is at its connection limit, or the server has only
-    /// reserved connections left.
+    /// The server accepted the password but refused the login: the role or the database is at its connection limit, or only
+    /// reserved connection slots are free.
     ConnectionLimit,
-    /// The server takes no writes: it is a standby, or was set to read-only.
+    /// The server does not accept writes: it is a standby, or was set to read-only.
     ReadOnly,
-    /// The server denies permission. After a login: the password is correct, but the role may not connect to the database.
+    /// Permission denied. For a login, this means that the password is correct but the role may not connect to the database.
     NotPermitted,
-    /// A role or database of that name exists, or it is not the one that was recorded.
+    /// A role or database with this name already exists, or the name now belongs to a different object than Covenant
+    /// recorded.
     Exists,
-    /// No such role, database or extension. After a login: the password is correct, but the database is missing.
+    /// The role, database or extension does not exist. For a login, this means that the password is correct but the database
+    /// is missing.
     Missing,
-    /// Others are connected to the database, and may not be disconnected by us.
+    /// The database or role has other sessions that Covenant cannot terminate.
     InUse,
     /// A transaction of another session holds a lock on the role or database.
     Locked,
@@ -54,7 +56,7 @@ pub enum PgErrorKind {
     DependedOn,
     /// The server does not have the extension.
     NotAvailable,
-    /// After a login: the password is correct, but the database takes no connections.
+    /// The password is correct, but the database does not accept connections.
     DatabaseClosed,
     /// The connection has ended.
     Closed,
@@ -62,20 +64,21 @@ pub enum PgErrorKind {
     Other,
 }
 
-/// An error with a message for users. The message has no password or verifier, and is the same on every attempt.
+/// A PostgreSQL error with a message for users. The message never contains a password or a SCRAM verifier, and does not vary
+/// between retries.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct PgError {
     /// The kind, which decides how to handle the error.
     pub kind: PgErrorKind,
-    /// What happened: at most 1 KiB, without control characters.
+    /// The message for users: at most 1 KiB, without control characters.
     pub message: String,
 }
 
 impl PgError {
-    /// A failure with this message, cleaned and cut.
+    /// Creates an error. Removes control characters and any SCRAM verifier from `message`, and truncates it.
     pub(super) fn new(kind: PgErrorKind, message: &str) -> Self {
-        // A server that quotes a statement must not bring the verifier into our log.
+        // The server may quote a statement that contains a password verifier. Cut the message there to keep it out of logs.
         let message = message.split("SCRAM-SHA-256$").next().unwrap_or_default();
         let words =
             message.split(|c: char| c.is_control() || c.is_whitespace()).filter(|word| !word.is_empty());
@@ -84,21 +87,22 @@ impl PgError {
         Self { kind, message: clean }
     }
 
-    /// Whether a login was refused for lack of a connection after its password was accepted.
+    /// Whether the server accepted the password, but then refused the login because of a connection limit.
     pub fn is_connection_limit(&self) -> bool {
         self.kind == PgErrorKind::ConnectionLimit
     }
 
-    /// The failure of a login. `has_sent_password` says whether the server had asked for the password.
+    /// Classifies a failed login. `has_sent_password` is true if the server had asked for the password before the failure.
     pub(super) fn of_login(error: tokio_postgres::Error, has_sent_password: bool) -> Self {
-        // How PgBouncer and RDS Proxy refuse the options that each session starts with. PostgreSQL accepts them.
+        // PgBouncer and RDS Proxy reject our startup options with these codes. PostgreSQL itself accepts the options.
         let pooler_codes = [SqlState::PROTOCOL_VIOLATION, SqlState::FEATURE_NOT_SUPPORTED];
         let is_pooler = error.code().is_some_and(|code| pooler_codes.contains(code));
         let error = Self::from(error);
         let kind = match error.kind {
             _ if is_pooler => PgErrorKind::Pooler,
             PgErrorKind::Closed => PgErrorKind::Unreachable,
-            // A full server refuses before it asks for the password. It checks the limits after it has accepted that.
+            // Both cases have the same SQLSTATE. A full server refuses before it asks for the password, whereas connection
+            // limits are checked after the password was accepted.
             PgErrorKind::Full if has_sent_password => PgErrorKind::ConnectionLimit,
             kind => kind,
         };
@@ -110,7 +114,7 @@ impl PgError {
         Self::new(self.kind, &format!("{action}: {}", self.message))
     }
 
-    /// A connection that could not be made, or that broke.
+    /// Converts the I/O error of a connection that could not be established or was lost.
     pub(super) fn broken(kind: PgErrorKind, error: &io::Error) -> Self {
         match error.kind() {
             io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => {
@@ -123,7 +127,7 @@ impl PgError {
     fn answered(error: &DbError) -> Self {
         let kind = kind_of(error.code());
         let mut message = error.message().to_owned();
-        // The detail of a deadlock has process IDs, which change from try to try.
+        // Omit the detail of a deadlock: it contains process IDs, so the message would change on every retry.
         if *error.code() != SqlState::T_R_DEADLOCK_DETECTED {
             for part in [error.detail(), error.hint()].into_iter().flatten() {
                 message = format!("{message}; {}", part.trim_end_matches('.'));
@@ -166,7 +170,7 @@ fn kind_of(code: &SqlState) -> PgErrorKind {
         "53300" => PgErrorKind::Full,
         "25006" => PgErrorKind::ReadOnly,
         "42501" => PgErrorKind::NotPermitted,
-        // The loser of a race for a name hits the unique index.
+        // When two sessions create the same name concurrently, the slower one gets 23505 (unique violation).
         "42710" | "42P04" | "23505" => PgErrorKind::Exists,
         "42704" | "3D000" => PgErrorKind::Missing,
         "55006" => PgErrorKind::InUse,

@@ -1,4 +1,4 @@
-//! Reads the catalogues of a server. Nothing here writes.
+//! Read-only queries of a server's system catalogs.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,8 @@ use crate::controller::database::provision::{
 use crate::controller::database::rotation::twin_name;
 
 impl Session {
-    /// Inspects the whole server, as the administrator.
+    /// Reads the server's version, settings, databases and Covenant's roles. The session must be logged in as the
+    /// administrator.
     pub async fn server_info(&self) -> Result<ServerInfo, PgError> {
         let client = self.client.lock().await;
         let work = async {
@@ -25,7 +26,7 @@ impl Session {
             let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
             let extensions = client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?;
             let version_number = server.try_get(1)?;
-            // A failure of this check does not make the server unusable.
+            // Ignore an error from this query, because it only feeds a warning.
             let has_outdated_template = version_number >= 150_000
                 && client
                     .query_typed_one(statements::IS_TEMPLATE_OUTDATED, &[])
@@ -57,7 +58,8 @@ impl Session {
         self.within(SHORT, "cannot inspect the server", work).await
     }
 
-    /// Finds the database and role of the PostgreSQLDatabase with this UID, under their names and under the drop name.
+    /// Looks up the database and roles of the PostgreSQLDatabase with this UID. Checks both their normal names and
+    /// `covenant-drop-<uid>`, the name that they get just before a drop.
     pub async fn inspect(&self, database: &str, role: &str, uid: &str) -> Result<Found, PgError> {
         let client = self.client.lock().await;
         let action = format!("cannot inspect database \"{database}\" and role \"{role}\"");
@@ -74,7 +76,7 @@ impl Session {
         Ok(names.into_iter().collect())
     }
 
-    /// The one column of a query whose parameters are texts.
+    /// Runs a query that takes text parameters and returns one text column.
     pub(super) async fn texts(
         &self,
         action: &str,
@@ -100,7 +102,7 @@ impl Session {
     }
 }
 
-/// Looks up the database and roles by name. Leaves the server's identifier empty.
+/// Like [`Session::inspect`], but also works inside a transaction, and leaves `Found::server` empty.
 pub(super) async fn find(
     client: &impl GenericClient,
     database: &str,

@@ -1,4 +1,7 @@
-//! Opens and closes the logins of a database: its owner and the owner's twin.
+//! Enables and disables the login roles of a database: its owner, and the *twin*, a second role that rotation alternates
+//! with.
+//!
+//! A role is *open* if it has LOGIN, and *closed* if it has NOLOGIN.
 
 use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::types::{ToSql, Type};
@@ -7,26 +10,27 @@ use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::controller::database::rotation::{Parameter, RoleSettings, twin_name};
 
-/// How often the sessions of a closed role are ended. One that was logging in is missed by the first round.
+/// The maximum number of passes when terminating a disabled role's sessions. A single pass misses sessions that are still
+/// logging in.
 const MAX_ROUNDS: usize = 10;
 
 /// A change to a login role.
 #[derive(Clone, Copy)]
 pub enum LoginChange<'a> {
-    /// Replaces the password. The server gets a verifier in place of it.
+    /// Replaces the role's password. Only a SCRAM verifier is sent to the server.
     SetPassword {
-        /// The role.
+        /// The name of the role.
         role: &'a str,
-        /// Its new password.
+        /// The new password, in clear text.
         password: &'a str,
     },
-    /// Lets the role log in.
+    /// Grants LOGIN to the role.
     Open(&'a str),
-    /// Lets a scheduler on the server run jobs as the role. No password logs in.
+    /// Grants LOGIN and removes the password, so that only a scheduler such as pg_cron can run as the role.
     OpenWithoutPassword(&'a str),
-    /// Makes the twin of this owner act as the owner. The twin can remove that setting itself.
+    /// Makes sessions of this owner's twin (its second login role) act as the owner. The twin is able to remove the setting.
     ActAsOwner(&'a str),
-    /// Refuses new logins, and removes the password. Sessions go on, but cannot undo it.
+    /// Sets NOLOGIN and removes the password. Existing sessions continue, but cannot restore LOGIN.
     Close(&'a str),
 }
 
@@ -45,10 +49,12 @@ impl LoginChange<'_> {
 }
 
 impl Session {
-    /// Makes the changes in one transaction, and commits it only if `is_still_wanted` says so. Returns whether it did.
+    /// Applies `changes` in one transaction, and commits only if `is_still_wanted` resolves to true. Returns whether it
+    /// committed.
     ///
-    /// By then the transaction holds the locks on the roles, so the change of a later leader comes after it. That keeps a former
-    /// leader from closing a login that is in use again, or from setting a password that was replaced.
+    /// `is_still_wanted` is awaited while the transaction holds the locks on the roles, so a newer leader's change cannot
+    /// commit in between. This stops a former leader from disabling a login that is in use again, or from setting an
+    /// outdated password.
     pub async fn change_logins(
         &self,
         changes: &[LoginChange<'_>],
@@ -70,26 +76,27 @@ impl Session {
         self.within(LONG, "cannot change the login", work).await
     }
 
-    /// Creates the twin of `owner`, closed, with the owner's marker.
+    /// Creates the twin (second login role) of `owner` with NOLOGIN, and sets `marker` as its comment.
     pub async fn create_twin(&self, owner: &str, marker: &str) -> Result<(), PgError> {
         let twin = twin_name(owner);
         let sql = statements::create_twin(owner, marker, &self.membership(&twin).await?);
         self.run(SHORT, &format!("cannot create role \"{twin}\""), &sql).await
     }
 
-    /// Makes the twin a member of `owner` again.
+    /// Restores the membership of the twin (second login role) in `owner`.
     pub async fn grant_owner_to_twin(&self, owner: &str) -> Result<(), PgError> {
         let twin = twin_name(owner);
         let action = format!("cannot grant role \"{owner}\" to role \"{twin}\"");
         self.run(SHORT, &action, &statements::grant_role(owner, &twin, false)).await
     }
 
-    /// Ends the sessions that these roles have now, in any database.
+    /// Terminates the current sessions of `roles`, in all databases.
     pub async fn end_sessions(&self, roles: &[&str]) -> Result<(), PgError> {
         self.terminate(roles, true).await.map(drop)
     }
 
-    /// Ends the sessions of those of the roles that are closed, until two rounds in a row find none.
+    /// Terminates the sessions of each role in `roles` that has NOLOGIN. Repeats until two consecutive passes find no
+    /// session.
     pub async fn end_sessions_of_closed(&self, roles: &[&str]) -> Result<(), PgError> {
         let mut found_some = true;
         for _ in 0..MAX_ROUNDS {
@@ -112,7 +119,7 @@ impl Session {
         self.within(LONG, &format!("cannot end the sessions of {}", roles.join(" and ")), work).await
     }
 
-    /// The addresses from which clients are connected as a role. Schedulers on the server do not count.
+    /// Returns the addresses of the clients that are connected as `role`. Ignores schedulers on the server, such as pg_cron.
     pub async fn clients_of(&self, role: &str) -> Result<Vec<String>, PgError> {
         self.texts("cannot read the sessions", statements::CLIENTS_OF_ROLE, &[role]).await
     }
@@ -145,7 +152,7 @@ impl Session {
         self.within(SHORT, &format!("cannot read the settings of role \"{role}\""), work).await
     }
 
-    /// The role that this session acts as, also after a pooler has reset it for its next client.
+    /// Runs `DISCARD ALL`, as a connection pooler does between clients, and returns the role that the session then acts as.
     pub async fn role_after_reset(&self) -> Result<String, PgError> {
         self.run(SHORT, "cannot reset the session", statements::RESET_SESSION).await?;
         let roles = self.texts("cannot read the current role", statements::CURRENT_ROLE, &[]).await?;

@@ -7,26 +7,26 @@ use super::{PgError, statements};
 use crate::controller::database::provision::Locale;
 
 impl Session {
-    /// Creates a role that may log in, and writes the marker as its comment. The server gets a verifier in place of the password.
+    /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.
     pub async fn create_role(&self, role: &str, password: &str, marker: &str) -> Result<(), PgError> {
         let membership = self.membership(role).await?;
         let sql = statements::create_role(role, &scram_sha_256(password.as_bytes()), marker, &membership);
         self.run(SHORT, &format!("cannot create role \"{role}\""), &sql).await
     }
 
-    /// Creates a database that accepts no connections until [`Self::open_database`].
+    /// Creates a database that accepts no connections until [`Self::open_database`] is called.
     pub async fn create_database(&self, database: &str, role: &str, locale: &Locale) -> Result<(), PgError> {
         let sql = statements::create_database(database, role, &self.locale_options(locale).await?);
         self.run(LONG, &format!("cannot create database \"{database}\""), &sql).await
     }
 
-    /// Opens a database to its owner only.
+    /// Allows connections to `database`, but revokes CONNECT from PUBLIC so that only its owner `role` can connect.
     pub async fn open_database(&self, database: &str, role: &str) -> Result<(), PgError> {
         let sql = statements::open_database(database, role);
         self.run(SHORT, &format!("cannot open database \"{database}\" to role \"{role}\""), &sql).await
     }
 
-    /// Replaces the password of a role. The server gets a verifier in place of it.
+    /// Replaces the password of a role. Only a SCRAM verifier is sent to the server.
     pub async fn set_password(&self, role: &str, password: &str) -> Result<(), PgError> {
         let sql = statements::set_password(role, &scram_sha_256(password.as_bytes()));
         self.run(SHORT, &format!("cannot set the password of role \"{role}\""), &sql).await
@@ -42,7 +42,8 @@ impl Session {
         .await
     }
 
-    /// Adds an extension to the connected database. The team can update and drop only what its own role has added.
+    /// Installs an extension in the connected database. The session's role becomes its owner, and only the owner can update
+    /// or drop it.
     pub async fn create_extension(&self, extension: &str) -> Result<(), PgError> {
         let sql = statements::create_extension(extension);
         self.run(LONG, &format!("cannot create extension \"{extension}\""), &sql).await

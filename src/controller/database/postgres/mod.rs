@@ -1,8 +1,8 @@
-//! The PostgreSQL client: connects, inspects, and runs the few statements that a database needs. What to do is decided in
-//! [`provision`](crate::controller::database::provision).
+//! The PostgreSQL client: connects to a server, reads its catalogs and runs Covenant's SQL statements.
+//! [`provision`](crate::controller::database::provision) decides which statements to run.
 //!
-//! A password never leaves this process in clear text: a role gets a SCRAM verifier that is made here, and a login ends when
-//! the server asks for the password itself, or for none at all.
+//! A password never leaves this process in clear text. Roles are given a SCRAM verifier that is computed here. A login is
+//! aborted if the server asks for a cleartext password or requires no password.
 
 mod certificate;
 mod drop;
@@ -21,12 +21,12 @@ pub use error::{PgError, PgErrorKind};
 pub use logins::LoginChange;
 pub use session::Session;
 
-/// Who logs in, and to which database.
+/// The user, password and database for opening a [`Session`].
 #[derive(Clone, Copy)]
 pub struct Login<'a> {
     /// The name of the role.
     pub user: &'a str,
-    /// Its password.
+    /// The role's password.
     pub password: &'a str,
     /// The name of the database.
     pub database: &'a str,

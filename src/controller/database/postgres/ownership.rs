@@ -1,10 +1,11 @@
-//! Finds the tables in a database that belong to other roles than its owner.
+//! Finds the tables in a database that are owned by a role other than the database's owner.
 
 use super::session::{SHORT, Session};
 use super::{PgError, statements};
 
 impl Session {
-    /// The roles other than `role` that own tables, views or sequences in the connected database, each with how many.
+    /// Lists the roles other than `role` that own tables, views or sequences in the connected database, with a count for
+    /// each.
     pub async fn foreign_owners(&self, role: &str) -> Result<Vec<(String, usize)>, PgError> {
         let client = self.client.lock().await;
         let work = async {

@@ -15,25 +15,25 @@ use super::stream::{Connected, Stream};
 use super::{Login, PgError, PgErrorKind, statements};
 use crate::controller::database::provision::Endpoint;
 
-/// How long a login may take from the first packet on: a wrong address is reported within ten seconds.
+/// The timeout for connecting and logging in. It is short enough to report a wrong address within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);
 /// The timeout for most statements.
 pub(super) const SHORT: Duration = Duration::from_secs(10);
 /// The timeout for statements that copy or delete files.
 pub(super) const LONG: Duration = Duration::from_mins(2);
 
-/// A connection that is logged in. It ends when it is dropped.
+/// An authenticated connection to a PostgreSQL server. Dropping it closes the connection.
 ///
-/// Callers may share it: their statements run one after another.
+/// Callers may share a session: their statements run one after another.
 pub struct Session {
-    /// Locked for a whole transaction.
+    /// The mutex is held for a whole transaction, so that callers' statements do not interleave.
     pub(super) client: Mutex<Client>,
-    /// The server's system identifier, once it was asked for.
+    /// The server's system identifier, cached on first use.
     pub(super) server: OnceCell<String>,
-    /// When the CA that the server was verified with expires, in seconds since 1970.
+    /// The expiry of the CA that verified the server's certificate, in Unix seconds.
     pub(super) ca_expiry: Option<i64>,
     endpoint: Endpoint,
-    /// A cancel request must reach this server, even if the name resolves to another one by then.
+    /// The connected address. Cancel requests go here, because the host name may later resolve to a different server.
     peer: SocketAddr,
     cancel: CancelToken,
     connection: JoinHandle<()>,
@@ -57,7 +57,8 @@ impl Session {
             .dbname(login.database)
             .application_name("covenant")
             .options(statements::SESSION_OPTIONS)
-            // The stream comes with TLS already; this makes the library use its channel binding.
+            // `Stream` handles TLS itself. These two settings make tokio-postgres skip its own negotiation and use the
+            // stream's channel binding.
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;
@@ -66,7 +67,7 @@ impl Session {
         let (client, connection) =
             connected.map_err(|error| PgError::of_login(error, asked.load(Ordering::Relaxed)))?;
         let cancel = client.cancel_token();
-        // It ends when the client is dropped. Its error reaches the client as well.
+        // This task ends when the client is dropped. Its error can be ignored, because the client's calls fail too.
         let connection = tokio::spawn(async move { drop(connection.await) });
         Ok(Self {
             client: Mutex::new(client),
@@ -80,7 +81,7 @@ impl Session {
         })
     }
 
-    /// Whether the connection has ended. Every further call fails then.
+    /// Whether the connection has ended. All calls on a closed session fail.
     pub fn is_closed(&self) -> bool {
         self.is_abandoned.load(Ordering::Relaxed) || self.connection.is_finished()
     }
@@ -92,8 +93,8 @@ impl Session {
         let _ = timeout(SHORT, connection).await;
     }
 
-    /// Does `work` within the time limit. When it takes longer, or when the caller stops waiting, the statement is cancelled
-    /// and the session closed, because its state is unknown.
+    /// Runs `work` with the timeout `limit`. If it times out or the returned future is dropped, cancels the statement and
+    /// closes the session, because the session's state is then unknown.
     pub(super) async fn within<T>(
         &self,
         limit: Duration,
@@ -111,7 +112,7 @@ impl Session {
         result.map_err(|error| error.while_trying(action))
     }
 
-    /// Runs statements without a result, in one transaction.
+    /// Runs the statements in `sql` as one transaction, and discards any rows.
     pub(super) async fn run(&self, limit: Duration, action: &str, sql: &str) -> Result<(), PgError> {
         let client = self.client.lock().await;
         self.within(limit, action, async { Ok(client.batch_execute(sql).await?) }).await
@@ -122,7 +123,7 @@ fn no_answer(limit: Duration) -> PgError {
     PgError::new(PgErrorKind::TimedOut, &format!("no answer within {} seconds", limit.as_secs()))
 }
 
-/// Cancels the running statement if dropped before it completes.
+/// A guard that cancels the running statement and closes the session, unless `is_done` is set before it is dropped.
 struct InFlight<'a> {
     session: &'a Session,
     is_done: bool,
@@ -135,7 +136,7 @@ impl Drop for InFlight<'_> {
         }
         self.session.is_abandoned.store(true, Ordering::Relaxed);
         self.session.connection.abort();
-        // A server does not notice the end of the connection before the statement is done.
+        // Also send a cancel request: the server keeps running a statement after its client has disconnected.
         if let Ok(runtime) = Handle::try_current() {
             let (endpoint, cancel) = (self.session.endpoint.clone(), self.session.cancel.clone());
             let peer = self.session.peer;

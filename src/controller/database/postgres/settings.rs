@@ -1,4 +1,5 @@
-//! What makes a database usable and keeps it manageable: locale, connection limit, schema permissions, the ADMIN OPTION.
+//! Checks and applies the settings of a database and its role: locale, connection limit, schema permissions and ADMIN
+//! OPTION.
 
 use tokio_postgres::types::Type;
 
@@ -16,7 +17,7 @@ impl Session {
         }
     }
 
-    /// The options of CREATE DATABASE that give this locale and encoding on this server.
+    /// Builds the CREATE DATABASE options for `locale`. They depend on the server's version.
     pub(super) async fn locale_options(&self, locale: &Locale) -> Result<String, PgError> {
         if locale.name.is_none() {
             return Ok(statements::locale_options(locale, false));
@@ -47,8 +48,8 @@ impl Session {
         self.within(SHORT, "cannot read the permissions on schema public", work).await
     }
 
-    /// Lets a role create tables in the schema `public` of the connected database. Without the permission to do so, the
-    /// server may only warn: ask [`Self::can_create_tables`] afterwards.
+    /// Lets `role` create tables in the schema `public` of the connected database. If the session lacks permission to grant
+    /// this, the server may only warn, so check with [`Self::can_create_tables`] afterwards.
     pub async fn grant_public_schema(&self, role: &str) -> Result<(), PgError> {
         self.run(SHORT, "cannot grant schema public", &statements::grant_public_schema(role)).await
     }
@@ -59,7 +60,7 @@ impl Session {
         self.run(SHORT, &format!("cannot take the ADMIN OPTION on role \"{role}\""), &sql).await
     }
 
-    /// The statement that makes the connected role a member of `role` on this server.
+    /// Builds the GRANT statement that makes the connected role a member of `role`. It depends on the server's version.
     pub(super) async fn membership(&self, role: &str) -> Result<String, PgError> {
         let client = self.client.lock().await;
         let work = async {

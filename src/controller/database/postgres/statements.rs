@@ -1,22 +1,23 @@
-//! The text of every statement. Names and texts that come from outside are quoted here, and nowhere else.
+//! The SQL of every statement that the controller runs. Identifiers and literals from outside are quoted here and nowhere
+//! else.
 //!
-//! Several statements in one text run as one transaction, and leave nothing behind when one of them fails.
+//! A string with several statements runs as one transaction, so it is rolled back if any of them fails.
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
 use crate::controller::database::provision::{Locale, drop_name, foreign_relations};
 use crate::controller::database::rotation::twin_name;
 
-/// The startup options of every session. They override settings on the role or database. The statement timeout ends a statement
-/// that can no longer be cancelled. The lock timeout keeps one team's open transaction from holding a connection that all teams
-/// need. The last option frees the locks of a controller that hangs.
+/// The startup options of every session. They override settings on the role or database. `statement_timeout` ends a
+/// statement that the controller could not cancel. `lock_timeout` stops one team's open transaction from blocking a
+/// connection that all teams share. `idle_in_transaction_session_timeout` releases the locks of a controller that hangs.
 pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s -c lock_timeout=2s \
                                    -c idle_in_transaction_session_timeout=30s";
 
 /// The server's system identifier. Some managed services do not allow reading it.
 pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_control_system()";
 
-/// The server and the connected role.
+/// Reads the server's version and state, and the attributes of the connected role.
 pub const SERVER: &str = "
 SELECT current_setting('server_version'), current_setting('server_version_num')::int4,
        pg_is_in_recovery(), current_setting('transaction_read_only')::bool,
@@ -27,7 +28,7 @@ SELECT current_setting('server_version'), current_setting('server_version_num'):
               WHERE datname = 'template1' AND usename IS NOT NULL AND pid <> pg_backend_pid() ORDER BY 1)
   FROM pg_roles WHERE rolname = current_user";
 
-/// Whether CREATE DATABASE would refuse `template1` for its collation version. Only for PostgreSQL 15 and later.
+/// Whether `template1` has an outdated collation version, which makes CREATE DATABASE fail. Needs PostgreSQL 15 or later.
 pub const IS_TEMPLATE_OUTDATED: &str = "
 SELECT EXISTS (SELECT FROM pg_database
                 WHERE datname = 'template1' AND datcollversion <> pg_database_collation_actual_version(oid))";
@@ -42,14 +43,14 @@ SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
 /// The names of the extensions of the connected database.
 pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 
-/// Every database, with its owner.
+/// Lists the name, OID and owner's OID of every database.
 pub const DATABASES: &str = "SELECT datname::text, oid::int8, datdba::int8 FROM pg_database";
 
 /// Whether CREATE DATABASE has the option `LOCALE_PROVIDER`.
 pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_num')::int4 >= 150000";
 
-/// The roles whose comment starts with `$1`, and whether the connected role may manage them. From PostgreSQL 16 on, that
-/// takes the ADMIN OPTION. The last column says whether it is a member without that option.
+/// Lists the roles whose comment starts with `$1`. The third column is whether the connected role may manage the role, which
+/// requires the ADMIN OPTION since PostgreSQL 16. The fourth is whether the connected role is a member without that option.
 pub const MARKED_ROLES: &str = "
 SELECT rolname::text, comment,
        pg_has_role(oid, 'USAGE') AND (current_setting('server_version_num')::int4 < 160000
@@ -58,8 +59,8 @@ SELECT rolname::text, comment,
   FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
-/// The database `$1` and the role `$2`, then both under the drop name `$3`, then the twin `$4`. A database whose drop was
-/// interrupted has the connection limit -2.
+/// Returns three rows: the database `$1` with the role `$2`; the database and role that were renamed to `$3` for a drop; and
+/// the twin role `$4`. PostgreSQL sets `datconnlimit` to -2 on a database whose drop was interrupted.
 pub const FIND: &str = "
 SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
@@ -72,7 +73,7 @@ SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coales
   LEFT JOIN pg_database d ON d.datname = wanted.database
  ORDER BY place";
 
-/// Ends the sessions in the database with the OID `$1`, as far as the connected role may.
+/// Terminates the sessions in the database with the OID `$1`. Skips sessions that the connected role may not terminate.
 pub const END_SESSIONS: &str = "
 SELECT count(pg_terminate_backend(pid))
   FROM pg_stat_activity JOIN pg_roles AS others ON others.oid = usesysid
@@ -80,28 +81,28 @@ SELECT count(pg_terminate_backend(pid))
    AND (NOT others.rolsuper OR (SELECT rolsuper FROM pg_roles WHERE rolname = current_user))
    AND (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))";
 
-/// Ends the sessions of the roles `$1`, and counts them. Unless `$2`, only of those that may not log in.
+/// Terminates and counts the sessions of the roles `$1`. If `$2` is false, skips roles that have LOGIN.
 pub const END_SESSIONS_OF_ROLES: &str = "
 SELECT count(pg_terminate_backend(pid, 1000))
   FROM pg_stat_activity JOIN pg_roles AS roles ON roles.oid = usesysid
  WHERE rolname = ANY ($1) AND ($2 OR NOT rolcanlogin)";
 
-/// The addresses from which clients are connected as the role `$1`. A scheduler's sessions are left out, because they need no
-/// password: background workers, and the connections that pg_cron opens on the server itself.
+/// Lists the addresses of the clients connected as the role `$1`. Omits background workers and pg_cron's local connections,
+/// because they need no password.
 pub const CLIENTS_OF_ROLE: &str = "
 SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_activity
  WHERE usename = $1 AND coalesce(backend_type IN ('client backend', 'walsender'), true)
    AND NOT (application_name = 'pg_cron' AND coalesce(client_addr IN ('127.0.0.1', '::1', inet_server_addr()), client_addr IS NULL))
  ORDER BY 1";
 
-/// The attributes of the role `$1` that apply to its sessions even after `SET role`, and whether REPLICATION keeps the
-/// connected role from altering it.
+/// Reads the attributes of the role `$1` that still apply to its sessions after `SET role`. The last column is true if
+/// altering the role needs a superuser, which REPLICATION causes before PostgreSQL 16.
 pub const ROLE_ATTRIBUTES: &str = "
 SELECT nullif(rolconnlimit, -1), nullif(rolvaliduntil, 'infinity')::text, rolreplication,
        rolreplication AND current_setting('server_version_num')::int4 < 160000 AND current_setting('is_superuser') = 'off'
   FROM pg_roles WHERE rolname = $1";
 
-/// The parameters of the role `$1` for sessions in the database `$2`, without `role`.
+/// Lists the configuration parameters set on the role `$1` that apply in the database `$2`, except the parameter `role`.
 pub const ROLE_PARAMETERS: &str = "
 SELECT lower(key), substr(entry, length(key) + 2), setdatabase <> 0,
        (SELECT context FROM pg_settings WHERE lower(name) = lower(key))
@@ -109,17 +110,17 @@ SELECT lower(key), substr(entry, length(key) + 2), setdatabase <> 0,
  WHERE rolname = $1 AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = $2)) AND key <> 'role'
  ORDER BY 1, 3";
 
-/// What a pooler runs between two clients.
+/// Resets the session, as a connection pooler does between two clients.
 pub const RESET_SESSION: &str = "DISCARD ALL";
 
 /// The role that the session acts as.
 pub const CURRENT_ROLE: &str = "SELECT current_user::text";
 
-/// Undoes a setting `role` for this session.
+/// Makes the session act as the role that logged in, overriding any `ALTER ROLE … SET role`.
 pub const ACT_AS_LOGIN: &str = "SET ROLE NONE";
 
-/// What keeps the connected role from closing the roles `$2` or from dropping the database `$1`: a kind, a name and a detail.
-/// The sessions are those that [`END_SESSIONS`] leaves.
+/// Lists what prevents the connected role from disabling the roles `$2` or dropping the database `$1`. Each row has a kind,
+/// a name and a detail. A session is listed only if [`END_SESSIONS`] cannot terminate it.
 pub const DROP_BLOCKERS: &str = "
 WITH me AS (SELECT rolsuper AS is_superuser, current_setting('server_version_num')::int4 < 160000 AS is_old
               FROM pg_roles WHERE rolname = current_user),
@@ -136,9 +137,12 @@ UNION SELECT 'session', rolname, CASE WHEN rolsuper THEN 'superuser' END
    AND (rolsuper OR NOT (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))
 ORDER BY 1, 2, 3";
 
-/// What keeps the roles `$2` from being dropped, in the same form: the databases that they own, and those in which they have
-/// privileges or objects. If they own objects, the detail is the database's owner. DROP OWNED in any database also covers
-/// tablespaces and parameters.
+/// Lists what prevents dropping the roles `$2`: databases that they own, and databases in which they have privileges or
+/// objects. The columns are those of [`DROP_BLOCKERS`]. If the roles own objects, the detail is the role that should take
+/// them over.
+///
+/// Privileges on tablespaces and parameters are listed under the current database, because DROP OWNED revokes them from any
+/// database.
 pub const ROLE_DEPENDENCIES: &str = "
 WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2))
 SELECT 'database', datname::text, NULL FROM pg_database WHERE datdba IN (TABLE ours)
@@ -153,8 +157,8 @@ SELECT 'dependency', datname, CASE WHEN NOT bool_or(deptype = 'o') THEN NULL
  GROUP BY datname, datdba
 ORDER BY 1, 2";
 
-/// The connected role, and whether it needs to be granted the ADMIN OPTION: from PostgreSQL 16 on, it has that option on the
-/// roles that it creates, and the server refuses to grant it again.
+/// Returns the connected role's name, and whether a GRANT to it needs `WITH ADMIN OPTION`. Since PostgreSQL 16, the creator
+/// of a role gets that option automatically, and granting it again is an error.
 pub const GRANTEE: &str = "SELECT current_user::text, current_setting('server_version_num')::int4 < 160000";
 
 /// Whether the role `$1` can create a table in a schema of the default `search_path`.
@@ -162,7 +166,7 @@ pub const CAN_CREATE_TABLES: &str = "
 SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname IN ('public', $1)
                   AND has_schema_privilege($1::name, oid, 'USAGE') AND has_schema_privilege($1::name, oid, 'CREATE'))";
 
-/// Creates a login role with its marker. `membership` comes from [`grant_role`].
+/// Creates a login role with `marker` as its comment. `membership` is a statement from [`grant_role`].
 pub fn create_role(role: &str, verifier: &str, marker: &str, membership: &str) -> String {
     let role = name(role);
     format!(
@@ -172,7 +176,8 @@ pub fn create_role(role: &str, verifier: &str, marker: &str, membership: &str) -
     )
 }
 
-/// Creates the twin of `owner`, closed, with the same marker. `membership` comes from [`grant_role`].
+/// Creates the twin (second login role) of `owner` with NOLOGIN, and `marker` as its comment. `membership` is a statement
+/// from [`grant_role`].
 pub fn create_twin(owner: &str, marker: &str, membership: &str) -> String {
     let twin = twin_name(owner);
     format!(
@@ -183,7 +188,7 @@ pub fn create_twin(owner: &str, marker: &str, membership: &str) -> String {
     )
 }
 
-/// Makes each session of the twin act as `owner`, so that what it creates belongs to the owner.
+/// Makes sessions of the twin (second login role) act as `owner`, so that the objects they create belong to `owner`.
 pub fn act_as_owner(owner: &str) -> String {
     format!("ALTER ROLE {} SET role = {}", name(&twin_name(owner)), text(owner))
 }
@@ -206,13 +211,15 @@ pub fn foreign_owners(role: &str) -> String {
     )
 }
 
-/// Refuses new logins of a role, and removes its password.
+/// Disables a role's login and removes its password.
 pub fn close_login(role: &str) -> String {
     format!("ALTER ROLE {} NOLOGIN PASSWORD NULL", name(role))
 }
 
-/// Makes the administrator a member of a role, which it must be to give the role a database. The grantee is named because
-/// `CURRENT_USER` crashes servers with supautils up to 3.2.2. The ADMIN OPTION keeps the role manageable after `pg_upgrade`.
+/// Makes `grantee` a member of `role`. The administrator must be a member to create a database owned by `role`, and needs
+/// the ADMIN OPTION to keep managing the role after `pg_upgrade`.
+///
+/// The statement names the grantee, because `CURRENT_USER` crashes servers that run supautils up to 3.2.2.
 pub fn grant_role(role: &str, grantee: &str, with_admin_option: bool) -> String {
     let option = if with_admin_option { " WITH ADMIN OPTION" } else { "" };
     format!("GRANT {} TO {}{option}", name(role), name(grantee))
@@ -223,15 +230,17 @@ pub fn create_database(database: &str, role: &str, options: &str) -> String {
     format!("CREATE DATABASE {} OWNER {} ALLOW_CONNECTIONS false{options}", name(database), name(role))
 }
 
-/// Always fails. The server validates locale and encoding before the name, so "already exists" means that they are valid.
+/// Validates a locale and encoding by trying to create `template0`, which always fails. The server checks the options before
+/// the name, so the error "already exists" means that they are valid.
 pub fn probe_locale(options: &str) -> String {
     format!("CREATE DATABASE template0{options}")
 }
 
-/// Only `template0` can be copied with another locale or encoding. Otherwise `template1` is used, which the server's
-/// administrator may have prepared.
+/// Builds the CREATE DATABASE options for `locale`. A custom locale or encoding requires `template0`. Otherwise the default
+/// `template1` is used, because the server's administrator may have customized it.
 ///
-/// A locale is one of the C library. Unless the provider is named, a database inherits ICU from the template and sorts by that.
+/// `names_provider` adds `LOCALE_PROVIDER 'libc'`. Without it, the database could inherit ICU from the template and ignore
+/// the requested locale when sorting.
 pub fn locale_options(locale: &Locale, names_provider: bool) -> String {
     let option = |keyword, value: Option<&str>| {
         value.map(|value| format!(" {keyword} {}", text(value))).unwrap_or_default()
@@ -245,12 +254,13 @@ pub fn locale_options(locale: &Locale, names_provider: bool) -> String {
     )
 }
 
-/// Sets or removes the connection limit of a role. The role cannot change it, unlike the limit of its database.
+/// Sets or removes a role's connection limit. The limit is on the role because an owner could change a limit on its
+/// database.
 pub fn set_connection_limit(role: &str, limit: Option<i32>) -> String {
     format!("ALTER ROLE {} CONNECTION LIMIT {}", name(role), limit.unwrap_or(-1))
 }
 
-/// Lets a role create tables in the schema `public`, which a template may lack.
+/// Lets a role create tables in the schema `public`. Creates the schema if the template database did not have it.
 pub fn grant_public_schema(role: &str) -> String {
     let role = name(role);
     format!(
@@ -258,7 +268,8 @@ pub fn grant_public_schema(role: &str) -> String {
     )
 }
 
-/// Opens a database to its owner alone. The owner does it itself: for others REVOKE can fail without an error.
+/// Allows connections to a database, but only for its owner `role`. Runs as the owner, because a REVOKE by another role can
+/// silently do nothing.
 pub fn open_database(database: &str, role: &str) -> String {
     let database = name(database);
     format!(
@@ -268,12 +279,12 @@ pub fn open_database(database: &str, role: &str) -> String {
     )
 }
 
-/// Closes a database to new sessions.
+/// Blocks new connections to a database.
 pub fn close_database(database: &str) -> String {
     format!("ALTER DATABASE {} ALLOW_CONNECTIONS false", name(database))
 }
 
-/// Clears `IS_TEMPLATE`, which blocks a drop and which the database's owner can set.
+/// Clears `IS_TEMPLATE`. A database's owner can set this flag, and it makes DROP DATABASE fail.
 pub fn clear_template_flag(database: &str) -> String {
     format!("ALTER DATABASE {} IS_TEMPLATE false", name(database))
 }
@@ -288,17 +299,17 @@ pub fn set_marker(role: &str, marker: &str) -> String {
     format!("COMMENT ON ROLE {} IS {}", name(role), text(marker))
 }
 
-/// Gives a database its drop name.
+/// Renames a database to `covenant-drop-<uid>`, in preparation for dropping it.
 pub fn rename_database(database: &str, uid: &str) -> String {
     format!("ALTER DATABASE {} RENAME TO {}", name(database), name(&drop_name(uid)))
 }
 
-/// Gives a role its drop name.
+/// Renames a role to `covenant-drop-<uid>`, in preparation for dropping it.
 pub fn rename_role(role: &str, uid: &str) -> String {
     format!("ALTER ROLE {} RENAME TO {}", name(role), name(&drop_name(uid)))
 }
 
-/// Drops a database and ends the sessions in it. It runs alone.
+/// Drops a database and terminates its sessions. This statement cannot run in a transaction.
 pub fn drop_database(database: &str) -> String {
     format!("DROP DATABASE IF EXISTS {} WITH (FORCE)", name(database))
 }

@@ -1,4 +1,4 @@
-//! The connection to a server: TCP, then TLS where it is wanted, then a check of how the server wants to authenticate.
+//! Connects to a server over TCP, negotiates TLS if configured, and checks which authentication method the server requests.
 
 use std::future::{Ready, ready};
 use std::io;
@@ -24,35 +24,36 @@ use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::provision::Endpoint;
 
-/// Asks a server for TLS: a length of 8 and a code in place of a protocol version.
+/// PostgreSQL's `SSLRequest` message: the length 8, followed by a special code in place of the protocol version.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
 /// The length of the header of an authentication request: `R`, a length and a code.
 const AUTHENTICATION_REQUEST: usize = 9;
 
-/// How long one of several addresses has to accept the connection before the next one is tried.
+/// The connect timeout for each address of a host except the last.
 const PER_ADDRESS: Duration = Duration::from_secs(2);
 
 trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
-/// A connection that breaks off when the server asks for the password in clear text, or for none at all.
+/// A connection to a server. Reading from it fails if the server asks for a cleartext password or requires no password.
 pub struct Stream {
     transport: Box<dyn Transport>,
-    /// The certificate's digest, which ties the login to this very connection.
+    /// The digest of the server's certificate, for SCRAM channel binding.
     binding: Option<Vec<u8>>,
-    /// The start of the server's first answer.
+    /// The first bytes of the server's first message, buffered until the header is complete.
     answer: Vec<u8>,
-    /// Whether that answer asked for the password. It is shared, because a failed login consumes the stream.
+    /// Whether the server has sent an authentication request. In an `Arc` so that it can be read after a failed login has
+    /// consumed the stream.
     pub has_asked_for_password: Arc<AtomicBool>,
-    /// The address that answered.
+    /// The address of the connected server.
     pub peer: SocketAddr,
-    /// When the CA that the server was verified with expires, in seconds since 1970.
+    /// The expiry of the CA that verified the server's certificate, in Unix seconds.
     pub ca_expiry: Option<i64>,
 }
 
 impl Stream {
-    /// Connects to the first address of the endpoint that accepts, and verifies the certificate as the endpoint asks.
+    /// Tries the endpoint's addresses in order until one accepts, then negotiates TLS as the endpoint's `sslMode` requires.
     pub async fn connect(endpoint: &Endpoint) -> Result<Self, PgError> {
         let addresses = resolve(endpoint).await;
         let Some((last, others)) = addresses.split_last() else {
@@ -66,7 +67,7 @@ impl Stream {
         Self::connect_to(endpoint, *last).await
     }
 
-    /// The same for one address.
+    /// Like [`Self::connect`], but connects to `address` without resolving the host.
     pub async fn connect_to(endpoint: &Endpoint, address: SocketAddr) -> Result<Self, PgError> {
         Self::negotiate(endpoint, TcpStream::connect(address).await.map_err(unreachable)?).await
     }
@@ -110,7 +111,8 @@ impl Stream {
         }
     }
 
-    /// Checks the first bytes that the server sends in the protocol.
+    /// Fails if the server's first message requests cleartext authentication or none. `bytes` is the data that was just
+    /// read.
     fn check_answer(&mut self, bytes: &[u8]) -> io::Result<()> {
         let missing = AUTHENTICATION_REQUEST.saturating_sub(self.answer.len());
         if missing == 0 {
@@ -134,7 +136,7 @@ fn unreachable(error: io::Error) -> PgError {
     PgError::broken(PgErrorKind::Unreachable, &error)
 }
 
-/// The addresses of the endpoint; none if its name does not resolve.
+/// Resolves the endpoint to socket addresses. Returns an empty list if the lookup fails.
 async fn resolve(endpoint: &Endpoint) -> Vec<SocketAddr> {
     match endpoint.address {
         Some(address) => vec![(address, endpoint.port).into()],
@@ -149,12 +151,12 @@ fn client_config(provider: CryptoProvider, verifier: Arc<ServerVerifier>) -> Res
     Ok(config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
 
-/// The `tls-server-end-point` channel binding of RFC 5929: the certificate, hashed with its signature's hash function. Servers do
-/// not offer it for signatures that have none, such as Ed25519.
+/// Computes the `tls-server-end-point` channel binding of RFC 5929: the certificate's digest under its signature's hash
+/// function. Returns `None` for a signature without a hash function, such as Ed25519, for which servers offer no binding.
 fn end_point(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let algorithm = match parsed.signature_algorithm.algorithm.to_id_string().as_str() {
-        // MD5 and SHA-1 are replaced by SHA-256.
+        // RFC 5929 requires SHA-256 for certificates that are signed with MD5 or SHA-1.
         "1.2.840.113549.1.1.4"
         | "1.2.840.113549.1.1.5"
         | "1.2.840.113549.1.1.11"
@@ -189,7 +191,8 @@ impl AsyncWrite for Stream {
         Pin::new(&mut self.get_mut().transport).poll_flush(context)
     }
 
-    /// Also waits until the server has closed its side, because only then is the connection slot free.
+    /// Shuts the connection down and waits for the server to close its side, because only then is the server's connection
+    /// slot free.
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let transport = &mut self.get_mut().transport;
         // It is not an error if the server has already closed the connection.
@@ -211,7 +214,7 @@ impl TlsStream for Stream {
     }
 }
 
-/// Tells the client library that nothing is left to negotiate.
+/// A no-op TLS connector for tokio-postgres, needed because [`Stream`] handles TLS itself.
 pub struct Connected;
 
 impl TlsConnect<Stream> for Connected {
@@ -240,7 +243,7 @@ mod tests {
         }
         assert!(first_answer(&[b"R\0\0\0\x08\0\0\0\0"]).is_err());
         assert!(first_answer(&[b"R\0\0", b"\0\x08\0\0\0", b"\x03"]).is_err(), "in pieces");
-        // The bytes that are rejected as a first message mean success after the SCRAM exchange.
+        // `AuthenticationOk` is rejected only as the first message. After a SCRAM exchange it is the normal reply.
         assert!(first_answer(&[b"R\0\0\0\x17\0\0\0\x0aSCRAM", b"R\0\0\0\x08\0\0\0\0"]).is_ok());
     }
 }

@@ -1,5 +1,5 @@
-//! What libpq accepts and webpki does not: X.509 version 1, and a host in the common name. The commands in the PostgreSQL
-//! manual create such certificates.
+//! Verifies certificates that libpq accepts but webpki rejects: X.509 version 1, and those with the host name only in the
+//! common name. The commands in the PostgreSQL manual create such certificates.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -10,7 +10,7 @@ use x509_parser::prelude::{GeneralName, ParsedExtension, X509Certificate, X509Ve
 
 type Algorithms<'a> = &'a [&'static dyn SignatureVerificationAlgorithm];
 
-/// How many of the intermediate certificates that a server sends are considered.
+/// The maximum number of intermediate certificates to consider when building a chain.
 const MAX_INTERMEDIATES: u32 = 6;
 
 pub fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
@@ -28,7 +28,7 @@ pub fn names_issuer(certificate: &X509Certificate<'_>, ca: &X509Certificate<'_>)
     certificate.issuer().as_raw() == ca.subject().as_raw()
 }
 
-/// Whether `key` has signed `message` with one of the algorithms.
+/// Whether `signature` is a valid signature of `message` by `key`, under any of `algorithms`.
 pub fn is_signed(
     key: &SubjectPublicKeyInfoDer<'_>,
     message: &[u8],
@@ -40,8 +40,9 @@ pub fn is_signed(
     })
 }
 
-/// Whether signatures lead from `leaf` to one of `cas`, through CAs without constraints that this function would have to
-/// apply. The caller has checked the dates of `leaf` and `cas`.
+/// Whether there is a valid chain of signatures from `leaf` to one of `cas`. A CA with name constraints or an unknown
+/// critical extension is not used, because this function cannot enforce those. The caller must check the dates of `leaf` and
+/// `cas`.
 pub fn has_unconstrained_path(
     leaf: &X509Certificate<'_>,
     chain: &[CertificateDer<'_>],
@@ -69,7 +70,7 @@ pub fn has_unconstrained_path(
     false
 }
 
-/// Whether a CA may have `depth` other CAs below it, and issue a server's certificate for any name.
+/// Whether `ca` may issue server certificates for any name, with `depth` intermediate CAs between it and the leaf.
 fn may_issue(ca: &X509Certificate<'_>, depth: u32) -> bool {
     (ca.is_ca() || ca.version() == X509Version::V1)
         && ca.extensions().iter().all(|extension| match extension.parsed_extension() {
@@ -83,7 +84,7 @@ fn may_issue(ca: &X509Certificate<'_>, depth: u32) -> bool {
         })
 }
 
-/// The names and addresses that a certificate is for.
+/// The DNS names, IP addresses and common name in a certificate.
 #[derive(Debug, Default)]
 pub struct Names {
     dns: Vec<String>,
@@ -93,7 +94,7 @@ pub struct Names {
 
 impl Names {
     pub fn of(certificate: &X509Certificate<'_>) -> Self {
-        // A list that cannot be read must not make the common name count.
+        // If the subject alternative names cannot be parsed, match nothing. Do not fall back to the common name.
         let Ok(alternative) = certificate.subject_alternative_name() else { return Self::default() };
         let common = certificate.subject().iter_common_name().next().and_then(|name| name.as_str().ok());
         let mut names = Self { common: common.map(str::to_owned), ..Self::default() };
@@ -110,7 +111,8 @@ impl Names {
         names
     }
 
-    /// Whether the host is covered by the common name alone. It counts only without an alternative name of the host's type.
+    /// Whether `host` matches through the common name. The common name is used only if the certificate has no subject
+    /// alternative name of the same type as `host` (DNS name or IP address).
     pub fn uses_common_name(&self, host: &str) -> bool {
         let has_alternative =
             if host.parse::<IpAddr>().is_ok() { !self.addresses.is_empty() } else { !self.dns.is_empty() };
@@ -134,7 +136,7 @@ impl fmt::Display for Names {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let common = self.common.iter().filter(|_| self.dns.is_empty());
         let addresses = self.addresses.iter().map(IpAddr::to_string);
-        // A few, so that the fix still fits into the message.
+        // List at most six names, so that the rest of the error message is not truncated.
         let names: Vec<_> = self.dns.iter().chain(common).cloned().chain(addresses).take(6).collect();
         formatter.write_str(&if names.is_empty() {
             "an empty list of names".to_owned()
@@ -144,7 +146,7 @@ impl fmt::Display for Names {
     }
 }
 
-/// A leading `*` stands for exactly one label of a DNS name.
+/// Whether `host` matches the certificate name `pattern`. A leading `*` matches exactly one DNS label.
 fn matches(pattern: &str, host: &str) -> bool {
     match (pattern.strip_prefix("*."), host.split_once('.')) {
         (Some(parent), Some((_, rest))) => {

@@ -10,8 +10,9 @@ use crate::controller::database::rotation::twin_name;
 pub enum DropCause {
     /// The PostgreSQLDatabase is being deleted with the policy Delete.
     Deletion,
-    /// The calling function has just run `CREATE DATABASE`, and the PostgreSQLDatabase was deleted meanwhile. Neither
-    /// `status.attempt` nor a credential without an identity shows that a database is new: a restored one has both.
+    /// The caller has just run `CREATE DATABASE`, and the PostgreSQLDatabase was deleted in the meantime. Only the caller
+    /// can know that the database is new. A restored database can look the same, with `status.attempt` set and no identity
+    /// in its credential.
     Creation {
         /// The OID of the new database.
         database_oid: i64,
@@ -19,7 +20,7 @@ pub enum DropCause {
 }
 
 impl DropCause {
-    /// Whether this cause permits dropping the database that was found.
+    /// Whether this cause permits dropping the database in `found`.
     pub fn covers(self, found: &Found) -> bool {
         let Self::Creation { database_oid } = self else { return true };
         [&found.database, &found.renamed_database]
@@ -29,38 +30,37 @@ impl DropCause {
     }
 }
 
-/// The next step. Each is safe to repeat.
+/// The next step in dropping a database and its roles. Each step is idempotent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DropAction {
-    /// Close the owner and the twin, and end their sessions. It comes first, because any later step can be blocked, and their
-    /// passwords may open other databases.
+    /// Disable both login roles (the owner and its twin) and terminate their sessions. This comes first because any later
+    /// step can be blocked, and until then the passwords may give access to other databases.
     CloseLogins,
-    /// Give the role, and the database that it owns, names that are unique to the Database. The OIDs are those that were found, and
-    /// are compared again in the same transaction.
+    /// Rename the owner role and its database to `covenant-drop-<uid>`.
     Rename {
-        /// Whether there is a database.
+        /// Whether the role still owns a database to rename.
         with_database: bool,
-        /// What identifies both.
+        /// The OIDs that the inspection found. The transaction that renames checks them again.
         evidence: ServerIdentity,
     },
-    /// Drop the database under its drop name.
+    /// Drop the renamed database.
     DropDatabase,
-    /// Drop the twin. It may own something in the database, so that goes first.
+    /// Drop the twin (second login role). This comes after the database, in which the twin may own objects.
     DropTwin,
-    /// Drop the role under its drop name.
+    /// Drop the renamed owner role.
     DropRole,
     /// Nothing is left on the server, so the credential can be deleted.
     Done,
 }
 
-/// The name of earlier releases.
+/// A former variant name, kept for compatibility with earlier releases.
 #[doc(hidden)]
 #[expect(non_upper_case_globals, reason = "it was a variant")]
 impl DropAction {
     pub const CloseTwin: Self = Self::CloseLogins;
 }
 
-/// The roles that have the marker of this UID, with their present names.
+/// Returns the roles in `found` whose comment is the marker for `uid`, each with its current name.
 pub(super) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<(String, &'a FoundRole)> {
     let roles = [
         (owner.to_owned(), &found.role),
@@ -71,7 +71,8 @@ pub(super) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<
     existing.filter(|(_, role)| role.comment == Some(marker(uid))).collect()
 }
 
-/// Decides the next step. Only objects with our marker are touched, so a successor with the same names stays.
+/// Decides the next step of a drop. Considers only roles with the marker for `uid` and their database, so a newer database
+/// that reuses the names is never dropped.
 pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction {
     if marked_roles(uid, role_name, found).iter().any(|(_, role)| role.can_login) {
         return DropAction::CloseLogins;
@@ -97,8 +98,8 @@ pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction
     DropAction::Rename { with_database: database.is_some(), evidence }
 }
 
-/// A message if the recorded role is still there but has lost its marker. Covenant may not touch it, and must not report the
-/// drop as done either: the data is there, and the password works.
+/// Returns an error message if the recorded role still exists but its marker comment was removed. Covenant must not drop
+/// such a role. It must not report the drop as done either, because the data still exists and the password still works.
 pub fn lost_marker(
     uid: &str,
     name: &str,

@@ -1,4 +1,4 @@
-//! The message of a drop that cannot go on: what is done, what is left, and the statements that let it continue.
+//! Builds the status message for a blocked drop: what is done, what remains, and the SQL statements that unblock it.
 
 use super::drop::marked_roles;
 use super::{Found, FoundDatabase, drop_name, marker};
@@ -6,48 +6,49 @@ use crate::api::conditions::DatabaseReason;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::{counted, first_of};
 
-/// Further blockers are left out beyond this length, because a condition's message would be cut in the middle of a statement.
+/// The message length beyond which further blockers are omitted. Otherwise the condition's message could be truncated in the
+/// middle of an SQL statement.
 const MAX_BYTES: usize = 780;
-/// How many names a list shows.
+/// The maximum number of role names to list in a message.
 const NAMES: usize = 3;
 
-/// Something on the server that blocks a drop, and that Covenant does not remove by itself.
+/// Something on the server that blocks a drop, and that an administrator must resolve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DropBlocker {
-    /// The connected role lacks the membership that it needs to change this role.
+    /// Covenant may not alter the named role, because it is not a member of it or lacks the ADMIN OPTION.
     NotAMember(String),
     /// Only a superuser may change this role, because it has SUPERUSER or, before PostgreSQL 16, REPLICATION.
     PrivilegedRole(String),
     /// The database has sessions that the connected role may not end.
     Sessions {
-        /// Their roles.
+        /// The roles that the sessions are logged in as.
         roles: Vec<String>,
-        /// Whether one of them is a superuser's, which `pg_signal_backend` does not cover.
+        /// Whether any session belongs to a superuser. `pg_signal_backend` is not enough to terminate those.
         has_superuser: bool,
     },
-    /// This replication slot of the database is being read.
+    /// The named replication slot of the database is active.
     ActiveSlot(String),
-    /// A prepared transaction in the database, or of one of its roles.
+    /// A prepared transaction is open in the database, or is owned by one of the roles to drop.
     PreparedTransaction {
-        /// The database that it was prepared in.
+        /// The database in which the transaction was prepared.
         database: String,
-        /// Its identifier.
+        /// The transaction's global identifier.
         gid: String,
     },
-    /// The database has this subscription.
+    /// The database has a logical replication subscription with this name.
     Subscription(String),
-    /// One of the roles owns this other database.
+    /// One of the roles to drop also owns the named database.
     OwnedDatabase(String),
-    /// The roles have privileges or objects in another database.
+    /// The roles to drop have privileges or objects in another database.
     Dependencies {
-        /// That database.
+        /// The name of the other database.
         database: String,
         /// The role that should get the objects; `None` if there are only privileges.
         new_owner: Option<String>,
     },
 }
 
-/// What blocks a drop, as one role sees it.
+/// Everything that prevents the role `user` from completing a drop.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DropBlockers {
     /// The connected role.
@@ -56,21 +57,21 @@ pub struct DropBlockers {
     pub all: Vec<DropBlocker>,
 }
 
-/// What is left of a database on its server.
+/// The database and roles that still exist during an unfinished drop.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Remains {
-    /// The present name of the database, unless it is gone.
+    /// The database's current name, or `None` if there is no database left to drop.
     pub database: Option<String>,
     /// Whether that database refuses new sessions.
     pub is_database_closed: bool,
-    /// The present names of the roles that are still to be dropped.
+    /// The current names of the roles that still have to be dropped.
     pub roles: Vec<String>,
-    /// The steps that are complete, as clauses.
+    /// A phrase for each completed step, such as "its logins are closed".
     done: Vec<String>,
 }
 
 impl Remains {
-    /// The remains of a database that Covenant has created.
+    /// Determines what remains to be dropped of a database that Covenant created.
     pub fn of_provisioned(uid: &str, name: &str, owner: &str, found: &Found) -> Self {
         let is_ours = |database: &&FoundDatabase| database.owner_comment == Some(marker(uid));
         let renamed = found.renamed_database.as_ref().filter(is_ours).map(|found| (drop_name(uid), found));
@@ -100,7 +101,7 @@ impl Remains {
         }
     }
 
-    /// The remains of an import, which is dropped in one step and keeps its role.
+    /// Determines what remains to be dropped of an imported database. Its role is never dropped.
     pub fn of_import(name: &str, found: &FoundDatabase) -> Self {
         Self {
             database: Some(name.to_owned()),
@@ -109,7 +110,7 @@ impl Remains {
         }
     }
 
-    /// Two sentences: what is done, and what is left.
+    /// Formats the drop's progress as "Done: …. Left: ….".
     pub fn progress(&self) -> String {
         let database = self.database.iter().map(|name| format!("the database {}", identifier(name)));
         let roles = self.roles.iter().map(|name| format!("the role {}", identifier(name)));
@@ -120,7 +121,7 @@ impl Remains {
         format!("Done: {}. Left: {}.", or(&self.done, "nothing"), or(&left, "the stored password"))
     }
 
-    /// The reason and the message for a step that the server has refused with `error`.
+    /// Returns the condition reason and message for a drop step that the server refused with `error`.
     pub fn report(&self, blockers: &DropBlockers, error: &str) -> (DatabaseReason, String) {
         let has_sessions = blockers.all.iter().any(|blocker| matches!(blocker, DropBlocker::Sessions { .. }));
         let reason =
@@ -188,7 +189,7 @@ impl Remains {
             ),
             DropBlocker::Dependencies { database, new_owner } => {
                 let roles = self.roles.iter().map(|role| identifier(role)).collect::<Vec<_>>().join(", ");
-                // DROP OWNED alone would drop those objects, and they are another team's data.
+                // Advise REASSIGN OWNED first. DROP OWNED alone would delete the objects, which are another team's data.
                 let reassign = new_owner
                     .as_ref()
                     .map(|owner| format!("REASSIGN OWNED BY {roles} TO {}; ", identifier(owner)));
@@ -202,7 +203,8 @@ impl Remains {
         }
     }
 
-    /// Says where a superuser runs the statement that follows, and how to get into a database that the drop has closed.
+    /// Returns the words that introduce a statement for a superuser to run in `database`. If the drop has already blocked
+    /// connections to that database, they include the statement that allows connections again.
     fn superuser_in(&self, database: &str) -> String {
         let name = identifier(database);
         if self.is_database_closed && self.database.as_deref() == Some(database) {

@@ -1,11 +1,11 @@
-//! How a server is reached, by the controller and by the applications that get its credentials.
+//! The connection settings of a PostgreSQL server. The controller and the applications use the same settings.
 
 use std::fmt;
 use std::net::IpAddr;
 
 use crate::api::postgresql_instance::effective::SslMode;
 
-/// Where a server listens, and how its identity is checked.
+/// A server's address and TLS settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
     /// The DNS name or address that the certificate must cover.
@@ -14,7 +14,7 @@ pub struct Endpoint {
     pub address: Option<IpAddr>,
     /// The port to connect to.
     pub port: u16,
-    /// How the connection is protected.
+    /// Whether to use TLS, and how strictly to verify the certificate.
     pub ssl_mode: SslMode<'static>,
     /// The certificates of the trusted CAs in PEM. Without them, the public CAs are trusted.
     pub authorities: Option<String>,

@@ -5,12 +5,12 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::rotation::Reset;
 use crate::format::sql::identifier;
 
-/// What a PostgreSQLDatabase asks for.
+/// The database and role that a PostgreSQLDatabase should have on the server.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wanted<'a> {
-    /// Its UID.
+    /// The PostgreSQLDatabase's UID.
     pub uid: &'a str,
-    /// The UID that it had before the cluster was restored, if an administrator says so.
+    /// The UID that the PostgreSQLDatabase had before the cluster was restored, if any.
     pub former_uid: Option<&'a str>,
     /// The name of the database.
     pub database: &'a str,
@@ -18,22 +18,22 @@ pub struct Wanted<'a> {
     pub role: &'a str,
 }
 
-/// What is stored about it outside the server.
+/// The state that Covenant has stored about a database outside the PostgreSQL server.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StoredState<'a> {
-    /// Whether there is a credential.
+    /// Whether a credential is stored.
     pub has_credential: bool,
-    /// Whether the owner is to get a new password at once.
+    /// The progress of a reset, which replaces the owner's password immediately.
     pub reset: Reset,
-    /// Whether rotation with overlap applies.
+    /// Whether the database rotates passwords by alternating between two login roles.
     pub is_rotating: bool,
-    /// The identity of the database, once it was verified.
+    /// The OIDs and system identifier recorded after a successful login. `None` before the first login.
     pub evidence: Option<&'a ServerIdentity>,
 }
 
 impl StoredState<'_> {
-    /// Whether a database was not verified yet: it was just created, or restored by an administrator. Later its owner decides who
-    /// may connect.
+    /// Whether Covenant has never logged in to this database, because it was just created or restored. Covenant restricts
+    /// who may connect only to such a database; afterwards that is up to its owner.
     fn is_new(&self, database: &FoundDatabase) -> bool {
         self.evidence.is_none_or(|evidence| evidence.database_oid != database.oid)
     }
@@ -44,25 +44,25 @@ impl StoredState<'_> {
 pub enum Action {
     /// Store a new password. This comes before creating the role, so that a crash cannot lose it.
     StoreCredential,
-    /// Create the role with its marker.
+    /// Create the owner role, with the PostgreSQLDatabase's UID in its comment.
     CreateRole,
-    /// Take over the credential and the marker of the former UID.
+    /// Transfer the stored credential and the role's marker comment from the former UID to the current UID.
     TakeOver,
-    /// Create the database, closed to connections.
+    /// Create the database, with connections disabled.
     CreateDatabase,
-    /// Open the database to its owner alone.
+    /// Allow connections to the database, for its owner only.
     Open,
-    /// Store a next password beside the current one.
+    /// Generate a new password and store it next to the current one.
     BeginReset,
-    /// Give the owner the next password, and store it as the current one.
+    /// Set the new password on the owner role, then store it as the current password.
     FinishReset,
-    /// Verify the credential.
+    /// Verify the credential by logging in.
     LogIn,
-    /// Verify the credential, and then take the steps of a rotation with overlap that are due.
+    /// Verify the credential, then run any steps that are due in a rotation between the two login roles.
     RotateLogin,
 }
 
-/// The names of earlier releases.
+/// Former variant names, kept for compatibility with earlier releases.
 #[doc(hidden)]
 #[expect(non_upper_case_globals, reason = "they were variants")]
 impl Action {
@@ -70,25 +70,26 @@ impl Action {
     pub const Rotate: Self = Self::FinishReset;
 }
 
-/// Why no step can be taken.
+/// Why provisioning cannot continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Blocker {
-    /// A role or database of that name was not created for this Database.
+    /// A role or database with the requested name exists, but was not created for this PostgreSQLDatabase.
     Foreign(String),
-    /// The database or its role is gone, or the database has another owner now. Covenant never undoes that.
+    /// The database or its role no longer exists, or the database has a different owner. Covenant never repairs this by
+    /// itself.
     Lost(String),
-    /// The password is lost. A new one is set only on request.
+    /// The stored password is missing. Covenant sets a new one only on request.
     CredentialLost,
 }
 
 impl Wanted<'_> {
-    /// Whether the database belongs to the role that was found.
+    /// Whether `role` owns `database`.
     fn owns(&self, role: &FoundRole, database: &FoundDatabase) -> bool {
         database.owner == self.role && database.owner_comment == role.comment
     }
 
-    /// Decides the next thing to do. The order of the steps is that of the statements: after a crash, the server
-    /// and the stored credential show which steps are done.
+    /// Decides the next provisioning step. Progress is derived from the server's state and the stored credential, so
+    /// provisioning resumes at the right step after a crash.
     pub fn next(&self, stored: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
         let (role, database) = match (&found.role, &found.database) {
             (None, _) if stored.evidence.is_some() => return Err(lost("role", self.role)),
@@ -162,12 +163,12 @@ impl Wanted<'_> {
     }
 }
 
-/// The statement that gives a role to the Database with this UID.
+/// Builds the SQL statement that marks `role` as belonging to the PostgreSQLDatabase with this UID.
 pub(super) fn adoption(role: &str, uid: &str) -> String {
     format!("COMMENT ON ROLE {role:?} IS '{}'", marker(uid))
 }
 
-/// The message for a verified database that has passed to another owner.
+/// Builds the error message for a database whose owner has changed since Covenant verified it.
 pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
     format!(
         "the database {name:?} now belongs to the role {}. REASSIGN OWNED does that, even if it is run in another database. If it \
@@ -176,7 +177,7 @@ pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
     )
 }
 
-/// A Tenant's names are frozen once binding has begun.
+/// The advice for a name conflict. It mentions recreating the Tenant because its names are immutable once binding has begun.
 const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
 impl FoundDatabase {

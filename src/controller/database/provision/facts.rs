@@ -1,4 +1,4 @@
-//! What was found on a server, as plain data.
+//! The results of inspecting a server, as plain data, and the names and comments that identify Covenant's roles.
 #![expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 
 use std::collections::BTreeMap;
@@ -8,94 +8,97 @@ use jiff::Timestamp;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 
-/// What every [`marker`] begins with.
+/// The prefix of every [`marker`].
 const MARK: &str = "covenant:";
 
-/// The comment on a role that Covenant has made for the PostgreSQLDatabase with this UID. Only an administrator can write
-/// it, so that a team cannot give a role away or take one over.
+/// Returns the *marker*: the comment that identifies a role as belonging to the PostgreSQLDatabase with this UID. Only an
+/// administrator can set a role's comment, so a team cannot forge or remove it.
 pub fn marker(uid: &str) -> String {
     format!("{MARK}{uid}")
 }
 
-/// The UID in a [`marker`].
+/// Extracts the UID from a role's comment, if the comment is a [`marker`].
 pub fn marked_uid(comment: &str) -> Option<&str> {
     comment.strip_prefix(MARK)
 }
 
-/// The name that a database and its role get before they are dropped. It is unique to the Database, so a drop under this name
-/// never hits a successor.
+/// The name to which a database and its role are renamed before they are dropped. It contains the PostgreSQLDatabase's UID,
+/// so the drop cannot hit a newer database that reuses the original name.
 pub fn drop_name(uid: &str) -> String {
     format!("covenant-drop-{uid}")
 }
 
-/// A role as the server's catalogue has it.
+/// A role, as read from `pg_roles`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FoundRole {
-    /// Its OID.
+    /// The role's OID.
     pub oid: i64,
-    /// Its comment.
+    /// The role's comment. Covenant stores its [`marker`] there.
     pub comment: Option<String>,
-    /// Whether it may log in.
+    /// Whether the role has LOGIN.
     pub can_login: bool,
-    /// Whether `VALID UNTIL` is past.
+    /// Whether the role's `VALID UNTIL` time has passed.
     pub is_expired: bool,
-    /// Whether it has one of the attributes that reach beyond a database: SUPERUSER, REPLICATION, BYPASSRLS.
+    /// Whether the role has SUPERUSER, REPLICATION or BYPASSRLS.
     pub is_privileged: bool,
-    /// Its connection limit.
+    /// The role's connection limit, or `None` if it is unlimited.
     pub connection_limit: Option<i32>,
-    /// Whether it is a member of the database's login role, as the twin must be.
+    /// Whether the role is a member of the database's owner role. The twin (second login role) must be a member.
     pub is_member_of_owner: bool,
 }
 
-/// A database as the server's catalogue has it.
+/// A database, as read from `pg_database`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FoundDatabase {
-    /// Its OID.
+    /// The database's OID.
     pub oid: i64,
-    /// The name of its owner.
+    /// The name of the role that owns the database.
     pub owner: String,
-    /// The comment on its owner.
+    /// The comment on the owner role.
     pub owner_comment: Option<String>,
-    /// Whether it takes connections.
+    /// Whether the database accepts connections.
     pub allows_connections: bool,
-    /// Whether every role of the server may connect to it.
+    /// Whether PUBLIC has CONNECT, so that every role may connect to the database.
     pub is_public: bool,
-    /// Whether it is a template.
+    /// Whether the database is marked as a template.
     pub is_template: bool,
-    /// Whether a drop was interrupted. Such a database can only be dropped.
+    /// Whether a DROP DATABASE was interrupted. Such a database is unusable and can only be dropped.
     pub is_half_dropped: bool,
-    /// Whether it has a connection limit.
+    /// Whether the database has a connection limit.
     pub has_connection_limit: bool,
 }
 
-/// What one inspection of a server has found under the names of one PostgreSQLDatabase.
+/// The roles and databases that exist on a server under the names that one PostgreSQLDatabase uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
     /// The server's system identifier; empty if it cannot be read.
     pub server: String,
-    /// The role of that name.
+    /// The role with the name in `spec.loginRole`.
     pub role: Option<FoundRole>,
-    /// The role that has the name of its twin.
+    /// The role with the name of the twin, the second login role. It may belong to someone else; see [`Self::own_twin`].
     pub twin: Option<FoundRole>,
-    /// The database of that name.
+    /// The database with the name in `spec.database`.
     pub database: Option<FoundDatabase>,
-    /// The role under its [`drop_name`].
+    /// The role that was renamed to [`drop_name`] for a drop.
     pub renamed_role: Option<FoundRole>,
-    /// The database under its [`drop_name`].
+    /// The database that was renamed to [`drop_name`] for a drop.
     pub renamed_database: Option<FoundDatabase>,
 }
 
 impl Found {
-    /// The twin, if it has the same marker as the owner.
+    /// Returns the twin (second login role) if it belongs to this database, that is, if it has the same comment as the owner
+    /// role.
     pub fn own_twin(&self) -> Option<&FoundRole> {
         let marker = self.role.as_ref()?.comment.as_ref()?;
         self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
     }
 
-    /// Whether the team is not locked out. Either login counts, because after a restore the open one need not be the current one.
+    /// Whether the owner or its twin (second login role) has LOGIN. Either counts, because after a restore the enabled role
+    /// may not be the one in the stored credential.
     pub fn is_open(&self, uses_twin: bool) -> bool {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
-        // If the twin in use was dropped, the owner was closed by Covenant, not by an administrator.
+        // If the twin is in use but was dropped, count the login as enabled: it was Covenant that disabled the owner, not an
+        // administrator.
         is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
     }
 
@@ -105,7 +108,7 @@ impl Found {
             || self.role.iter().chain(self.own_twin()).any(|role| role.connection_limit.is_some())
     }
 
-    /// What identifies the database and its role; the OID of one that is missing is 0.
+    /// Returns the server's system identifier and the OIDs of the database and its role. A missing object gets the OID 0.
     pub fn identity(&self) -> ServerIdentity {
         ServerIdentity {
             system_identifier: self.server.clone(),
@@ -115,7 +118,7 @@ impl Found {
     }
 }
 
-/// A whole server, as its administrator sees it.
+/// The result of inspecting a whole server. "The administrator" is the role that Covenant uses to manage the server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerInfo {
     /// The server's system identifier; empty if it cannot be read.
@@ -124,13 +127,13 @@ pub struct ServerInfo {
     pub version: String,
     /// The version as a number, such as 180006.
     pub version_number: i32,
-    /// When the server was started, as an opaque text.
+    /// The server's start time. It is only compared for equality, to detect restarts.
     pub started_at: String,
-    /// Whether it follows another server, and takes no writes.
+    /// Whether the server is a standby.
     pub is_standby: bool,
-    /// Whether it takes no writes, for that or any other reason.
+    /// Whether the server refuses writes, because it is a standby or is configured as read-only.
     pub is_read_only: bool,
-    /// The role that is connected: the administrator.
+    /// The name of the administrator role that ran the inspection.
     pub user: String,
     /// Whether the administrator is a superuser.
     pub is_superuser: bool,
@@ -138,37 +141,37 @@ pub struct ServerInfo {
     pub may_create_databases: bool,
     /// Whether the administrator has CREATEROLE.
     pub may_create_roles: bool,
-    /// Whether the administrator has INHERIT: without it, it cannot use the permissions of the roles that it creates.
+    /// Whether the administrator has INHERIT, which it needs to use the privileges of the roles that it creates.
     pub inherits: bool,
     /// The encoding of `template1`.
     pub default_encoding: Option<String>,
-    /// The roles that are connected to `template1`. It cannot be copied meanwhile.
+    /// The roles that are connected to `template1`. CREATE DATABASE cannot copy the template while it has sessions.
     pub template_users: Vec<String>,
-    /// Whether `template1` was created with another version of its collation, so that it cannot be copied.
+    /// Whether `template1` has an outdated collation version, which makes CREATE DATABASE fail.
     pub has_outdated_template: bool,
-    /// Whether the session's startup options were dropped on the way, as a pooler does.
+    /// Whether the session's startup options had no effect, which suggests a connection pooler.
     pub is_behind_pooler: bool,
-    /// When the CA that the server was verified with expires.
+    /// The expiry of the CA that verified the server's certificate.
     pub ca_expiry: Option<Timestamp>,
-    /// The extensions on offer, by name.
+    /// The extensions that can be installed, sorted by name.
     pub extensions: Vec<AvailableExtension>,
     /// The OID of every database, by its name.
     pub databases: BTreeMap<String, i64>,
-    /// The OID of every database's owner, by the OID of the database.
+    /// Maps each database's OID to the OID of its owner.
     pub database_owners: BTreeMap<i64, i64>,
     /// Every role with a [`marker`].
     pub roles: Vec<MarkedRole>,
 }
 
-/// A role in a [`ServerInfo`].
+/// A role whose comment marks it as managed by Covenant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MarkedRole {
-    /// Its name.
+    /// The role's name.
     pub name: String,
-    /// Its comment: a [`marker`].
+    /// The role's comment, which is a [`marker`].
     pub comment: String,
-    /// Whether the administrator may act for it, change it and drop it.
+    /// Whether the administrator may act as this role, alter it and drop it.
     pub is_manageable: bool,
-    /// Whether the administrator is a member without the ADMIN OPTION.
+    /// Whether the administrator is a member of this role but lacks the ADMIN OPTION.
     pub lacks_admin_option: bool,
 }

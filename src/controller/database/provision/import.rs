@@ -3,7 +3,7 @@
 use super::Found;
 use crate::api::postgresql_database::ServerIdentity;
 
-/// A message for each problem that prevents the import.
+/// Returns an error message for each problem that prevents importing `database` with its owner `role`.
 pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Found) -> Vec<String> {
     let mut errors = Vec::new();
     match &found.database {
@@ -47,7 +47,7 @@ pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Fo
     errors
 }
 
-/// A warning about an import that is open to the other teams on its server.
+/// Returns a warning if every role on the server, including other teams' roles, may connect to the imported database.
 pub fn import_note(database: &str, found: &Found) -> Option<String> {
     found.database.as_ref().filter(|found| found.is_public).map(|_| {
         format!(
@@ -57,8 +57,8 @@ pub fn import_note(database: &str, found: &Found) -> Option<String> {
     })
 }
 
-/// Whether an import still has its recorded identity. The OIDs may differ on another server, which an administrator has confirmed
-/// by then.
+/// Whether the database in `found` still has the OID that was recorded at import. Also true if the server has changed: OIDs
+/// differ between servers, and an administrator has already confirmed the new server at this point.
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()

@@ -1,7 +1,7 @@
-//! Decides the next provisioning step from what was found on the server. No I/O and no clock.
+//! Decides the next provisioning step from an inspection of the server. No I/O and no clock.
 //!
-//! Ownership decides, not what the server would permit: a role is ours if its comment is our [`marker`], a database if
-//! such a role owns it. Anything else of that name is not ours and is never changed.
+//! Covenant changes only what it owns, even if the server would permit more. It owns a role whose comment is the [`marker`]
+//! with the PostgreSQLDatabase's UID, and a database that belongs to such a role.
 
 mod drop;
 mod drop_report;

@@ -6,10 +6,10 @@ use super::{Endpoint, ServerInfo};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::rules::text::listed;
 
-/// How long before its expiry a CA is reported.
+/// How long before a CA expires the Instance starts to warn about it.
 const CA_NOTICE: SignedDuration = SignedDuration::from_hours(30 * 24);
 
-/// The notes for the Ready condition of an Instance.
+/// Returns warnings about the server's configuration, for the message of the Instance's Ready condition.
 pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> Vec<String> {
     let mut notes = Vec::new();
     if let Some(expiry) = server.ca_expiry.filter(|expiry| expiry.duration_since(now) < CA_NOTICE) {

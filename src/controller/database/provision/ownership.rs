@@ -1,11 +1,13 @@
-//! Notes about tables that the database's owner does not own. The login works, but the application gets "permission denied".
+//! Warnings about tables that the database's owner does not own. The application can log in, but gets "permission denied" on
+//! them.
 
 use crate::controller::database::rotation::twin_name;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
 
-/// The `FROM` and `WHERE` of a query for the tables, views and sequences on which `role` lacks the rights of an owner. It leaves
-/// out those of the system (lower OIDs), of extensions, and temporary ones. The check and its fix share it, so they agree.
+/// Builds the `FROM` and `WHERE` clauses that select the tables, views and sequences on which `role` lacks owner privileges.
+/// Excludes system objects (OIDs below 16384), extension members and temporary objects. Both the check and the suggested fix
+/// use these clauses, so they select the same objects.
 pub(crate) fn foreign_relations(role: &str) -> String {
     format!(
         "FROM pg_class WHERE oid > 16383 AND relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't' AND NOT \
@@ -14,13 +16,15 @@ pub(crate) fn foreign_relations(role: &str) -> String {
     )
 }
 
-/// The note for an import whose tables belong to `owners`.
+/// Builds the warning for an imported database in which other roles own tables. `owners` has each such role with its count.
 ///
-/// It does not advise `REASSIGN OWNED`, which also moves the other role's databases and fails for the role `postgres`.
+/// The suggested fix avoids `REASSIGN OWNED`, which would also transfer the other role's databases, and fails for
+/// `postgres`.
 pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Option<String> {
     let count: usize = owners.iter().map(|(_, count)| count).sum();
     let names = first_of(owners.iter().map(|(owner, _)| identifier(owner)), 1);
-    // The team's functions must not be in the superuser's search_path. A table takes its sequences along, so it goes first.
+    // The statement clears search_path so that the superuser cannot run a team's function by accident. It alters tables
+    // before sequences, because altering a table also transfers the sequences that it owns.
     (count > 0).then(|| {
         format!(
             "{} To hand them over, a superuser runs in the database: DO $$DECLARE t regclass; BEGIN SET LOCAL search_path = \
@@ -33,7 +37,8 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
     })
 }
 
-/// The note for tables that the twin of `role` created after `SET ROLE`. Neither login can use them, as both act as the owner.
+/// Builds the warning for tables owned by the twin (second login role) of `role`, which can happen after a `SET ROLE`.
+/// Neither login can use such tables, because both normally act as `role`.
 pub(crate) fn twin_tables_note(role: &str, owners: &[(String, usize)]) -> Option<String> {
     let twin = twin_name(role);
     let (_, count) = owners.iter().find(|(owner, _)| *owner == twin)?;

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use super::{ServerInfo, marked_uid};
 use crate::api::conditions::InstanceReason;
 
-/// The oldest and the newest major version that is tested.
+/// `OLDEST` and `NEWEST` are the range of PostgreSQL major versions that Covenant is tested with.
 const OLDEST: i32 = 14;
 const NEWEST: i32 = 18;
-/// How many names a note lists.
+/// The maximum number of role names to list in a warning.
 const NAMES: usize = 5;
 
 /// A reason and a message for each problem that makes the server unusable.
@@ -43,8 +43,9 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     errors
 }
 
-/// Warnings about a usable server. `known` has the UIDs of the PostgreSQLDatabases. `before` has the markers of the previous
-/// inspection, because the Database of a new role may not be known yet.
+/// Returns warnings about a usable server. `known` holds the UIDs of all PostgreSQLDatabases, and `before` the role comments
+/// from the previous inspection. A role is reported as orphaned only if it is in `before`, because a new role's
+/// PostgreSQLDatabase may not be in the cache yet.
 pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
     let mut notes = Vec::new();
     if server.version_number >= (NEWEST + 1) * 10_000 {

@@ -2,7 +2,7 @@
 
 use super::{FoundRole, ServerInfo};
 
-/// The locale and encoding of a new database. What is absent is the server's default.
+/// The locale and encoding of a new database. `None` selects the server's default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Locale {
     /// The name of the locale.
@@ -12,19 +12,20 @@ pub struct Locale {
 }
 
 impl Locale {
-    /// Whether neither is set.
+    /// Whether both the locale and the encoding are left to the server's default.
     pub const fn is_default(&self) -> bool {
         self.name.is_none() && self.encoding.is_none()
     }
 }
 
-/// Whether the role's connection limit has to be set to `wanted`. `applied` is the limit that Covenant set last: a limit that
-/// an administrator set by hand stays as long as the Database asks for none.
+/// Whether the role's connection limit must be set to `wanted`. `applied` is the limit that Covenant last set. If both are
+/// `None`, a limit that an administrator set by hand is kept.
 pub fn needs_connection_limit(wanted: Option<i32>, applied: Option<i32>, role: &FoundRole) -> bool {
     role.connection_limit != wanted && (wanted.is_some() || applied.is_some())
 }
 
-/// The roles that the administrator could not manage after `pg_upgrade` to 16 or later, and can still grant itself.
+/// Lists the roles on which the administrator should grant itself the ADMIN OPTION. It can do so only before PostgreSQL 16,
+/// and needs the option to manage the roles after an upgrade to 16 or later.
 pub fn roles_without_admin_option(server: &ServerInfo) -> impl Iterator<Item = &str> {
     let roles = server.roles.iter().filter(|role| server.version_number < 160_000 && role.lacks_admin_option);
     roles.map(|role| role.name.as_str())

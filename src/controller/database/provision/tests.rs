@@ -1,4 +1,4 @@
-//! Tests of the next step for each state of the server and the stored credential.
+//! Tests of which provisioning or drop step is chosen for each state of the server and the stored credential.
 
 #![expect(clippy::unnecessary_wraps, reason = "what is found is given as it is looked for: there, or not")]
 
@@ -201,7 +201,7 @@ fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
     for (found, next) in [
         (whole(), DropAction::CloseLogins),
         (Found { twin: role("covenant:7"), ..both.clone() }, DropAction::CloseLogins),
-        // As an earlier release left a role that it could not drop.
+        // An earlier release could leave a renamed role with LOGIN when it failed to drop that role.
         (Found { renamed_role: role("covenant:7"), ..Found::default() }, DropAction::CloseLogins),
         (Found { twin: role("covenant:9"), ..both.clone() }, rename.clone()),
         (both, rename),

@@ -1,13 +1,14 @@
-//! The checks before a switch to the other login. Each blocker is a sentence with its remedy.
+//! Checks whether a rotation can safely switch between the owner role and its twin, the second login role. Each problem is
+//! returned as a message that includes the fix.
 
 use super::{Consumer, Logins, MAX_LISTED, Waiting, twin_name};
 use crate::format::sql::identifier;
 use crate::rules::text::listed;
 
-/// The longest name of a role, in bytes.
+/// PostgreSQL's maximum length of a role name, in bytes.
 const LONGEST_NAME: usize = 63;
 
-/// Why `owner` can never have a twin.
+/// Returns an error message if `owner` is too long to derive the name of a second login role from it.
 pub fn name_blocker(owner: &str) -> Option<String> {
     (twin_name(owner).len() > LONGEST_NAME).then(|| {
         format!(
@@ -17,7 +18,8 @@ pub fn name_blocker(owner: &str) -> Option<String> {
     })
 }
 
-/// What would make logins fail or behave differently after a switch. `logins` is `None` if another role has the twin's name.
+/// Returns a message for each problem that would break or change the application's logins after switching to the other role.
+/// `logins` is `None` if an unrelated role already has the name of the twin (second login role).
 pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer]) -> Vec<String> {
     let mut blockers = Vec::new();
     let lacking: Vec<&str> =

@@ -1,4 +1,5 @@
-//! The Pods that take a Tenant's Secret: which are from before a delivery, and which could not take another user name.
+//! Examines the Pods that use a Tenant's Secret: which may still have the old login, and which would break if the user name
+//! changed.
 
 use jiff::Timestamp;
 use serde_json::Value;
@@ -12,24 +13,24 @@ use crate::rules::facts::{Part, Taken, WorkloadFacts};
 const USERNAME: [&str; 3] = ["username", ENCODED_USERNAME, "uri"];
 const PASSWORD: [&str; 3] = ["password", ENCODED_PASSWORD, "uri"];
 
-/// A Pod that uses the Secret.
+/// A Pod that uses a Tenant's Secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consumer {
-    /// Its name.
+    /// The Pod's name.
     pub name: String,
     created_at: Timestamp,
-    /// The change of a Secret that Covenant restarted its workload for.
+    /// The time of the Secret change for which Covenant restarted the Pod's workload, if it did.
     restarted_for: Option<Timestamp>,
     is_finished: bool,
-    /// Whether a container takes the password and not the user name, and the Pod is not being deleted. A finished Pod counts:
-    /// the next Pod of its Job will be the same.
+    /// Whether a container reads the password from the Secret but not the user name. False for a terminating Pod. A finished
+    /// Pod still counts, because its Job's next Pod will have the same spec.
     pub lacks_username: bool,
 }
 
 impl Consumer {
     /// Parses a Pod; `None` if it does not use the Secret.
     pub fn of_pod(mut pod: Value, secret: &str, delivery: &DeliverySpec) -> Option<Self> {
-        // The items of a list have no kind.
+        // Pods in a list response have no `kind`, which `WorkloadFacts` needs.
         pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
         let WorkloadFacts { pod: spec, terminating, .. } = WorkloadFacts::of_object(&pod);
         let mut taken: Vec<Vec<Taken<'_>>> = spec.taken().map(|(_, taken)| taken).collect();
@@ -47,16 +48,18 @@ impl Consumer {
         })
     }
 
-    /// Whether it may still use what the Secret held before `delivered_at`.
+    /// Whether the Pod may still use the old login, because it was created before the Secret was updated at `delivered_at`.
     pub fn is_outdated(&self, delivered_at: Timestamp) -> bool {
-        // Times have whole seconds. Within the second of the delivery, only a restart for it is known to be later.
+        // Timestamps have a resolution of one second. A Pod created in the same second as the update counts as newer only if
+        // Covenant restarted its workload for that update.
         let is_restarted = self.restarted_for.is_some_and(|change| change >= delivered_at);
         let is_older = self.created_at < delivered_at || (self.created_at == delivered_at && !is_restarted);
         is_older && !self.is_finished
     }
 }
 
-/// For `envFrom` and whole mounts, assumes that the application reads the keys of `delivery.keys`.
+/// Whether a container's references to the Secret, `taken`, include the password but not the user name. For `envFrom` and
+/// mounts of the whole Secret, assumes that the application reads the keys in `delivery.keys`.
 fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
     let has = |placeholders: [&str; 3]| {
         let uses = |value: &String| {

@@ -1,6 +1,7 @@
-//! Compares the settings of the two logins, and writes the statements that make them alike.
+//! Compares the settings of a database's two login roles, and suggests the SQL statements that make them equal.
 //!
-//! Covenant does not run these itself: its administrator may not set every parameter, and the team should know what changes.
+//! Covenant does not run the statements: its administrator role may not set every parameter, and the team should know what
+//! changes.
 
 use std::collections::BTreeSet;
 
@@ -8,36 +9,38 @@ use super::MAX_LISTED;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
 
-/// Replaces a value that may be a secret.
+/// The placeholder that messages show instead of a parameter value that may be secret.
 const HIDDEN: &str = "'…'";
 
-/// The settings that apply to a login role's sessions. Its other attributes do not matter after `SET role`.
+/// The settings of a login role that affect its sessions. Other role attributes are omitted, because they have no effect
+/// after `SET role`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoleSettings {
     /// The name of the role.
     pub role: String,
-    /// Its parameters for the Tenant's database and for all databases.
+    /// The role's configuration parameters, whether set for the Tenant's database or for all databases.
     pub parameters: Vec<Parameter>,
-    /// Its `CONNECTION LIMIT`.
+    /// The role's `CONNECTION LIMIT`.
     pub connection_limit: Option<i32>,
-    /// Its `VALID UNTIL`, as the server writes it.
+    /// The role's `VALID UNTIL`, as formatted by the server.
     pub valid_until: Option<String>,
-    /// Whether it has `REPLICATION`.
+    /// Whether the role has `REPLICATION`.
     pub has_replication: bool,
-    /// Whether Covenant may not alter it. Before PostgreSQL 16, only a superuser may alter a role with `REPLICATION`.
+    /// Whether Covenant lacks permission to alter the role. Before PostgreSQL 16, only a superuser may alter a role with
+    /// `REPLICATION`.
     pub needs_superuser: bool,
 }
 
-/// The result of one `ALTER ROLE … SET`.
+/// A configuration parameter that was set with `ALTER ROLE … SET`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its name, in lower case.
+    /// The parameter's name, in lower case.
     pub name: String,
-    /// Its value.
+    /// The parameter's value.
     pub value: String,
-    /// Whether it was set with `IN DATABASE`. That overrides a value for all databases.
+    /// Whether the parameter was set with `IN DATABASE`, which overrides a value set for all databases.
     pub is_in_database: bool,
-    /// Its `context` in `pg_settings`. An application's own parameter has none, and may hold a secret.
+    /// The parameter's `context` in `pg_settings`. `None` for a custom application parameter, whose value may be secret.
     pub context: Option<String>,
 }
 
@@ -51,30 +54,31 @@ impl RoleSettings {
     }
 }
 
-/// The two logins of a database.
+/// The settings of the two login roles that a rotation alternates between.
 #[derive(Clone, Copy, Debug)]
 pub struct Logins<'a> {
     /// The name of the database.
     pub database: &'a str,
-    /// The name of its owner, which is one of the two.
+    /// The name of the role that owns the database. It is either `current` or `next`.
     pub owner: &'a str,
-    /// The delivered login.
+    /// The login that is in the Tenant's Secret now.
     pub current: &'a RoleSettings,
     /// The login that a rotation would switch to.
     pub next: &'a RoleSettings,
 }
 
-/// One setting that differs, with its fix.
+/// A setting that differs between the two login roles, with the SQL statements that fix it.
 #[derive(Default)]
 struct Difference {
     name: String,
-    /// Statements that the team can run with the delivered login. They come first.
+    /// Statements that the team can run with the login in its Secret. They must run before `by_administrator`.
     by_team: Vec<String>,
     by_administrator: Vec<String>,
 }
 
 impl Logins<'_> {
-    /// The differences and their fixes in at most `room` bytes; `None` if the logins are alike. A statement is never cut.
+    /// Returns a message that names the differing settings, or `None` if there are none. The message includes as many
+    /// complete fixes as fit in `room` bytes.
     pub(super) fn blocker(&self, room: usize) -> Option<String> {
         let differences: Vec<Difference> = self.parameters().chain(self.attributes()).collect();
         let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
@@ -83,7 +87,8 @@ impl Logins<'_> {
             let more = if shown < differences.len() { " More statements follow after that." } else { "" };
             Some(format!("{head}{}{more}", fixes(differences.get(..shown)?)))
         };
-        // Each fix has more than 30 bytes, so a role with thousands of parameters costs no more than one with a few.
+        // Each fix is longer than 30 bytes, so at most `room / 30` can fit. This bounds the work for a role with thousands
+        // of parameters.
         let mut texts = (1..=differences.len().min(room / 30)).rev().filter_map(text);
         let fitting = texts.find(|text| text.len() <= room);
         fitting.or_else(|| {
@@ -108,7 +113,8 @@ impl Logins<'_> {
         })
     }
 
-    /// Gives the database the value that the application has now, so that it applies to both logins.
+    /// Builds the statements that move the parameter `name` from the roles to the database, so that its current value
+    /// applies to both logins.
     fn move_to_database(&self, name: &str) -> Difference {
         let mut difference = Difference { name: identifier(name), ..Difference::default() };
         let Difference { name: quoted, by_team, by_administrator } = &mut difference;
@@ -116,7 +122,7 @@ impl Logins<'_> {
             by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
         }
         for role in [self.current, self.next] {
-            // Both logins act as the owner, which may not alter its twin.
+            // The team's sessions always act as the owner role, which may alter itself but not the second login role.
             let statements = if role.role == self.owner { &mut *by_team } else { &mut *by_administrator };
             let reset = |set: &Parameter| format!("{} RESET {quoted}", self.alter(role, set.is_in_database));
             statements.extend(role.named(name).map(reset));
@@ -124,7 +130,8 @@ impl Logins<'_> {
         difference
     }
 
-    /// A parameter that needs a superuser, such as `log_statement`, is never given up: the other role gets it too.
+    /// Builds the statement that copies the parameter `source` to the role `target`. Used for parameters that the team may
+    /// not set, such as `log_statement`, which should never be removed from a role.
     fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
         let is_in_database =
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);

@@ -1,4 +1,5 @@
-//! Decides from the requests and the stored state whether a password changes, and how.
+//! Decides whether and how to change a database's password. A *request* is the value of a `rotate` or `revoke` annotation.
+//! It is *answered* once that value is stored with a new password.
 
 use jiff::Timestamp;
 
@@ -6,55 +7,55 @@ use super::{Method, Overlap, Rotation};
 use crate::api::postgresql_tenant::rotation::{OverlapLimits, Requests, RotationPolicy};
 use crate::controller::database::provision::Found;
 
-/// The next step of a rotation with overlap.
+/// The next step of a rotation with overlap, which alternates between two login roles.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum OverlapStep {
     /// Nothing is due.
     Done,
-    /// Open the other login, verify it, and make it the current one.
+    /// Enable the unused login role with a new password, verify it, and make it the current login.
     Switch,
-    /// Give up a switch that is no longer wanted.
+    /// Cancel a switch of logins that was started but is no longer requested.
     Abandon,
-    /// Record when the Tenant's Secret got the new login.
+    /// Wait until the Tenant's Secret has the new login, and record that time.
     AwaitDelivery,
-    /// Close the old login if nothing uses it.
+    /// Disable the old login role once nothing uses it.
     Retire {
-        /// The old login.
+        /// The name of the old login role.
         previous: String,
-        /// When the new one was delivered.
+        /// When the Tenant's Secret received the new login.
         delivered_at: Timestamp,
     },
 }
 
-/// The requests and the stored state, which together decide whether a password changes.
+/// The inputs for deciding whether to change a database's password.
 #[derive(Clone, Copy, Debug)]
 pub struct RotationPlanner<'a> {
-    /// The requests on the Database.
+    /// The `rotate` and `revoke` requests on the Database.
     pub database: &'a Requests,
-    /// Those of its Tenant, if it has one that exists.
+    /// The `rotate` and `revoke` requests on the Tenant. `None` if the Database has no existing Tenant.
     pub tenant: Option<&'a Requests>,
-    /// The UID of that Tenant.
+    /// The Tenant's UID.
     pub tenant_uid: Option<&'a str>,
     /// The Tenant's `spec.rotation`.
     pub policy: Option<RotationPolicy>,
     /// Whether the Database has a `spec.tenantRef`.
     pub is_taken: bool,
-    /// The stored state.
+    /// The rotation state that is stored with the credential.
     pub stored: &'a Rotation,
-    /// Whether a next password is stored.
+    /// Whether a new password is stored but not in use yet.
     pub has_next: bool,
-    /// Whether the current login is the twin.
+    /// Whether the current login is the twin (second login role) rather than the owner.
     pub uses_twin: bool,
 }
 
 impl RotationPlanner<'_> {
-    /// Whether `revoke` has a new value on either object.
+    /// Whether the Database or the Tenant has a `revoke` request that has not been handled yet.
     pub fn wants_revocation(&self) -> bool {
         self.database.wants_revocation(&self.stored.database)
             || self.tenant.is_some_and(|tenant| tenant.wants_revocation(&self.stored.tenant))
     }
 
-    /// Whether a reset is asked for by an annotation.
+    /// Whether an annotation requests an immediate password change: `revoke` on either object, or `rotate` on the Database.
     pub fn wants_reset(&self) -> bool {
         self.wants_revocation() || self.database.wants_rotation(&self.stored.database)
     }
@@ -63,7 +64,7 @@ impl RotationPlanner<'_> {
         self.has_next.then_some(self.stored.method)
     }
 
-    /// The stored state with every request answered.
+    /// Returns the stored state with all current `rotate` and `revoke` requests marked as handled.
     pub fn answered(&self) -> Rotation {
         let stored = match self.tenant {
             Some(requests) => self.stored.with_answers(self.tenant_uid, requests.or(&self.stored.tenant)),
@@ -81,27 +82,29 @@ impl RotationPlanner<'_> {
         self.uses_twin || self.stored.overlap.is_some() || self.has_next
     }
 
-    /// Whether the retired owner is to get LOGIN back, without a password. Schedulers such as pg_cron run the team's jobs as the
-    /// owner, and `pg_user` lists only roles with LOGIN. While the twin is closed too, the team is locked out and stays so.
+    /// Whether the owner role should get LOGIN back, without a password, now that the twin (second login role) has replaced
+    /// it. Schedulers such as pg_cron run the team's jobs as the owner, and `pg_user` lists only roles with LOGIN. False if
+    /// the twin is disabled too, because a team that is locked out must stay locked out.
     pub fn owner_needs_login(&self, found: &Found) -> bool {
-        // With a next password, another leader may be about to open the owner with it.
+        // If a new password is pending, another leader may be about to set it on the owner. Do not risk removing it.
         let is_settled = self.uses_twin && self.stored.overlap.is_none() && !self.has_next;
         is_settled
             && found.own_twin().is_some_and(|twin| twin.can_login)
             && found.role.as_ref().is_some_and(|owner| !owner.can_login)
     }
 
-    /// The overlap limits that apply.
+    /// Returns the minimum and maximum overlap from `spec.rotation`, or the last stored limits if that field was removed.
     pub fn limits(&self) -> OverlapLimits {
         self.policy.map_or(self.stored.limits, |policy| policy.overlap)
     }
 
-    /// [`RotationPolicy::due_time`], if the Tenant has a policy.
+    /// When the password set at `changed_at` is due for a scheduled rotation. `None` if the Tenant has no schedule.
     pub fn due_time(&self, changed_at: Timestamp) -> Option<Timestamp> {
         self.policy?.due_time(changed_at)
     }
 
-    /// The next step of a rotation with overlap. Requests that arrive while the old login is open wait, and are merged into one.
+    /// Decides the next step of a rotation with overlap. Requests that arrive while the old login is still enabled wait, and
+    /// then cause a single rotation.
     pub fn overlap_step(&self, changed_at: Timestamp, now: Timestamp) -> OverlapStep {
         let Some(tenant) = self.tenant else { return OverlapStep::Done };
         let is_due = match self.policy {
@@ -122,7 +125,7 @@ impl RotationPlanner<'_> {
         }
     }
 
-    /// The state after the switch away from the login `previous`.
+    /// Returns the state to store after switching from the role `previous` to the other login role.
     pub fn switched(&self, previous: &str) -> Rotation {
         let Rotation { tenant, .. } = self.stored;
         let rotate =

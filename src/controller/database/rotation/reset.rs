@@ -1,39 +1,41 @@
-//! Decides whether the owner gets a new password at once, and what else that reset does.
+//! Plans a *reset*, which replaces the owner role's password immediately. A reset may also terminate sessions and restore
+//! LOGIN.
 
 use super::{Method, Rotation, RotationPlanner};
 
-/// The progress of a reset.
+/// The progress of a reset, which replaces the owner role's password immediately.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Reset {
-    /// None is asked for.
+    /// No reset is needed.
     #[default]
     NotRequested,
-    /// One is asked for.
+    /// A reset is needed, and has not started.
     Requested,
-    /// Its password is stored.
+    /// The new password is stored, but is not the current password yet.
     Begun,
 }
 
-/// The inputs of a reset.
+/// The inputs for deciding whether to replace the owner role's password immediately.
 #[derive(Clone, Copy, Debug)]
 pub struct ResetPlanner<'a> {
-    /// The requests and the stored state.
+    /// The `rotate` and `revoke` requests, and the stored rotation state.
     pub rotation: RotationPlanner<'a>,
-    /// The UID of the last Tenant that has released the Database.
+    /// The UID of the Tenant that most recently released the Database.
     pub former_tenant: Option<&'a str>,
-    /// Whether the server has the twin, open or not.
+    /// Whether the twin (second login role) exists on the server, enabled or not.
     pub has_twin: bool,
-    /// Whether one of the logins is open on the server.
+    /// Whether the owner or its twin has LOGIN.
     pub is_open: bool,
-    /// The Database's `status.loginWasOpen`.
+    /// The Database's `status.loginWasOpen`: a revocation found a login enabled while the credential store was unavailable.
     pub was_open: bool,
 }
 
 impl ResetPlanner<'_> {
-    /// Whether a reset is asked for or under way. It goes before a rotation with overlap.
+    /// Returns whether a reset is needed or in progress. A reset takes priority over a rotation with overlap.
     pub fn reset(&self) -> Reset {
         match self.rotation.pending() {
-            // A session with the leaked password may be what holds up the reset that has begun.
+            // A new revocation restarts a reset in progress, because a session that uses the leaked password may be blocking
+            // it.
             _ if self.rotation.wants_revocation() => Reset::Requested,
             Some(Method::Reset { .. }) => Reset::Begun,
             _ if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() => {
@@ -49,26 +51,29 @@ impl ResetPlanner<'_> {
         let is_opening = matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
         let is_ending = matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
         let method = Method::Reset {
-            // Without a Tenant, a session can only be the former team's, and it could set the old password again.
+            // If there is no Tenant, terminate sessions too. They can only be the former team's, and could restore the old
+            // password.
             ends_sessions: rotation.wants_revocation()
                 || self.was_open
                 || is_ending
                 || rotation.tenant.is_none(),
             opens_owner: self.is_open || self.was_open || is_opening,
         };
-        // With a twin, each re-opening gets a revocation of its own, so an earlier reset does not count.
+        // Record that the former Tenant is locked out, unless the Database has a twin role and still has `spec.tenantRef`.
+        // Such a Database needs another reset when `spec.tenantRef` is removed.
         let locked_out = self.former_tenant.filter(|_| !(self.has_twin && rotation.is_taken));
         let answered = rotation.answered();
         Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
     }
 
-    /// Whether a revocation has closed the logins without the store. They need a new password even if the store then shows that
-    /// the request was answered before.
+    /// Whether a revocation disabled the logins while the credential store was unavailable. A reset must then enable them
+    /// again, even if the store shows that the request had already been handled.
     const fn is_left_closed(&self) -> bool {
         self.was_open && !self.is_open
     }
 
-    /// Whether a Database with a twin was re-opened, and its former Tenant is not locked out yet.
+    /// Whether the Database was re-opened (its `spec.tenantRef` was removed) while the former Tenant may still have access
+    /// through the twin, the second login role.
     fn is_reopened(&self) -> bool {
         let has_access = self.has_twin && self.rotation.stored.locked_out.as_deref() != self.former_tenant;
         !self.rotation.is_taken && (has_access || self.rotation.has_two_logins())

@@ -1,4 +1,4 @@
-//! Decides when the old login of an overlap can be closed.
+//! Decides when the old login role can be disabled after a rotation has switched to the other role.
 
 use jiff::Timestamp;
 
@@ -9,14 +9,14 @@ use crate::api::postgresql_tenant::rotation::OverlapLimits;
 use crate::rules::conditions::time;
 use crate::rules::text::listed;
 
-/// An overlap whose new login was delivered.
+/// The inputs for deciding when to disable the old login role, after the Tenant's Secret has received the new one.
 #[derive(Clone, Copy, Debug)]
 pub struct Retirement<'a> {
-    /// The old login.
+    /// The name of the old login role.
     pub previous: &'a str,
-    /// When the new one was delivered.
+    /// When the Tenant's Secret received the new login.
     pub delivered_at: Timestamp,
-    /// The minimum and maximum duration of the overlap.
+    /// The minimum and maximum time for which both logins stay enabled.
     pub limits: OverlapLimits,
     /// The current time.
     pub now: Timestamp,
@@ -27,12 +27,13 @@ impl Retirement<'_> {
         self.limits.max.map(|max| after(self.delivered_at, max))
     }
 
-    /// Whether `maxOverlap` is over, so that the old login is closed even if it is in use.
+    /// Whether `maxOverlap` has elapsed. The old login is then disabled even if it is still in use.
     pub fn is_overdue(&self) -> bool {
         self.deadline().is_some_and(|deadline| deadline <= self.now)
     }
 
-    /// What keeps the old login open. `clients` are the addresses of its sessions.
+    /// Returns why the old login must stay enabled, or `None` if it can be disabled. `clients` are the addresses still
+    /// connected with it.
     pub fn waiting(&self, pods: &[Consumer], clients: &[String]) -> Option<Waiting> {
         let Self { previous, delivered_at, now, .. } = *self;
         let outdated = pods.iter().filter(|pod| pod.is_outdated(delivered_at));
@@ -43,7 +44,7 @@ impl Retirement<'_> {
             |deadline| format!("It is closed at {} in any case.", time(deadline)),
         );
         let polled = next_check(delivered_at, now);
-        // Report first the causes that the team can fix.
+        // Report outdated Pods first, because the team can restart them without waiting for `minOverlap`.
         let (reason, message, until) = if !outdated.is_empty() {
             let message = format!(
                 "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, unless a \

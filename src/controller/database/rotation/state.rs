@@ -1,78 +1,80 @@
-//! The state of a database's rotations. It is stored with the credential, so its serialized form must stay readable.
+//! The rotation state of a database. It is stored with the credential, so changes to its serialized form must be backward
+//! compatible.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::api::postgresql_tenant::rotation::{OverlapLimits, Requests};
 
-/// What is stored with a credential about its rotations. It holds no password.
+/// The rotation state that is stored with a credential. It contains no password.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Rotation {
-    /// The Database's requests that were answered last, or that a reset is answering.
+    /// The values of the Database's `rotate` and `revoke` annotations that were handled last, or are being handled now.
     pub database: Requests,
-    /// The same for its Tenant.
+    /// The values of the Tenant's `rotate` and `revoke` annotations that were handled last, or are being handled now.
     pub tenant: Requests,
-    /// The UID of the Tenant that made those requests. Earlier releases did not store it.
+    /// The UID of the Tenant that made the requests in `tenant`. Earlier releases did not store it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant_uid: Option<String>,
-    /// The UID of the former Tenant whose password a reset has replaced.
+    /// The UID of a former Tenant that has lost access because the password was replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub locked_out: Option<String>,
-    /// How the next password comes into use, if there is one.
+    /// How the pending new password will be applied. Has no meaning if no password is pending.
     pub method: Method,
-    /// The old login, as long as it is open.
+    /// Set after a switch of logins, until the old login role is disabled.
     pub overlap: Option<Overlap>,
-    /// The limits at the last switch of logins. They still apply after `spec.rotation` was removed.
+    /// `minOverlap` and `maxOverlap` as of the last switch of logins. They still apply after `spec.rotation` is removed.
     pub limits: OverlapLimits,
-    /// Whether the current password came from a reset, so that the one before it stopped working at once.
+    /// Whether the current password replaced the previous one immediately, without an overlap.
     pub is_reset: bool,
 }
 
-/// How a next password comes into use.
+/// How a pending new password is applied.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Method {
-    /// It replaces the owner's password, and the twin is closed.
+    /// Replace the owner role's password immediately, and disable the twin (second login role).
     Reset {
         /// Whether all sessions are ended first.
         ends_sessions: bool,
-        /// Whether the owner gets LOGIN. It does not if an administrator of the server had closed the logins.
+        /// Whether to grant LOGIN to the owner. False if an administrator of the server had disabled the logins.
         opens_owner: bool,
     },
-    /// It is for the login that is not in use.
+    /// Set the password on the login role that is not in use, and then switch to that role.
     Overlap,
 }
 
 impl Default for Method {
-    /// The method of a next password that was stored without one.
+    /// The method to assume for a pending password that was stored without a method.
     fn default() -> Self {
         Self::Reset { ends_sessions: false, opens_owner: false }
     }
 }
 
-/// The time in which both logins are open.
+/// The period after a rotation during which both the old and the new login work.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Overlap {
-    /// The old login.
+    /// The name of the old login role.
     pub previous: String,
-    /// When the Tenant's Secret got the new one, by the API server's clock.
+    /// When the Tenant's Secret received the new login, by the API server's clock. `None` until then.
     pub delivered_at: Option<Timestamp>,
 }
 
 impl Rotation {
-    /// The state with these answered requests of a Tenant.
+    /// Returns a copy in which `tenant` is recorded as the handled requests of the Tenant with this UID.
     #[must_use]
     pub fn with_answers(&self, tenant_uid: Option<&str>, tenant: Requests) -> Self {
         let tenant_uid = tenant_uid.filter(|_| !tenant.is_empty()).map(str::to_owned);
         Self { tenant, tenant_uid, ..self.clone() }
     }
 
-    /// The state for the Tenant with this UID, without the answers that another Tenant got.
+    /// Returns the state as it applies to the Tenant with this UID. Requests that were handled for a different Tenant are
+    /// removed.
     ///
-    /// During a hand-back, `handed_back` has the new Tenant's requests. It comes from the manifest of the former one, so the
-    /// values that both have are no new requests.
+    /// `handed_back` holds the Tenant's requests while the Database is being handed back to a recreated Tenant. That Tenant
+    /// comes from the same manifest as the former one, so annotation values that are unchanged still count as handled.
     #[must_use]
     pub fn for_tenant(&self, uid: &str, handed_back: Option<&Requests>) -> Self {
         let Requests { rotate, revoke } = self.tenant.clone();
@@ -88,14 +90,14 @@ impl Rotation {
         self.with_answers(Some(uid), answers)
     }
 
-    /// The state once the password of a reset is in use.
+    /// Returns the state to store after a reset has set the new password on the server.
     #[must_use]
     pub fn after_reset(&self) -> Self {
         Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }
     }
 
-    /// The state after a switch to the login `unused` was given up. It may be open, and is closed like an old login. It was
-    /// never delivered, so no Pod is old enough to have it.
+    /// Returns the state to store after cancelling a switch to the role `unused`. That role may already have LOGIN, so it is
+    /// recorded as an old login to disable. The delivery time is set to 1970 so that no Pod counts as still using it.
     #[must_use]
     pub fn abandoned(&self, unused: &str) -> Self {
         let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };

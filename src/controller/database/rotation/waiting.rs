@@ -4,16 +4,16 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::api::conditions::{MAX_MESSAGE_BYTES, RotationReason};
 
-/// The pauses between two checks of a rotation that waits. They grow with its age.
+/// The bounds of the polling interval for a waiting rotation. The interval grows the longer the rotation waits.
 const SHORTEST_PAUSE: SignedDuration = SignedDuration::from_secs(1);
 const LONGEST_PAUSE: SignedDuration = SignedDuration::from_secs(45);
 
 /// Why a rotation is not complete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Waiting {
-    /// The reason of the condition RotationComplete.
+    /// The reason for the RotationComplete condition.
     pub reason: RotationReason,
-    /// What it waits for, and what to do.
+    /// The condition's message: what the rotation is waiting for, and what the user can do.
     pub message: String,
     /// When to check again.
     pub until: Timestamp,
@@ -25,19 +25,19 @@ impl Waiting {
 
     const BLOCKED: &str = "The rotation waits, and the delivered login goes on working.";
 
-    /// How many bytes the message of [`Self::blocked`] has left for another cause.
+    /// How many bytes remain for one more cause in a [`Self::blocked`] message that already has `causes`.
     pub(super) fn room_after(causes: &[String]) -> usize {
         let taken: usize = causes.iter().map(|cause| cause.len() + 1).sum();
         MAX_MESSAGE_BYTES.saturating_sub(Self::BLOCKED.len() + 1 + taken)
     }
 
-    /// A rotation that cannot go on. Each cause is a sentence with its remedy.
+    /// Reports a blocked rotation. Each of `causes` is a message that describes a problem and its fix.
     pub fn blocked(causes: &[String], now: Timestamp) -> Self {
         let message = format!("{} {}", Self::BLOCKED, causes.join(" "));
         Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
     }
 
-    /// The login that came into use at `changed_at` is not in the Tenant's Secret.
+    /// Reports that the Tenant's Secret does not yet have the login that became current at `changed_at`.
     pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
         let message = Self::UNDELIVERED.to_owned();
         Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }

@@ -1,4 +1,5 @@
-//! The last observation of each database, and the last delivery of its Secret.
+//! Tracks, for each database, the result of its last check on the server (an *observation*) and of the last write of its
+//! Tenant's Secret (a *delivery*), and decides when to repeat them.
 
 use std::time::{Duration, Instant};
 
@@ -15,30 +16,33 @@ use crate::controller::database::binding::{
 use crate::controller::runtime::retry;
 use crate::process::clock;
 
-/// The pause after the first failure. It doubles up to [`RETRY`].
+/// The retry delay after a database's first failed check. It doubles with each failure, up to [`RETRY`].
 const FIRST_RETRY: Duration = Duration::from_millis(500);
-/// How often a login is verified. Each database adds up to a third, so that they do not come all at once.
+/// How often a database's login is verified. Up to a third is added per database as jitter.
 const VERIFY_INTERVAL: Duration = Duration::from_mins(45);
-/// The same for an import: others set its password, in a Secret that is not watched.
+/// How often an imported database's login is verified. This is short because its password is managed externally, in a Secret
+/// that the controller does not watch.
 const VERIFY_IMPORT_INTERVAL: Duration = Duration::from_mins(1);
-/// The same while a message asks an administrator to do something on the server.
+/// How often a login is verified while the status asks an administrator to fix something on the server.
 const VERIFY_FIX_INTERVAL: Duration = Duration::from_secs(30);
 
-/// What is known of one database.
+/// The cached results and the check schedule of one database.
 #[derive(Default)]
 pub(super) struct DatabaseState {
     last: Option<(Request, Observation)>,
-    /// When it is checked again; `None` for now.
+    /// When the next check is due. `None` means immediately.
     pub(super) next_check: Option<Instant>,
-    /// How many checks in a row did not verify it.
+    /// The number of consecutive checks that did not end in a verified login.
     failures: u32,
-    /// The last delivery, with the UID and generation of its Tenant, unless it was invalidated.
+    /// The last successful delivery of the Secret, with the Tenant's UID and generation at that time. `None` after an
+    /// invalidation.
     delivery: Option<(String, i64, Delivery)>,
-    /// How often the delivery was invalidated.
+    /// Incremented by each invalidation, to detect one that happens while a delivery is in progress.
     epoch: u64,
 }
 
-/// The inputs of a check. A change in any of them triggers another check.
+/// The fields of a Database and its Tenant that a check on the server depends on. A change to any of them triggers a new
+/// check.
 #[derive(Debug, PartialEq, Eq)]
 struct Request {
     generation: i64,
@@ -80,7 +84,7 @@ impl DatabaseState {
             || self.last.as_ref().is_none_or(|(last, _)| last != request)
     }
 
-    /// Invalidates the last delivery, and any that is in progress.
+    /// Forces the Tenant's Secret to be checked again, even if a delivery that is in progress succeeds.
     pub(super) fn invalidate_delivery(&mut self) {
         self.delivery = None;
         self.epoch += 1;
@@ -88,7 +92,7 @@ impl DatabaseState {
 }
 
 impl Store {
-    /// The observation to plan with: `Due` if the server is usable and a check is due.
+    /// Returns `Due` if the database needs a check and its server is usable. Otherwise returns the result of the last check.
     pub(super) fn observation(&self, database: &Database, now: Instant) -> Observation {
         let is_usable = self.servers.get(&database.instance).is_some_and(|server| server.error().is_none());
         let request = Request::of(database, self.graph.bound_tenant(database));
@@ -97,12 +101,12 @@ impl Store {
         if is_usable && is_due { Observation::Due } else { self.last_observation(database) }
     }
 
-    /// What was last found of a database, or that its server is unreachable.
+    /// Returns the result of the database's last check, or `Unreachable` if the last inspection of its server failed.
     pub(super) fn last_observation(&self, database: &Database) -> Observation {
         let state = self.databases.get(&database.metadata.uid);
         let last = state.map_or(&Observation::NotYet, DatabaseState::observation);
         match self.servers.get(&database.instance).and_then(|server| server.error()) {
-            // A dropped database needs no server any more.
+            // Keep reporting `Dropped` while the server is down, so that the Database's deletion can finish.
             Some(error) if !matches!(last, Observation::Dropped { .. }) => {
                 Observation::Unreachable { message: error.to_owned() }
             }
@@ -133,7 +137,7 @@ impl Store {
             state.failures = state.failures.saturating_add(1);
             backoff::doubled(FIRST_RETRY, RETRY, state.failures)
         };
-        // The check may have changed the password, so the Secret is compared again.
+        // The check may have changed the password, so enqueue the Tenant to compare its Secret again.
         if is_verified || state.delivery.is_some() || *state.observation() != observation {
             affected.extend(database.tenant_ref.as_ref().map(tenant_key));
         }
@@ -143,7 +147,7 @@ impl Store {
         affected
     }
 
-    /// The state of a Database, unless it was deleted meanwhile.
+    /// Returns the Database's cached state, creating it if needed. Returns `None` if the Database has been deleted.
     fn state_of(&mut self, database: &Database) -> Option<&mut DatabaseState> {
         let uid = &database.metadata.uid;
         let exists =
@@ -151,7 +155,8 @@ impl Store {
         exists.then(|| self.databases.entry(uid.clone()).or_default())
     }
 
-    /// The last delivery to this version of a Tenant, or `Due`.
+    /// Returns the cached result of writing the Tenant's Secret, or `Due` if there is none for the Tenant's current UID and
+    /// generation.
     pub(super) fn last_delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
         match self.databases.get(&database.metadata.uid).and_then(|state| state.delivery.as_ref()) {
             Some((uid, generation, delivery))
@@ -163,7 +168,8 @@ impl Store {
         }
     }
 
-    /// A Secret is of no use while the server's certificate cannot be verified with the host and CA in it.
+    /// Turns a successful delivery into a failure if the server's certificate was rejected. The Secret has the same host and
+    /// CA that the controller used, so applications cannot connect either.
     pub(super) fn unless_untrusted(&self, delivery: Delivery, database: &Database) -> Delivery {
         let server = self.servers.get(&database.instance).filter(|server| server.is_certificate_refused);
         match (&delivery, server.and_then(|server| server.error())) {
@@ -187,8 +193,8 @@ impl Store {
         })
     }
 
-    /// Records the result of [`Backend::deliver`](crate::controller::database::backend::Backend::deliver), and returns what
-    /// the Tenant reports.
+    /// Records the result of [`Backend::deliver`](crate::controller::database::backend::Backend::deliver), and returns the
+    /// delivery state for the Tenant's status.
     pub(crate) fn record_delivery(
         &mut self,
         tenant: &Tenant,
@@ -197,7 +203,7 @@ impl Store {
         result: Option<Delivery>,
     ) -> Delivery {
         let Some(delivery) = result else { return delivery_in_status(tenant) };
-        // After an invalidation in between, the Secret is compared once more.
+        // Do not cache the result if it was invalidated during the delivery. The Secret must then be compared again.
         if let (Delivery::Delivered { .. }, Some(state)) = (&delivery, self.state_of(&job.database))
             && state.epoch == epoch
         {
@@ -207,7 +213,7 @@ impl Store {
         delivery
     }
 
-    /// The Secret of the Tenant with this UID may have changed.
+    /// Forces the Secret of the Tenant with this UID to be checked again. Call this when the Secret may have changed.
     pub(crate) fn invalidate_delivery(&mut self, tenant_uid: &str) -> Affected {
         let Self { graph, databases, .. } = self;
         let bound = graph.carrying(tenant_uid).filter_map(|database| {
@@ -217,7 +223,7 @@ impl Store {
         bound.map(tenant_key).collect()
     }
 
-    /// The Secret of any Tenant may have changed.
+    /// Forces the Secrets of all Tenants to be checked again.
     pub(crate) fn invalidate_all_deliveries(&mut self) -> Affected {
         let tenants = self.graph.databases().filter_map(|database| database.tenant_ref.as_ref());
         let uids: Vec<String> = tenants.map(|tenant| tenant.uid.clone()).collect();
@@ -225,7 +231,7 @@ impl Store {
     }
 }
 
-/// How long a verification stays valid.
+/// Returns the delay until the next check of a database whose login was just verified.
 fn verify_interval(database: &Database, verification: &Verification) -> Duration {
     let interval = if verification.missing_extensions.is_some() {
         VERIFY_FIX_INTERVAL
@@ -241,11 +247,12 @@ fn verify_interval(database: &Database, verification: &Verification) -> Duration
     verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
 }
 
-/// What a Tenant reports when no credential can be read: the application's copy still works.
+/// Reconstructs the last delivery from the Tenant's status. Used when the stored credential cannot be read, because the
+/// Secret that was already delivered still works.
 fn delivery_in_status(tenant: &Tenant) -> Delivery {
     let mut reasons =
         tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));
-    // A Secret that was last seen out of date is not known to be right now.
+    // If the last delivery was pending or had failed, the Secret may still be out of date.
     if reasons.any(|reason| matches!(reason, TenantReason::DeliveryPending | TenantReason::DeliveryFailed)) {
         return Delivery::Unknown;
     }

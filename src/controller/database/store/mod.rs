@@ -1,6 +1,8 @@
-//! All that the controller knows of each object: its newest version, what the backend last found, and its backoff.
+//! The controller's in-memory cache. For each object it holds the newest version, the backend's last results and the retry
+//! backoff.
 //!
-//! The store does no I/O. A method that changes it returns the objects to enqueue. Losing the store only causes new inspections.
+//! The store does no I/O. Methods that change it return the objects to enqueue. Losing it on a restart only causes servers
+//! to be inspected again.
 
 mod database;
 mod server;
@@ -22,13 +24,14 @@ use crate::controller::runtime::engine::Next;
 use crate::controller::runtime::retry;
 use crate::process::clock;
 
-/// The longest pause before an action that failed is tried again.
+/// The maximum delay before a failed backend call is retried.
 const RETRY: Duration = Duration::from_secs(8);
 
-/// The objects whose plans may have changed.
+/// The objects to enqueue after a change to the store.
 pub(super) type Affected = BTreeSet<ObjectKey>;
 
-/// What a reconcile does next: a planner's [`Step`], with the inputs of its action or the time to requeue.
+/// What a reconcile does next. This is the planner's [`Step`], extended with the backend call's arguments or the requeue
+/// time.
 #[derive(Debug)]
 pub(super) enum Plan {
     /// Write an object.
@@ -43,7 +46,7 @@ pub(super) enum Plan {
     Done(Next),
 }
 
-/// A call of the backend, with copies of the objects that it needs.
+/// A call to the backend, with copies of the objects that it needs.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "a plan holds it in a box")]
 pub(super) enum BackendCall {
@@ -55,7 +58,8 @@ pub(super) enum BackendCall {
         job: Job,
         /// Whether this process has logged in with the database's credential.
         is_verified: bool,
-        /// How often the delivery had been invalidated when it was planned.
+        /// The value of `DatabaseState::epoch` when this call was planned. If it changes during the call, the result is not
+        /// cached.
         epoch: u64,
     },
     Withdraw(Metadata),
@@ -66,19 +70,19 @@ pub(super) enum BackendCall {
 struct Backoff {
     /// The number of consecutive reconciles that could not finish.
     failures: u32,
-    /// The write that failed. It is not sent before `until`, whatever enqueues the object.
+    /// The write that failed. It is not retried before `until`, even if the object is enqueued earlier.
     failed_write: Option<StepName>,
     until: Instant,
 }
 
 pub(super) struct Store {
     graph: Graph,
-    /// By the name of the Instance.
+    /// The last inspection of each server, keyed by Instance name.
     servers: HashMap<String, ServerState>,
-    /// By the UID of the Database.
+    /// The last check of each database, keyed by Database UID.
     databases: HashMap<String, DatabaseState>,
     backoffs: HashMap<ObjectKey, Backoff>,
-    /// The kinds whose first list is not complete. Until then, an object that is not in the graph may exist.
+    /// The kinds whose initial list has not finished. `graph` may be missing objects of these kinds.
     unlisted: BTreeSet<Resource>,
     inspect_interval: Duration,
 }
@@ -99,7 +103,7 @@ impl Store {
         &self.graph
     }
 
-    /// Stores a version of an object, unless a newer one is known.
+    /// Adds or updates an object, unless the store already has a newer version.
     pub(super) fn apply(&mut self, object: Object) -> Affected {
         self.graph.put(object)
     }
@@ -113,7 +117,7 @@ impl Store {
         affected
     }
 
-    /// A list of this kind is complete.
+    /// Records that `resource` has been listed. When this completes the initial sync, returns all objects to enqueue.
     pub(super) fn listed(&mut self, resource: Resource) -> Affected {
         if self.unlisted.remove(&resource) && self.has_synced() { self.graph.keys() } else { Affected::new() }
     }
@@ -122,7 +126,8 @@ impl Store {
         self.unlisted.is_empty()
     }
 
-    /// The next step for an object. `delivery` is the result of a delivery in the same reconcile.
+    /// Plans the next step for an object. `delivery` is set if this reconcile has already tried to write the Tenant's
+    /// Secret.
     pub(super) fn plan(
         &self,
         key: &ObjectKey,
@@ -144,7 +149,8 @@ impl Store {
                     ),
                     None => Default::default(),
                 };
-                // What blocks a delivery may be a Secret that no watch shows.
+                // Retry a failed delivery on a timer: it may be blocked by someone else's Secret, which the controller does
+                // not watch.
                 let retry = matches!(delivery, Some(Delivery::Failed { .. })).then_some(now + RETRY);
                 (plan_tenant(tenant, graph, context, time), retry)
             }
@@ -165,7 +171,8 @@ impl Store {
             Step::Act(Act::ReadCrds) => Plan::ReadCrds,
             Step::Act(act) => self.action(act, object).map_or(Plan::Wait, |action| Plan::Run(action.into())),
             Step::Wait => Plan::Wait,
-            // The planner has skipped an overdue check: the database is released, or its server is down.
+            // Requeue only for a check in the future. If a check is overdue, the planner skipped it on purpose because the
+            // database is released or its server is down.
             Step::Idle => Plan::Done(match next_check {
                 Some(at) if at > now => Next::After(at - now),
                 _ => Next::Change,
@@ -192,7 +199,7 @@ impl Store {
         })
     }
 
-    /// A reconcile could not finish: the pause before the next one doubles.
+    /// Records a reconcile that could not finish, and doubles the delay before the next one.
     pub(super) fn back_off(&mut self, key: &ObjectKey, failed_write: Option<StepName>, now: Instant) {
         let failures = self.failures(key).saturating_add(1);
         let until = now + retry::pause(FailureClass::Server, failures, &key.1.name).unwrap_or(RETRY);
@@ -203,17 +210,17 @@ impl Store {
         self.backoffs.remove(key);
     }
 
-    /// How many reconciles in a row could not finish.
+    /// The number of consecutive reconciles of this object that could not finish.
     pub(super) fn failures(&self, key: &ObjectKey) -> u32 {
         self.backoffs.get(key).map_or(0, |backoff| backoff.failures)
     }
 
-    /// What is left of the backoff, if one is running.
+    /// The time until the object's backoff ends, or `None` if it is not in backoff.
     pub(super) fn retry_after(&self, key: &ObjectKey, now: Instant) -> Option<Duration> {
         self.backoffs.get(key)?.until.checked_duration_since(now)
     }
 
-    /// The write that must not be sent before its backoff ends.
+    /// Returns the object's failed write while its backoff lasts. That write must not be retried yet.
     pub(super) fn failed_write(&self, key: &ObjectKey, now: Instant) -> Option<StepName> {
         self.backoffs.get(key).filter(|backoff| backoff.until > now)?.failed_write
     }

@@ -1,4 +1,4 @@
-//! The last inspection of each server, and which databases a new one affects.
+//! Caches the last inspection of each server, and decides which databases must be checked again after a new inspection.
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -19,20 +19,20 @@ pub(super) struct ServerState {
     inspected: (String, i64),
     observation: InstanceObservation,
     endpoint: Option<Endpoint>,
-    /// Whether the inspection failed at the server's certificate.
+    /// Whether the inspection failed because the server's certificate was rejected.
     pub(super) is_certificate_refused: bool,
-    /// When the server was started, as far as it was seen.
+    /// The server's start time at the last successful inspection, used to detect restarts.
     started_at: Option<String>,
-    /// The markers on the server's roles.
+    /// The comments on the roles that Covenant manages. Each holds a Database's UID.
     markers: BTreeSet<String>,
-    /// The names of the roles that have one.
+    /// The names of the roles that Covenant manages.
     roles: BTreeSet<String>,
-    /// When it is inspected again; `None` for now.
+    /// When the next inspection is due. `None` means immediately.
     pub(super) next_check: Option<Instant>,
 }
 
 impl ServerState {
-    /// Why the server cannot be used.
+    /// The error message of the last inspection, if it failed.
     pub(super) fn error(&self) -> Option<&str> {
         match &self.observation {
             InstanceObservation::Failed { message, .. } => Some(message),
@@ -46,7 +46,7 @@ fn version(instance: &Instance) -> (String, i64) {
 }
 
 impl Store {
-    /// What is known of the server of this version of an Instance.
+    /// Returns the cached inspection of the Instance's server, or `Due` if it has expired or the Instance has changed since.
     pub(super) fn inspection(&self, instance: &Instance, now: Instant) -> InstanceObservation {
         match self.servers.get(&instance.metadata.name) {
             Some(server)
@@ -69,7 +69,8 @@ impl Store {
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
         let has_moved = endpoint.is_some() && endpoint != server.endpoint;
         let is_certificate_refused = result.as_ref().is_err_and(|unusable| unusable.is_certificate_refused);
-        // A server that was restored from a backup has the same identity, and may have older passwords.
+        // Recheck all databases after a restart. The server may have been restored from a backup, which keeps its system
+        // identifier but can bring back old passwords.
         let has_restarted = result.as_ref().is_ok_and(|info| {
             server.started_at.replace(info.started_at.clone()).is_some_and(|before| before != info.started_at)
         });
@@ -121,11 +122,11 @@ impl Store {
                 state.next_check = None;
                 affected.insert(database.metadata.key());
             }
-            // The delivered Secret names the endpoint.
+            // The Tenant's Secret contains the endpoint, so it must be rewritten when the endpoint changes.
             if has_moved {
                 state.invalidate_delivery();
             }
-            // A Tenant reports whether its server answers.
+            // Enqueue the Tenant too, because its status shows whether the server is reachable.
             if has_changed {
                 affected.insert(database.metadata.key());
                 affected.extend(database.tenant_ref.as_ref().map(tenant_key));
@@ -135,8 +136,8 @@ impl Store {
     }
 }
 
-/// Whether the server still has the verified database, with the same owner. An unverified database is already due, or has its own
-/// retry.
+/// Whether `info` shows the database with the same OID and owner as at its last verified login. Returns true for a database
+/// that is not verified, because a check of it is already scheduled.
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {

@@ -1,4 +1,4 @@
-//! When the store asks for an action, and what each result enqueues.
+//! Tests of when the store schedules a backend call, and of which objects each result enqueues.
 
 use serde_json::{Value, json};
 
@@ -53,7 +53,7 @@ fn delivered() -> Delivery {
     }
 }
 
-/// A server that has `orders` under this OID.
+/// A server on which the database `orders` has this OID.
 fn server_with(oid: i64) -> ServerInfo {
     ServerInfo {
         server: "7".into(),
@@ -83,7 +83,7 @@ impl Fixture {
         Self { store, job, tenant: *tenant, now: Instant::now() }
     }
 
-    /// The same after the database was verified and its Secret delivered.
+    /// Like `new`, but with the database verified and its Secret delivered.
     fn ready() -> Self {
         let mut fixture = Self::new();
         fixture.inspect(5432, Ok(server_with(1)));

@@ -1,5 +1,6 @@
-//! Rotates with overlap: switches to the other login, and closes the old one once nothing uses it. It runs after the current
-//! login was verified, and nothing that fails here takes that back.
+//! Runs a rotation with overlap: switches between the owner role and its twin (second login role), and disables the old role
+//! once nothing uses it. This runs after the current login was verified. A step that fails blocks the rotation, but the
+//! database stays verified.
 
 use jiff::Timestamp;
 
@@ -14,14 +15,14 @@ use crate::controller::database::rotation::{
 };
 use crate::process::clock;
 
-/// The most steps: the end of one rotation, and the beginning of the next.
+/// The maximum number of rotation steps in one call. It is enough to finish one rotation and begin the next.
 const MAX_STEPS: usize = 8;
 
-/// The stored credential after a step, or what the step waits for.
+/// The result of a rotation step: the updated credential, or the reason why the step has to wait.
 type Outcome = Result<Stored, Waiting>;
 
 impl Worker<'_> {
-    /// Advances the rotation of a verified login, and adds its progress to the verification.
+    /// Runs the rotation steps that are due, and returns `verification` updated with the rotation's progress.
     pub(crate) async fn rotate_login(
         &self,
         connection: &mut Connection<'_>,
@@ -36,7 +37,7 @@ impl Worker<'_> {
         Ok(Verification {
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,
-            // The twin may have been created just now.
+            // `verification` predates the rotation, which may just have created the twin role.
             twin_role: self
                 .uses_twin(credential)
                 .then(|| credential.username.clone())
@@ -47,14 +48,16 @@ impl Worker<'_> {
         })
     }
 
-    /// Uses the session of the verification. If that cannot answer, the next verification asks again.
+    /// Returns a warning if the twin (second login role) owns tables. Reuses the session that verified the login. Errors are
+    /// ignored, because the next verification checks again.
     async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Found) -> Option<String> {
         found.own_twin()?;
         let owner = &self.database.login_role;
         twin_tables_note(owner, &connection.login_session()?.foreign_owners(owner).await.ok()?)
     }
 
-    /// Takes the steps that are possible now, updating `stored`. Returns what the next step waits for.
+    /// Runs all rotation steps that are possible now, and updates `stored`. Returns why the rotation has to wait, or `None`
+    /// if it is complete.
     async fn advance_rotation(
         &self,
         connection: &mut Connection<'_>,
@@ -137,7 +140,8 @@ impl Worker<'_> {
         Ok(Ok(stored))
     }
 
-    /// Creates the twin if it is missing, and returns everything that blocks a switch.
+    /// Creates the twin (second login role) if it is missing. Returns a message for each problem that prevents switching
+    /// logins.
     async fn prepare_switch(
         &self,
         connection: &mut Connection<'_>,
@@ -162,7 +166,7 @@ impl Worker<'_> {
         Ok(switch_blockers(owner, Some(Logins { database, owner, current, next }), &pods))
     }
 
-    /// Logs in with the next login, and returns why the application could not use it.
+    /// Tests the new login before switching to it. Returns an error message if the application would not be able to use it.
     async fn try_login(
         &self,
         connection: &mut Connection<'_>,
@@ -176,7 +180,7 @@ impl Worker<'_> {
             Err(error) => Err(error),
         };
         Ok(match acts_as {
-            // The owner may have a `SET role` of its own.
+            // Only the twin must act as the owner. The owner may have been configured to act as any role.
             Ok(acts_as) if role == owner || acts_as == *owner => None,
             Ok(_) => Some(format!(
                 "The server ignores the setting role of {role:?}, so new tables would not belong to {owner:?}. Some releases of \
@@ -198,7 +202,8 @@ impl Worker<'_> {
         self.store(stored, Credential { next: None, rotation, ..credential }).await.map(Ok)
     }
 
-    /// The overlap begins when the Secret holds the new login: without a delivery, no time runs.
+    /// Stores the time at which the Tenant's Secret received the new login, or waits until it does. `minOverlap` and
+    /// `maxOverlap` count from that time.
     async fn record_delivery(&self, stored: &Stored) -> Result<Outcome, Stop> {
         let mut credential = stored.credential.clone();
         let delivered = self.delivered_login().await.filter(|delivered| delivered.is(&credential));
@@ -223,7 +228,7 @@ impl Worker<'_> {
         let role = if previous == self.database.login_role { found.role.as_ref() } else { found.own_twin() };
         let limits = self.planner(Some(&credential)).limits();
         let retirement = Retirement { previous, delivered_at, limits, now: clock::now() };
-        // A login that is closed already was left by an interrupted step.
+        // If the old role already has NOLOGIN, an earlier attempt was interrupted. Finish it without waiting.
         if role.is_some_and(|role| role.can_login) && !retirement.is_overdue() {
             let clients = connection.administrator().await?.clients_of(previous).await?;
             if let Some(waiting) = retirement.waiting(&self.consumers().await?, &clients) {
@@ -238,7 +243,8 @@ impl Worker<'_> {
         self.store(stored, credential).await.map(Ok)
     }
 
-    /// This is a step of its own after [`Self::retire`], because ending sessions and recovering from a crash rely on NOLOGIN.
+    /// Gives the retired owner role LOGIN again, without a password, for scheduled jobs. This is a separate step after
+    /// [`Self::retire`], which needs the role to have NOLOGIN to terminate its sessions and to resume after a crash.
     async fn restore_owner_login(
         &self,
         connection: &mut Connection<'_>,

@@ -1,4 +1,5 @@
-//! Replaces the owner's password at once: for `rotate` on a Database, and for `revoke`.
+//! Runs a *reset*, which replaces the owner role's password immediately. Users request one with the `rotate` annotation on a
+//! Database, or with the `revoke` annotation.
 
 use super::revoke::half_done;
 use crate::api::postgresql_tenant::requests::Request;
@@ -10,7 +11,7 @@ use crate::controller::database::rotation::{Method, twin_name};
 use crate::process::clock;
 
 impl Worker<'_> {
-    /// Stores the password of a reset before the server gets it, so that it is never lost.
+    /// Generates and stores the new password. This happens before it is set on the server, so that a crash cannot lose it.
     pub(crate) async fn begin_reset(&self, stored: Option<&Stored>, found: &Found) -> Result<Stored, Stop> {
         let before = stored.map(|stored| &stored.credential);
         let (rotation, next) = (self.reset_planner(before, found).begin(), Some(Password::random()?));
@@ -26,13 +27,14 @@ impl Worker<'_> {
         self.store(stored, Credential { next, rotation, ..stored.credential.clone() }).await
     }
 
-    /// A leaked password must stop working even if the next one cannot be delivered or moved to another store.
+    /// Whether this reset is a revocation. A leaked password must stop working, so a revocation proceeds even if the new
+    /// password cannot be delivered or moved to another credential store.
     fn is_urgent(&self, method: Method) -> bool {
         matches!(method, Method::Reset { ends_sessions: true, .. })
             && (self.planner(None).wants_revocation() || self.is_revoking())
     }
 
-    /// Gives the owner the stored next password, and closes the twin.
+    /// Sets the password that `begin_reset` stored on the owner role, and disables the twin (second login role).
     pub(crate) async fn reset(
         &self,
         connection: &mut Connection<'_>,
@@ -43,7 +45,8 @@ impl Worker<'_> {
         let Method::Reset { ends_sessions, opens_owner } = method else {
             return Err(StoreError::Conflict.into());
         };
-        // A move that is interrupted here is taken up again, because the next password is still waiting.
+        // Move the credential to the configured store first. If the move is interrupted, the reset is still pending, so the
+        // next reconcile resumes it.
         let moved = if self.is_urgent(method) {
             None
         } else {
@@ -69,14 +72,16 @@ impl Worker<'_> {
             }
         }
         self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {owner:?}"));
-        // The old password is gone, so the new one is stored for delivery whatever a login would say. That comes next.
+        // The old password no longer works, so make the new one current without testing it. The next step verifies the
+        // login.
         let rotation = before.rotation.after_reset();
         let (username, changed_at) = (owner.to_owned(), clock::now());
         self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before })
             .await
     }
 
-    /// Describes the progress of a reset after the server failed to set the password.
+    /// Extends the error of a failed password change to say how far the reset got. `is_closed` is true if the logins were
+    /// already disabled.
     fn password_not_set(&self, mut error: PgError, is_closed: bool) -> Stop {
         if is_closed {
             error.message = half_done(&error.message);
@@ -91,7 +96,7 @@ impl Worker<'_> {
         error.into()
     }
 
-    /// Changes logins on the server, unless the stored credential is no longer the one that calls for it.
+    /// Applies `changes` on the server. Fails with a conflict if the credential has changed since `stored` was read.
     pub(super) async fn change_logins(
         &self,
         connection: &mut Connection<'_>,
@@ -103,7 +108,7 @@ impl Worker<'_> {
         if is_done { Ok(()) } else { Err(StoreError::Conflict.into()) }
     }
 
-    /// Closes logins that are no longer in use, and ends their sessions.
+    /// Disables `roles`, terminates their sessions, and reports the change.
     pub(super) async fn close_logins(
         &self,
         connection: &mut Connection<'_>,
@@ -115,7 +120,7 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Reports the logins that a revocation has closed.
+    /// Reports that a revocation has disabled `roles`, with advice on disconnecting clients from a connection pooler.
     pub(super) fn revoked(&self, roles: &[&str]) {
         let advice = "Clients that are connected to a pooler stay logged in there, and must be disconnected. In PgBouncer:";
         let database = &self.database.database;
@@ -123,7 +128,8 @@ impl Worker<'_> {
         self.changed_with_advice(ChangeKind::LoginClosed, &closed(roles), &advice);
     }
 
-    /// Closes logins and ends their sessions, for the `stored` credential if it could be read.
+    /// Disables `roles` and terminates their sessions. Fails with a conflict if the credential has changed since `stored`
+    /// was read. `stored` is `None` if the credential store is unavailable.
     pub(super) async fn close(
         &self,
         connection: &mut Connection<'_>,
@@ -133,7 +139,7 @@ impl Worker<'_> {
         let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
         let session = connection.administrator().await?;
         let mut closed = session.change_logins(&changes, self.is_current(stored)).await;
-        // A session can hold the lock on its own role for as long as it likes.
+        // A session can block this change indefinitely by locking its own role. If so, terminate the sessions and try again.
         if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked)
             && self.is_current(stored).await
         {
@@ -153,7 +159,8 @@ impl Worker<'_> {
         })
     }
 
-    /// Whether a change is still wanted: the credential that calls for it is unchanged. Without one, only the Lease can tell.
+    /// Whether the credential store still holds `stored`, so that a change planned from it may commit. If `stored` is
+    /// `None`, checks that this process is still the leader instead.
     async fn is_current(&self, stored: Option<&Stored>) -> bool {
         let Some(stored) = stored else { return self.check_leadership().is_ok() };
         let read = self.backend.credentials.read(self.uid()).await;
@@ -161,7 +168,7 @@ impl Worker<'_> {
     }
 }
 
-/// Before PostgreSQL 16, only a superuser may change a role that has REPLICATION.
+/// Adds the likely fix to a permission error: before PostgreSQL 16, only a superuser may alter a role that has REPLICATION.
 fn with_permission_advice(mut error: PgError, roles: &[&str]) -> PgError {
     if error.kind == PgErrorKind::NotPermitted {
         let statements: Vec<String> =

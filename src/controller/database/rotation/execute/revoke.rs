@@ -1,4 +1,5 @@
-//! The first half of a revocation when the credential store fails: ending access needs only the server.
+//! Revokes access while the credential store is unavailable. Disabling the logins needs only the PostgreSQL server. The new
+//! password is set later, when the store works again.
 
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::backend::{Stop, Worker};
@@ -7,7 +8,7 @@ use crate::controller::database::provision::marker;
 use crate::controller::database::rotation::twin_name;
 
 impl Worker<'_> {
-    /// Whether the statuses show a revocation that is not finished.
+    /// Whether the status of the Database or its Tenant shows an unfinished revocation.
     pub(crate) fn is_revoking(&self) -> bool {
         let database = self.database;
         !database.is_import()
@@ -16,10 +17,11 @@ impl Worker<'_> {
                 || self.tenant.is_some_and(Tenant::awaits_revocation))
     }
 
-    /// Closes both logins and ends their sessions. `cause` is the store's error.
+    /// Disables both login roles and terminates their sessions. `cause` is the credential store's error.
     ///
-    /// Closed roles look like an administrator's lock, which Covenant never lifts. So if a login is open, this first returns
-    /// [`Observation::LoginOpen`] to have that recorded in the status.
+    /// Covenant never re-enables roles that an administrator has disabled, so it must first record that it disables them
+    /// itself. If `status.loginWasOpen` is not set yet and a login is enabled, this only returns [`Observation::LoginOpen`],
+    /// which sets that field.
     pub(crate) async fn revoke_without_store(&self, cause: &str) -> Result<Observation, Stop> {
         let (owner, status) = (self.database.login_role.as_str(), &self.database.status);
         let (mut connection, found) = self.inspect().await?;
@@ -33,7 +35,7 @@ impl Worker<'_> {
         let twin = found.own_twin().map(|_| twin_name(owner));
         let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
         self.close(&mut connection, &roles, None).await?;
-        // This repeats until the store is back, so report it only the first time.
+        // This function runs on every retry until the credential store recovers. Report the change only the first time.
         if found.role.iter().chain(found.own_twin()).any(|role| role.can_login) {
             self.revoked(&roles);
         }
@@ -41,7 +43,7 @@ impl Worker<'_> {
     }
 }
 
-/// The message of a revocation that has ended access, and cannot set the new password.
+/// Builds the message for a revocation that has disabled the logins but cannot set the new password yet.
 pub(super) fn half_done(cause: &str) -> String {
     format!(
         "The revocation has closed the logins and ended their sessions. The new password is still to come: {cause}"

@@ -1,4 +1,4 @@
-//! When a password changes, and in which way.
+//! Tests of the steps that `RotationPlanner` chooses for a rotation with overlap.
 
 use jiff::SignedDuration;
 
@@ -16,7 +16,7 @@ fn hours(hours: i64) -> Timestamp {
     START + SignedDuration::from_hours(hours)
 }
 
-/// A bound database whose Tenant has `rotation: {}`.
+/// A planner for a bound Database whose Tenant has `rotation: {}`.
 fn planner(stored: &Rotation) -> RotationPlanner<'_> {
     RotationPlanner {
         database: &NONE,

@@ -1,4 +1,4 @@
-//! When a password is replaced at once.
+//! Tests of when `ResetPlanner` replaces a password immediately.
 
 use super::*;
 use crate::api::postgresql_tenant::rotation::Requests;
@@ -13,7 +13,7 @@ fn revoke(value: &str) -> Requests {
     Requests { rotate: None, revoke: Some(value.to_owned()) }
 }
 
-/// A bound database without a twin.
+/// A planner for a bound Database that has no twin (second login role).
 fn bound<'a>(database: &'a Requests, tenant: &'a Requests, stored: &'a Rotation) -> ResetPlanner<'a> {
     let rotation = RotationPlanner {
         database,
@@ -28,7 +28,7 @@ fn bound<'a>(database: &'a Requests, tenant: &'a Requests, stored: &'a Rotation)
     ResetPlanner { rotation, former_tenant: None, has_twin: false, is_open: true, was_open: false }
 }
 
-/// A database with a twin that is not in use, after this Tenant has released it.
+/// A planner for a Database that `tenant` has released. Its twin (second login role) exists but is not in use.
 fn released<'a>(tenant: &'a str, database: &'a Requests, stored: &'a Rotation) -> ResetPlanner<'a> {
     let mut planner = bound(database, &NONE, stored);
     (planner.rotation.tenant, planner.rotation.tenant_uid) = (None, None);
