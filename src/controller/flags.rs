@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn values_out_of_range_are_one_line() {
+    fn invalid_values_give_a_one_line_error() {
         for (flag, value, right) in [
             ("--evaluation-steps", "0", "0 is not in 1..=100000000"),
             ("--evaluation-steps", "100000001", "100000001 is not in 1..=100000000"),

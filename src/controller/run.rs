@@ -120,7 +120,7 @@ impl Controller {
     }
 
     /// Starts every controller.
-    fn start(&self, ending: &CancellationToken) -> TaskTracker {
+    fn start(&self, stop: &CancellationToken) -> TaskTracker {
         let tasks = TaskTracker::new();
         let installation = Arc::new(self.flags.shared.rules.installation());
         let evaluator = Arc::new(Evaluator::new(self.flags.settings()));
@@ -139,10 +139,10 @@ impl Controller {
             self.metrics.clone(),
         ));
         for scope in &scopes {
-            tasks.spawn(self.contracts(scope.as_ref(), &installation, &evaluator, &pods, &events, ending));
+            tasks.spawn(self.contracts(scope.as_ref(), &installation, &evaluator, &pods, &events, stop));
         }
         let restore_key = async move { pods.fingerprint_key.restore_when_emptied().await };
-        tasks.spawn(ending.clone().run_until_cancelled_owned(restore_key));
+        tasks.spawn(stop.clone().run_until_cancelled_owned(restore_key));
         let backend = PostgresBackend::new(
             self.client.clone(),
             &self.flags.shared.namespace,
@@ -160,7 +160,7 @@ impl Controller {
             backend: Arc::new(backend.with_installation(installation.clone())),
             inspect_interval: DatabaseController::INSPECT_INTERVAL,
         };
-        databases.start(&tasks, ending);
+        databases.start(&tasks, stop);
         let certificates = CertificatesProcess {
             client: self.client.clone(),
             namespace: self.flags.shared.namespace.clone(),
@@ -169,7 +169,7 @@ impl Controller {
             metrics: self.metrics.clone(),
             events,
         };
-        certificates.start(&tasks, ending);
+        certificates.start(&tasks, stop);
         tasks.close();
         tasks
     }
@@ -188,7 +188,7 @@ impl Controller {
         evaluator: &Arc<Evaluator>,
         pods: &Arc<Pods>,
         events: &Events,
-        ending: &CancellationToken,
+        stop: &CancellationToken,
     ) -> impl Future<Output = ()> + use<> {
         let (waker, requeued) = mpsc::unbounded();
         let contracts = Arc::new(Contracts {
@@ -228,10 +228,10 @@ impl Controller {
             own,
             requeued,
         ]));
-        let (client, metrics, ending) = (self.client.clone(), self.metrics.clone(), ending.clone());
+        let (client, metrics, stop) = (self.client.clone(), self.metrics.clone(), stop.clone());
         async move {
-            if crds::are_served(&client, kind, &[check], &ending).await {
-                engine::run(kind, &*contracts, due, &metrics, &ending).await;
+            if crds::are_served(&client, kind, &[check], &stop).await {
+                engine::run(kind, &*contracts, due, &metrics, &stop).await;
             }
         }
     }

@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_of_the_documentation() {
+    fn metric_names_match_the_documentation() {
         let mut registry = Registry::default();
         let metrics = Metrics::register(&mut registry);
         metrics.reconciled(Kind::SecretContract, Duration::from_millis(3));

@@ -75,7 +75,7 @@ impl Session {
         let work = async {
             self.check_server(&client, identity).await?;
             if let Some(database) = database {
-                check_nothing_is_left_inside(&client, database).await?;
+                check_no_blockers_inside(&client, database).await?;
                 let found = find(&*client, database, role, uid).await?.database;
                 // Skip closing the database if an earlier DROP DATABASE was interrupted: it already refuses connections, and
                 // ALTER DATABASE would fail.
@@ -210,7 +210,7 @@ fn blockers(rows: &[Row]) -> Result<Vec<DropBlocker>, PgError> {
 
 /// Fails if the database has prepared transactions or subscriptions. They block a drop and can be removed only while
 /// connected to the database, so call this before blocking connections.
-async fn check_nothing_is_left_inside(client: &Client, database: &str) -> Result<(), PgError> {
+async fn check_no_blockers_inside(client: &Client, database: &str) -> Result<(), PgError> {
     let blockers = blockers(&blocker_rows(client, statements::DROP_BLOCKERS, database, &[]).await?)?;
     let is_inside =
         |blocker| matches!(blocker, DropBlocker::PreparedTransaction { .. } | DropBlocker::Subscription(_));

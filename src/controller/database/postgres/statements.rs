@@ -329,7 +329,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_texts_cannot_leave_their_quotes() {
+    fn identifiers_and_literals_are_escaped() {
         assert_eq!(set_marker("a\"b; --", "it's"), "COMMENT ON ROLE \"a\"\"b; --\" IS 'it''s'");
     }
 }

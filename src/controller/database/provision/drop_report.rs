@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn the_progress_says_only_what_the_server_shows() {
+    fn progress_reflects_the_state_of_the_server() {
         let whole = Found {
             role: Some(role(false)),
             twin: Some(role(true)),
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn no_statement_is_cut() {
+    fn statements_are_never_truncated() {
         let blocker = |index| DropBlocker::Dependencies {
             database: format!("{index:063}"),
             new_owner: Some("o".repeat(63)),

@@ -50,7 +50,7 @@ fn provisioning_resumes_after_each_step() {
         database: database("covenant:7").map(|found| FoundDatabase { is_public: true, ..found }),
         ..whole()
     };
-    for (kept, found, action) in [
+    for (stored, found, action) in [
         (StoredState::default(), Found::default(), Action::StoreCredential),
         (credential, Found::default(), Action::CreateRole),
         (credential, role_only, Action::CreateDatabase),
@@ -58,23 +58,23 @@ fn provisioning_resumes_after_each_step() {
         (credential, open_to_all, Action::Open),
         (credential, whole(), Action::LogIn),
     ] {
-        assert_eq!(wanted().next(&kept, &found), Ok(action), "{found:?}");
+        assert_eq!(wanted().next(&stored, &found), Ok(action), "{found:?}");
     }
 }
 
 #[test]
 fn foreign_roles_and_databases_are_not_changed() {
-    let nobody = |found: Option<FoundRole>| found.map(|role| FoundRole { comment: None, ..role });
-    let theirs = |found: Option<FoundDatabase>| {
+    let unmarked = |found: Option<FoundRole>| found.map(|role| FoundRole { comment: None, ..role });
+    let foreign = |found: Option<FoundDatabase>| {
         found.map(|database| FoundDatabase { owner: "dba".to_owned(), owner_comment: None, ..database })
     };
     for found in [
-        Found { role: nobody(role("")), ..Found::default() },
-        Found { role: nobody(role("")), ..whole() },
+        Found { role: unmarked(role("")), ..Found::default() },
+        Found { role: unmarked(role("")), ..whole() },
         Found { role: role("covenant:8"), database: None, ..whole() },
         Found { role: None, ..whole() },
-        Found { database: theirs(database("")), ..whole() },
-        Found { role: None, database: theirs(database("")), ..whole() },
+        Found { database: foreign(database("")), ..whole() },
+        Found { role: None, database: foreign(database("")), ..whole() },
     ] {
         for has_credential in [false, true] {
             let next = wanted().next(&StoredState { has_credential, ..StoredState::default() }, &found);
@@ -86,8 +86,8 @@ fn foreign_roles_and_databases_are_not_changed() {
 #[test]
 fn verified_database_is_never_recreated() {
     let evidence = evidence();
-    let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
-    assert_eq!(wanted().next(&kept, &whole()), Ok(Action::LogIn));
+    let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
+    assert_eq!(wanted().next(&stored, &whole()), Ok(Action::LogIn));
     let half = database("covenant:7").map(|found| FoundDatabase { is_half_dropped: true, ..found });
     for found in [
         Found::default(),
@@ -96,46 +96,46 @@ fn verified_database_is_never_recreated() {
         Found { database: half, ..whole() },
         Found { database: database("covenant:9"), ..whole() },
     ] {
-        let next = wanted().next(&kept, &found);
+        let next = wanted().next(&stored, &found);
         assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
     }
     let elsewhere = Found { server: "s2".to_owned(), ..Found::default() };
-    assert!(matches!(wanted().next(&kept, &elsewhere), Err(Blocker::Lost(_))));
+    assert!(matches!(wanted().next(&stored, &elsewhere), Err(Blocker::Lost(_))));
 }
 
 #[test]
 fn restored_database_is_adopted_and_closed_to_others() {
     let evidence = evidence();
-    let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
+    let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
     let restored = |is_public| Found {
         role: role("covenant:7").map(|found| FoundRole { oid: 12, ..found }),
         database: database("covenant:7").map(|found| FoundDatabase { oid: 23, is_public, ..found }),
         ..whole()
     };
-    assert_eq!(wanted().next(&kept, &restored(true)), Ok(Action::Open));
-    assert_eq!(wanted().next(&kept, &restored(false)), Ok(Action::LogIn));
+    assert_eq!(wanted().next(&stored, &restored(true)), Ok(Action::Open));
+    assert_eq!(wanted().next(&stored, &restored(false)), Ok(Action::LogIn));
     let opened_by_its_owner = Found {
         database: database("covenant:7").map(|found| FoundDatabase { is_public: true, ..found }),
         ..whole()
     };
-    assert_eq!(wanted().next(&kept, &opened_by_its_owner), Ok(Action::LogIn));
+    assert_eq!(wanted().next(&stored, &opened_by_its_owner), Ok(Action::LogIn));
 }
 
 #[test]
-fn a_password_changes_only_where_that_is_asked_for() {
+fn a_password_changes_only_on_request() {
     let evidence = evidence();
-    let kept = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
-    let lost = StoredState { has_credential: false, ..kept };
-    for (kept, next) in [
-        (kept, Ok(Action::LogIn)),
-        (StoredState { reset: Reset::Requested, ..kept }, Ok(Action::BeginReset)),
-        (StoredState { reset: Reset::Begun, ..kept }, Ok(Action::FinishReset)),
-        (StoredState { is_rotating: true, ..kept }, Ok(Action::RotateLogin)),
-        (StoredState { is_rotating: true, reset: Reset::Requested, ..kept }, Ok(Action::BeginReset)),
+    let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
+    let lost = StoredState { has_credential: false, ..stored };
+    for (stored, next) in [
+        (stored, Ok(Action::LogIn)),
+        (StoredState { reset: Reset::Requested, ..stored }, Ok(Action::BeginReset)),
+        (StoredState { reset: Reset::Begun, ..stored }, Ok(Action::FinishReset)),
+        (StoredState { is_rotating: true, ..stored }, Ok(Action::RotateLogin)),
+        (StoredState { is_rotating: true, reset: Reset::Requested, ..stored }, Ok(Action::BeginReset)),
         (lost, Err(Blocker::CredentialLost)),
         (StoredState { reset: Reset::Requested, ..lost }, Ok(Action::BeginReset)),
     ] {
-        assert_eq!(wanted().next(&kept, &whole()), next, "{kept:?}");
+        assert_eq!(wanted().next(&stored, &whole()), next, "{stored:?}");
     }
 }
 
@@ -165,26 +165,26 @@ fn closed(comment: &str) -> Option<FoundRole> {
 }
 
 #[test]
-fn a_drop_touches_only_what_the_marker_names() {
+fn a_drop_touches_only_marked_roles_and_their_database() {
     let whole = Found { role: closed("covenant:7"), ..whole() };
-    let parked = Found {
+    let renamed = Found {
         role: role("covenant:9"),
         database: database("covenant:9"),
         renamed_role: closed("covenant:7"),
         renamed_database: database("covenant:7"),
         ..whole.clone()
     };
-    let park = |with_database: bool| DropAction::Rename {
+    let rename = |with_database: bool| DropAction::Rename {
         with_database,
         evidence: ServerIdentity { database_oid: if with_database { 22 } else { 0 }, ..evidence() },
     };
     for (found, next) in [
-        (whole.clone(), park(true)),
-        (Found { database: None, ..whole.clone() }, park(false)),
-        (Found { database: database("covenant:9"), ..whole.clone() }, park(false)),
-        (parked.clone(), DropAction::DropDatabase),
-        (Found { renamed_database: None, ..parked.clone() }, DropAction::DropRole),
-        (Found { renamed_database: None, renamed_role: None, ..parked }, DropAction::Done),
+        (whole.clone(), rename(true)),
+        (Found { database: None, ..whole.clone() }, rename(false)),
+        (Found { database: database("covenant:9"), ..whole.clone() }, rename(false)),
+        (renamed.clone(), DropAction::DropDatabase),
+        (Found { renamed_database: None, ..renamed.clone() }, DropAction::DropRole),
+        (Found { renamed_database: None, renamed_role: None, ..renamed }, DropAction::Done),
         (Found { role: None, ..whole }, DropAction::Done),
         (Found::default(), DropAction::Done),
     ] {

@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_twin_needs_one_byte() {
+    fn an_owner_name_of_63_bytes_leaves_no_room_for_a_twin() {
         assert_eq!([62, 63].map(|bytes| name_blocker(&"a".repeat(bytes)).is_some()), [false, true]);
     }
 }

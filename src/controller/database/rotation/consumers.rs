@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_of_the_second_of_the_delivery_is_outdated_unless_it_was_restarted_for_it() {
+    fn a_pod_created_in_the_same_second_as_the_delivery_is_outdated_unless_restarted() {
         let pod = consumer(json!({"containers": [env(&["uri"])]}), json!({})).unwrap();
         let second = |second: i64| pod.created_at + jiff::SignedDuration::from_secs(second);
         assert_eq!([-1, 0, 1].map(|offset| pod.is_outdated(second(offset))), [false, true, true]);

@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_overlap_is_kept_to_the_second() {
+    fn max_overlap_is_enforced_to_the_second() {
         let limits = OverlapLimits { min: SignedDuration::ZERO, max: Some(SignedDuration::from_mins(60)) };
         let now = minute(70) - SignedDuration::from_secs(2);
         let retirement = Retirement { previous: "shop", delivered_at: minute(10), limits, now };

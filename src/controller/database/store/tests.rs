@@ -175,7 +175,7 @@ fn an_inspection_enqueues_only_a_database_that_has_changed() {
 }
 
 #[test]
-fn an_inspection_notices_another_owner() {
+fn an_inspection_detects_a_changed_owner() {
     let mut fixture = Fixture::ready();
     fixture.inspect(5432, Ok(ServerInfo { database_owners: [(1, 3)].into(), ..server_with(1) }));
     assert_eq!(fixture.observation(), Observation::Due);
@@ -215,7 +215,7 @@ fn a_failure_is_retried_with_backoff_and_reported_once() {
 }
 
 #[test]
-fn a_lost_connection_has_the_server_inspected() {
+fn a_lost_connection_triggers_a_server_inspection() {
     let mut fixture = Fixture::ready();
     let affected = fixture.observe(Observation::Unreachable { message: "closed".into() });
     assert!(affected.contains(&Resource::Instance.key("main")));

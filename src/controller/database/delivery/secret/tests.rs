@@ -59,7 +59,7 @@ fn stored(delivery: &Delivery<'_>, change: impl FnOnce(&mut Value)) -> StoredSec
 }
 
 #[test]
-fn the_keys_are_those_of_the_specification_and_every_part_is_escaped() {
+fn keys_follow_the_service_binding_spec_and_urls_are_escaped() {
     let credential = credential("p:w/d?");
     let endpoint = Endpoint { authorities: Some("PEM".to_owned()), ..ENDPOINT.clone() };
     let data = Delivery { endpoint: &endpoint, ..delivery(&credential) }.data().unwrap();
@@ -107,8 +107,9 @@ fn manual_changes_are_reverted() {
     assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), SecretStep::Change);
     assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), SecretStep::Change);
     assert_eq!(step(|secret| secret["immutable"] = json!(true)), SecretStep::Renew);
-    let going = |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
-    assert_eq!(step(going), SecretStep::Wait);
+    let terminating =
+        |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
+    assert_eq!(step(terminating), SecretStep::Wait);
     assert_eq!(delivery.step(None, &Vec::new()), SecretStep::Create);
 }
 
@@ -138,7 +139,7 @@ fn a_foreign_secret_is_not_changed() {
 }
 
 #[test]
-fn owners_of_others_stay() {
+fn other_owner_references_are_kept() {
     let credential = credential("one");
     let delivery = delivery(&credential);
     let other = json!({"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": "x"});
@@ -149,7 +150,7 @@ fn owners_of_others_stay() {
 }
 
 #[test]
-fn added_keys_are_filled_in_once() {
+fn placeholders_in_custom_keys_are_expanded_once() {
     let credential = credential("${host} &");
     let endpoint = Endpoint {
         host: "::1".to_owned(),

@@ -38,7 +38,7 @@ fn a_released_database_keeps_its_twin() {
 }
 
 #[test]
-fn requests_wait_for_the_overlap_and_become_one() {
+fn requests_during_an_overlap_are_deferred_and_merged() {
     let (stored, one, three) = (Rotation::default(), rotate("1"), rotate("3"));
     let first = RotationPlanner { tenant: Some(&one), ..planner(&stored) };
     assert_eq!(first.overlap_step(START, START), OverlapStep::Switch);
@@ -54,7 +54,7 @@ fn requests_wait_for_the_overlap_and_become_one() {
 }
 
 #[test]
-fn missed_due_times_make_one_rotation() {
+fn missed_schedules_cause_a_single_rotation() {
     let stored = Rotation::default();
     let daily = RotationPolicy { every: Some(SignedDuration::from_hours(24)), ..RotationPolicy::default() };
     let daily = RotationPlanner { policy: Some(daily), ..planner(&stored) };
@@ -64,7 +64,7 @@ fn missed_due_times_make_one_rotation() {
 }
 
 #[test]
-fn removing_the_field_leads_back_to_the_owner_within_the_last_limits() {
+fn removing_spec_rotation_switches_back_to_the_owner_with_the_last_limits() {
     let stored = Rotation::default();
     let overlap = OverlapLimits { min: SignedDuration::ZERO, max: Some(SignedDuration::from_mins(5)) };
     let policy = Some(RotationPolicy { every: None, overlap });
@@ -78,7 +78,7 @@ fn removing_the_field_leads_back_to_the_owner_within_the_last_limits() {
 }
 
 #[test]
-fn a_retired_owner_gets_login_only_beside_an_open_twin_and_between_rotations() {
+fn a_retired_owner_regains_login_only_if_the_twin_is_open_and_no_rotation_runs() {
     let role =
         |can_login| Some(FoundRole { can_login, comment: Some("covenant:7".into()), ..FoundRole::default() });
     let found = |owner, twin| Found { role: role(owner), twin: role(twin), ..Found::default() };

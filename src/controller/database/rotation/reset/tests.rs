@@ -61,7 +61,7 @@ fn a_reset_needs_a_new_request() {
 }
 
 #[test]
-fn sessions_end_for_a_revocation_and_where_there_is_no_tenant() {
+fn sessions_are_terminated_on_revocation_or_without_a_tenant() {
     let (stored, one, leak) = (Rotation::default(), rotate("1"), revoke("1"));
     for (planner, ends_sessions) in [
         (bound(&one, &NONE, &stored), false),
@@ -76,7 +76,7 @@ fn sessions_end_for_a_revocation_and_where_there_is_no_tenant() {
 }
 
 #[test]
-fn a_second_revocation_opens_what_the_first_has_closed() {
+fn a_second_revocation_restores_the_login_that_the_first_disabled() {
     let (stored, first, second) = (Rotation::default(), revoke("1"), revoke("2"));
     let begun = bound(&NONE, &first, &stored).begin();
     let again = ResetPlanner { is_open: false, ..with_next(bound(&NONE, &second, &begun)) };
@@ -109,14 +109,14 @@ fn a_database_with_a_twin_is_revoked_once_for_each_reopening() {
 }
 
 #[test]
-fn a_switch_does_not_answer_a_revocation() {
+fn switching_logins_does_not_satisfy_a_revocation() {
     let (stored, leak) = (Rotation::default(), revoke("1"));
     let switched = bound(&NONE, &leak, &stored).rotation.switched("shop");
     assert_eq!(bound(&NONE, &leak, &switched).reset(), Reset::Requested);
 }
 
 #[test]
-fn answers_belong_to_the_tenant_that_asked() {
+fn handled_requests_are_tracked_per_tenant() {
     let both = Requests { revoke: Some("1".to_owned()), ..rotate("1") };
     let legacy = Rotation { tenant: both.clone(), ..Rotation::default() };
     let first = legacy.for_tenant("t1", None);
