@@ -1,8 +1,8 @@
-//! Covenant keeps the contracts between application teams and their Kubernetes platform.
+//! Covenant checks that Kubernetes Secrets contain what applications need, and provisions PostgreSQL databases for teams.
 //!
-//! [`api`], [`format`], [`go`], [`rules`] and [`status`] are the library for callers: they compile without any feature, and
-//! have no async runtime, HTTP, clock, file or log. The other modules are the three programs and what they share.
-//! `docs/architecture.md` has the map.
+//! [`api`], [`format`], [`go`], [`rules`] and [`status`] are the library for other crates. They compile without any Cargo
+//! feature, and use no async runtime, HTTP, clock, files or logging. The other modules implement the webhook, the controller
+//! and the CLI. See `docs/architecture.md` for an overview.
 
 #![cfg_attr(
     not(all(feature = "cli", feature = "controller")),

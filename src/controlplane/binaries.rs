@@ -1,5 +1,7 @@
-//! Finds the Kubernetes binaries of one release, in `KUBEBUILDER_ASSETS` or else in the cache. Kubernetes
-//! 1.34 is fetched from conda-forge. Other releases, and 1.34 without conda, are built from source.
+//! Finds the binaries of a Kubernetes release, in `KUBEBUILDER_ASSETS` or in the user's cache folder.
+//!
+//! Missing binaries are added to the cache. Kubernetes 1.34 is downloaded from conda-forge if a conda tool is installed. In
+//! all other cases the binaries are built from source.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -12,7 +14,7 @@ use super::{Error, cache};
 pub struct Version {
     /// The minor version. All patches of a minor version have the same API.
     pub minor: u16,
-    /// The patch that is built from source.
+    /// The patch version to use when the release is built from source.
     pub patch: u16,
 }
 
@@ -28,7 +30,7 @@ pub const SUPPORTED: [Version; 4] = [
 const DEFAULT: Version = Version { minor: 34, patch: 4 };
 
 impl Version {
-    /// Reads `1.34`, `v1.34`, or the whole version `1.34.4`.
+    /// Parses `1.34`, `v1.34` or the full version `1.34.4`. Fails unless it is in [`SUPPORTED`].
     pub fn parse(text: &str) -> Result<Self, String> {
         let plain = text.trim().trim_start_matches('v');
         let is_asked =
@@ -39,7 +41,7 @@ impl Version {
         })
     }
 
-    /// The release of the API server in a folder.
+    /// Runs the `kube-apiserver` in `folder` to find its release. `None` if it is missing or the release is not supported.
     fn in_folder(folder: &Path) -> Option<Self> {
         let output = Command::new(folder.join("kube-apiserver")).arg("--version").output().ok()?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -53,23 +55,25 @@ impl fmt::Display for Version {
     }
 }
 
-/// Where the programs are.
+/// The paths of the binaries that a local control plane needs.
 #[derive(Clone, Debug)]
 pub struct Binaries {
-    /// The release.
+    /// The Kubernetes release of these binaries.
     pub version: Version,
-    /// etcd.
+    /// The path of `etcd`.
     pub etcd: PathBuf,
-    /// The API server.
+    /// The path of `kube-apiserver`.
     pub kube_apiserver: PathBuf,
-    /// Garbage collection, deletion of namespaces, aggregation of roles.
+    /// The path of `kube-controller-manager`, which is needed for garbage collection, namespace deletion and ClusterRole
+    /// aggregation.
     pub kube_controller_manager: PathBuf,
-    /// The command-line client; one on the `PATH` comes first.
+    /// The path of `kubectl`. If the `PATH` has a `kubectl`, that one is used.
     pub kubectl: PathBuf,
 }
 
 impl Binaries {
-    /// Finds the programs of a release, or fetches them. Without `asked` it is the one in `KUBEBUILDER_ASSETS`, else 1.34.
+    /// Finds the binaries of the release `asked`, and downloads or builds them if they are missing. The default is the
+    /// release in `KUBEBUILDER_ASSETS`, or else 1.34.
     pub fn obtain(asked: Option<Version>) -> Result<Self, Error> {
         let assets = cache::variable("KUBEBUILDER_ASSETS");
         let own = assets.as_deref().and_then(Version::in_folder);
@@ -90,12 +94,12 @@ impl Binaries {
     }
 }
 
-/// The folder of the cache with all programs of a release.
+/// Returns the cache folder with the binaries of a release. Downloads or builds them on first use.
 fn fetch(version: Version) -> Result<PathBuf, Error> {
     let name = format!("kubernetes-1.{}", version.minor);
     cache::programs(&name, |folder| {
         if version == DEFAULT && cache::conda().is_some() {
-            // Their dependencies are only needed on nodes.
+            // Skip the dependencies of these packages: only a Kubernetes node needs them.
             let packages = ["--no-deps", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd"];
             cache::install("Kubernetes 1.34", &packages, folder)
         } else {
@@ -104,7 +108,7 @@ fn fetch(version: Version) -> Result<PathBuf, Error> {
     })
 }
 
-/// Builds the programs from the Go modules of the source tree, which pin every source file by its checksum.
+/// Builds the binaries into `folder`, from the Go modules in `tests/kubernetes`. Their `go.sum` files pin all sources.
 fn build(version: Version, folder: &Path) -> Result<(), Error> {
     let modules = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kubernetes");
     let release = modules.join(format!("v{version}"));
@@ -117,7 +121,7 @@ fn build(version: Version, folder: &Path) -> Result<(), Error> {
             "it is built from Covenant's source tree; run `cargo demo` there, or set KUBEBUILDER_ASSETS",
         ));
     }
-    // Set the version that the binaries report; a module build cannot get it from git.
+    // Pass the version to the linker. Kubernetes' own build takes it from git, but a Go module has no git history.
     let variable = "k8s.io/component-base/version.git";
     let link = format!(
         "-s -w -X {variable}Version=v{version} -X {variable}Major=1 -X {variable}Minor={}",
@@ -181,8 +185,8 @@ mod tests {
         let program = work.folder().join("kube-apiserver");
         assert_eq!(Version::in_folder(work.folder()), None);
         for (version, expected) in [("1.36.1", Some(36)), ("1.31.0", None)] {
-            // Write it from a subprocess: a concurrently forked child could inherit our open file, which
-            // makes exec fail.
+            // Write the fake kube-apiserver from a subprocess. If this process had the file open for writing, a child forked
+            // by another test could inherit it, and running the file would fail with ETXTBSY.
             let mut command = Command::new("/bin/sh");
             command.args(["-c", "printf '#!/bin/sh\\necho Kubernetes v%s' \"$1\" >\"$0\"; chmod 755 \"$0\""]);
             command.arg(&program).arg(version);

@@ -1,4 +1,4 @@
-//! Programs that are fetched once and kept: `covenant/` in the user's cache folder.
+//! A cache of downloaded and built binaries, in `covenant/` under the user's cache folder.
 
 use std::env;
 use std::fs::{self, File};
@@ -15,10 +15,11 @@ const CONDA: [&str; 3] = ["micromamba", "mamba", "conda"];
 /// The delays between download attempts.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(15)];
 
-/// The file that says that a folder is complete.
+/// The marker file that is created in a cache entry after the entry has been filled completely.
 const COMPLETE: &str = ".complete";
 
-/// The `bin` folder of a cache entry. If the entry is missing, `fill` creates it under a lock.
+/// Returns the `bin` folder of the cache entry `name`. If the entry is missing, calls `fill` to create it, while holding a
+/// file lock against other processes.
 pub(super) fn programs(name: &str, fill: impl FnOnce(&Path) -> Result<(), Error>) -> Result<PathBuf, Error> {
     programs_in(&folder()?, name, fill)
 }
@@ -38,7 +39,7 @@ fn programs_in(
             lock.lock().map_err(Error::file(&path))?;
         }
         if !folder.join(COMPLETE).exists() {
-            // Remove the leftovers of a killed process.
+            // A process that failed or was killed may have left an incomplete entry. Remove it.
             let _ = fs::remove_dir_all(&folder);
             fill(&folder)?;
             File::create(folder.join(COMPLETE)).map_err(Error::file(&folder))?;
@@ -47,8 +48,8 @@ fn programs_in(
     Ok(folder.join("bin"))
 }
 
-/// The cache folder. Root gets `/var/cache`, because PostgreSQL then runs as another user, who cannot enter
-/// root's home.
+/// Returns Covenant's cache folder. For root it is under `/var/cache`: PostgreSQL then runs as `nobody`, and could not reach
+/// its binaries in root's home.
 fn folder() -> Result<PathBuf, Error> {
     let missing = "no folder to keep programs in: set XDG_CACHE_HOME or HOME";
     let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
@@ -64,12 +65,12 @@ fn folder() -> Result<PathBuf, Error> {
     Ok(cache.join("covenant"))
 }
 
-/// The absolute path in an environment variable.
+/// Reads an environment variable as a path, and makes the path absolute. `None` if the variable is unset or empty.
 pub(super) fn variable(name: &str) -> Option<PathBuf> {
     env::var_os(name).filter(|value| !value.is_empty()).and_then(|value| std::path::absolute(value).ok())
 }
 
-/// A program on the `PATH`.
+/// Searches the `PATH` for the program `name`.
 pub(super) fn on_path(name: &str) -> Option<PathBuf> {
     env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(name)).find(|path| path.is_file())
 }
@@ -79,14 +80,15 @@ pub(super) fn conda() -> Option<PathBuf> {
     CONDA.into_iter().find_map(on_path)
 }
 
-/// The folder with the programs of one package of conda-forge, which is fetched if it is not in the cache.
+/// Returns the `bin` folder of a conda-forge package. Downloads the package unless it is already cached.
 pub fn from_conda_forge(package: &str, version: &str) -> Result<PathBuf, Error> {
     let fetch =
         |folder: &Path| install(&format!("{package} {version}"), &[&format!("{package}={version}")], folder);
     programs(&format!("{package}-{version}"), fetch)
 }
 
-/// Installs packages from conda-forge into a new folder. Some programs do not work anywhere else, so it must not be moved.
+/// Installs packages from conda-forge into `folder`. Do not move the folder afterwards: some programs have its path built
+/// in.
 pub(super) fn install(what: &str, packages: &[&str], folder: &Path) -> Result<(), Error> {
     let remedy = "install micromamba, mamba or conda, which fetch it from conda-forge";
     let tool = conda().ok_or_else(|| Error::Missing(format!("no {what}: {remedy}")))?;
@@ -136,7 +138,7 @@ mod tests {
         let work = Processes::new().unwrap();
         let made = AtomicU32::new(0);
         let fill = |folder: &Path| {
-            // This fails if the failed attempt's folder was not removed.
+            // `create_dir` fails if the folder of the first, failed attempt still exists.
             fs::create_dir(folder).unwrap();
             if made.fetch_add(1, Ordering::Relaxed) == 0 { Err(Error::Failed("no".into())) } else { Ok(()) }
         };

@@ -5,22 +5,22 @@ use std::path::Path;
 /// Why a server or one of its programs is unavailable.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The user has to install or set something first.
+    /// A prerequisite is missing: the user has to install a program or set an environment variable.
     #[error("{0}")]
     Missing(String),
-    /// A process ended or did not become ready. The text ends with the last lines of its log.
+    /// A process exited, or did not become ready in time. The message includes the last lines of the process's log.
     #[error("{0}")]
     NotReady(String),
-    /// A certificate could not be made.
+    /// A certificate could not be created.
     #[error(transparent)]
     Certificate(#[from] crate::pki::Error),
-    /// Anything else.
+    /// Any other failure, such as an I/O error.
     #[error("{0}")]
     Failed(String),
 }
 
 impl Error {
-    /// A file error with its path, for `map_err`.
+    /// Returns a function for `map_err` that converts an I/O error and adds `path` to its message.
     pub fn file(path: impl AsRef<Path>) -> impl FnOnce(std::io::Error) -> Self {
         move |error| Self::Failed(format!("{}: {error}", path.as_ref().display()))
     }

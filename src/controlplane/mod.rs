@@ -1,12 +1,12 @@
-//! Real servers on this machine, for the demo and for tests: a Kubernetes control plane and PostgreSQL. Nothing here runs
+//! Runs a real Kubernetes control plane and PostgreSQL as local processes, for the demo and the tests. This code never runs
 //! inside a cluster.
 //!
-//! - [`binaries`] finds Kubernetes' programs, or fetches them into a cache.
+//! - [`binaries`] finds the Kubernetes binaries, or fetches them into a cache.
 //! - [`ControlPlane`] is a running etcd, kube-apiserver and kube-controller-manager.
-//! - [`postgresql`] does both for a PostgreSQL server.
-//! - [`processes`] stops all of them when this program exits, even if it is killed.
+//! - [`postgresql`] finds or fetches PostgreSQL, and runs a server.
+//! - [`Processes`] stops all these servers when this program exits, even if it is killed.
 //!
-//! Every function here blocks. From async code call them in `spawn_blocking`.
+//! Every function here blocks. From async code, call them in `spawn_blocking`.
 
 pub mod binaries;
 mod cache;

@@ -10,19 +10,19 @@ use super::{Binaries, Error};
 use crate::pki::{Authority, LeafRequest, Pair};
 use crate::process::clock;
 
-/// The name of etcd as a process of the control plane.
+/// The name under which [`Processes`](super::Processes) tracks etcd.
 pub const ETCD: &str = "etcd";
-/// The name of kube-apiserver as a process of the control plane.
+/// The name under which [`Processes`](super::Processes) tracks kube-apiserver.
 pub const KUBE_APISERVER: &str = "kube-apiserver";
-/// The name of kube-controller-manager as a process of the control plane.
+/// The name under which [`Processes`](super::Processes) tracks kube-controller-manager.
 pub const KUBE_CONTROLLER_MANAGER: &str = "kube-controller-manager";
 
-/// How long certificates last: longer than anything here runs.
+/// Certificates are valid for a year, which is longer than any demo or test runs.
 const VALIDITY: SignedDuration = SignedDuration::from_hours(365 * 24);
-/// Leaves room for a clock that is set back a little.
+/// Certificates are backdated by this much, so that they stay valid if the clock is set back a little.
 const BACKDATE: SignedDuration = SignedDuration::from_hours(1);
 
-/// Anonymous requests reach only the health endpoints.
+/// The API server's authentication configuration. It allows anonymous requests only to the health endpoints.
 const AUTHENTICATION: &str = "apiVersion: apiserver.config.k8s.io/v1
 kind: AuthenticationConfiguration
 anonymous:
@@ -42,13 +42,13 @@ impl LocalCa {
         self.0.cert_pem()
     }
 
-    /// The certificate of a server that listens on loopback.
+    /// Issues a server certificate for `localhost` and 127.0.0.1.
     pub(super) fn server(&self, name: &str) -> Result<Pair, Error> {
         let request = LeafRequest::serving(name, clock::now() - BACKDATE, clock::now() + VALIDITY);
         Ok(self.0.issue(request.dns_name("localhost").ip_address(Ipv4Addr::LOCALHOST))?)
     }
 
-    /// The certificate of a client in a group, which may be empty.
+    /// Issues a client certificate for the Kubernetes user `name` in `group`. An empty `group` means no group.
     pub(super) fn client(&self, name: &str, group: &str) -> Result<Pair, Error> {
         let request = LeafRequest::client(name, clock::now() - BACKDATE, clock::now() + VALIDITY);
         Ok(self.0.issue(if group.is_empty() { request } else { request.organization(group) })?)
@@ -64,14 +64,14 @@ pub(super) fn write_private(path: &Path, content: &str) -> Result<(), Error> {
     file.and_then(|mut file| file.write_all(content.as_bytes())).map_err(Error::file(path))
 }
 
-/// Writes certificates, keys and configuration files, which the flags below name.
+/// Writes the certificates, keys and configuration files that the command lines of the components refer to.
 pub(super) fn write_files(folder: &Path, authority: &LocalCa) -> Result<(), Error> {
     let write = |name: &str, content: &str| write_private(&folder.join(name), content);
     for (name, pair) in [
         ("etcd", authority.server(ETCD)?),
         ("etcd-client", authority.client(KUBE_APISERVER, "")?),
         ("kube-apiserver", authority.server(KUBE_APISERVER)?),
-        // Signs the tokens of service accounts.
+        // The API server signs service account tokens with this key.
         ("service-account", authority.server("service-account")?),
     ] {
         write(&format!("{name}.crt"), &pair.cert_pem)?;
@@ -81,7 +81,7 @@ pub(super) fn write_files(folder: &Path, authority: &LocalCa) -> Result<(), Erro
     write("authentication.yaml", AUTHENTICATION)
 }
 
-/// etcd, without fsync because its data is disposable.
+/// Builds the command that starts etcd. fsync is off, because the data is disposable.
 pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
     let url = format!("https://127.0.0.1:{port}");
     let mut command = Command::new(&binaries.etcd);
@@ -93,19 +93,19 @@ pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
         "--client-cert-auth",
     ]);
     command.arg(format!("--listen-client-urls={url}")).arg(format!("--advertise-client-urls={url}"));
-    // There are no peers, but the flag cannot be empty.
+    // This etcd has no peers, but the flag cannot be empty, so let it listen on any free port.
     command.arg("--listen-peer-urls=http://127.0.0.1:0");
     command
 }
 
-/// kube-apiserver, with what a production cluster has: RBAC and tokens of service accounts.
+/// Builds the command that starts kube-apiserver. As in production, RBAC and service account tokens are enabled.
 pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &[&str]) -> Command {
     let mut command = Command::new(&binaries.kube_apiserver);
     command.arg(format!("--secure-port={port}")).arg(format!("--etcd-servers=https://127.0.0.1:{etcd}"));
     command.args([
         "--bind-address=127.0.0.1",
-        // Endpoints may not hold a loopback address, and nothing here needs those of the Service
-        // `kubernetes`.
+        // Turn off the reconciler for the Endpoints of the `kubernetes` Service. Endpoints cannot contain a loopback
+        // address, and nothing here uses them.
         "--advertise-address=127.0.0.1",
         "--endpoint-reconciler-type=none",
         "--service-cluster-ip-range=10.0.0.0/24",
@@ -126,7 +126,7 @@ pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &
     command
 }
 
-/// kube-controller-manager, without a listening port.
+/// Builds the command that starts kube-controller-manager. It listens on no port.
 pub(super) fn kube_controller_manager(binaries: &Binaries) -> Command {
     let mut command = Command::new(&binaries.kube_controller_manager);
     command.args([
@@ -136,7 +136,8 @@ pub(super) fn kube_controller_manager(binaries: &Binaries) -> Command {
         "--service-account-private-key-file=service-account.key",
         "--root-ca-file=ca.crt",
         "--leader-elect=false",
-        // At the default 20 QPS it spends five seconds on its own service accounts at startup.
+        // Raise the rate limit. At the default of 20 QPS, creating the controllers' service accounts delays startup by five
+        // seconds.
         "--kube-api-qps=1000",
         "--kube-api-burst=2000",
         "--profiling=false",

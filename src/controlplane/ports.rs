@@ -1,7 +1,7 @@
 //! Allocates ports for local servers.
 //!
-//! An ephemeral port would not do: the system may give it to any connection before the server has bound it, or while the
-//! server restarts.
+//! Ephemeral ports are not used: the kernel could give such a port to an outgoing connection before the server binds it, or
+//! while the server restarts.
 
 use std::net::{Ipv4Addr, UdpSocket};
 use std::ops::Range;
@@ -11,20 +11,21 @@ use tokio::net::TcpSocket;
 
 use super::Error;
 
-/// Below the ephemeral ports of Linux and macOS, and below the node ports of Kubernetes.
+/// The range to allocate from. It is below the ephemeral ports of Linux and macOS, and below Kubernetes' NodePorts.
 const PORTS: Range<u16> = 20_000..30_000;
 /// How many ports a process reserves at once.
 const BLOCK: u16 = 50;
 
-/// A free TCP port on 127.0.0.1. While this process lives, no other call returns it, here or in another process.
+/// Returns a free TCP port on 127.0.0.1. Until this process exits, no other call returns the same port, not even in another
+/// process.
 pub fn free_port() -> Result<u16, Error> {
     static RESERVED: Mutex<Reserved> = Mutex::new(Reserved::new());
     RESERVED.lock().take()
 }
 
 struct Reserved {
-    /// A process reserves a block by binding its first port for UDP. That lock ends with the process and
-    /// leaves TCP free.
+    /// One UDP socket for each block of ports that this process has reserved, bound to the block's first port. The socket
+    /// acts as a lock between processes: it is released on exit, and leaves the TCP port free.
     locks: Vec<UdpSocket>,
     unused: Range<u16>,
 }
@@ -50,14 +51,14 @@ impl Reserved {
 fn lock_block() -> Option<(u16, UdpSocket)> {
     let blocks = PORTS.step_by(BLOCK.into());
     let count = blocks.len();
-    // Start at a block chosen by PID, because clients of a process that just exited may still connect to its
-    // ports.
+    // Choose the first block to try by PID, so that a new process rarely reuses the ports of one that has just exited. Old
+    // clients may still be connecting to those.
     let mut blocks = blocks.cycle().skip(std::process::id() as usize % count).take(count);
     blocks.find_map(|first| Some((first, UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).ok()?)))
 }
 
-/// Binds without listening. A child forked by another thread briefly inherits the socket, and a listening one
-/// would block the server's bind.
+/// Tests a port by binding it. The socket must not listen: a child forked by another thread inherits it for a moment, and a
+/// listening socket would then keep the real server from binding the port.
 fn is_free(port: u16) -> bool {
     let bound = TcpSocket::new_v4().and_then(|socket| {
         socket.set_reuseaddr(true)?;

@@ -1,5 +1,5 @@
-//! A private PostgreSQL server on loopback, with TLS and SCRAM as in production. It ends with the process
-//! that started it.
+//! Runs a temporary PostgreSQL server on loopback, with TLS and SCRAM as in production. The server stops when the process
+//! that started it exits.
 
 use std::fs::{self, Permissions};
 use std::ops::RangeInclusive;
@@ -17,11 +17,12 @@ use super::{Error, Output, Processes, cache, free_port};
 /// The major versions that Covenant supports.
 pub const MAJORS: RangeInclusive<u32> = 14..=18;
 
-/// The server's name as a process.
+/// The name of the server's binary, and the name under which [`Processes`] tracks it.
 const SERVER: &str = "postgres";
-/// The role that an Instance's Secret names.
+/// The admin role for Covenant to log in as. Its credentials go into the Secret of a PostgreSQLInstance.
 const ADMINISTRATOR: &str = "administrator";
-/// The user and group `nobody`, by the numbers that all distributions give them. PostgreSQL refuses to run as root.
+/// The UID and GID of `nobody`. If this process is root, the server runs as `nobody`, because PostgreSQL refuses to run as
+/// root.
 const NOBODY: u32 = 65534;
 
 /// How long a fast shutdown may take.
@@ -29,33 +30,33 @@ const STOP_GRACE: Duration = Duration::from_secs(30);
 /// The interval between readiness checks.
 const POLL: Duration = Duration::from_millis(20);
 
-/// The folder with a major version's programs: `$PG_PREFIXES/<major>/bin`, by default that of Debian's packages.
+/// Looks for installed PostgreSQL binaries in `$PG_PREFIXES/<major>/bin`. The default prefix is that of Debian's packages.
 fn find(major: u32) -> Option<PathBuf> {
     let prefixes = cache::variable("PG_PREFIXES").unwrap_or_else(|| "/usr/lib/postgresql".into());
     Some(prefixes.join(major.to_string()).join("bin")).filter(|folder| folder.join("initdb").is_file())
 }
 
-/// The folder with a major version's programs, which are fetched into the cache if they are not installed.
+/// Returns the folder with the binaries of a PostgreSQL major version. Downloads them if they are not installed.
 pub fn obtain(major: u32) -> Result<PathBuf, Error> {
     find(major).map_or_else(|| cache::from_conda_forge("postgresql", &major.to_string()), Ok)
 }
 
-/// Whether the programs of a major version are there or can be fetched.
+/// Whether this PostgreSQL major version is installed, or a conda tool is available to download it.
 pub fn is_in_reach(major: u32) -> bool {
     find(major).is_some() || cache::conda().is_some()
 }
 
-/// The newest installed major version, else the newest supported one.
+/// Returns the newest installed major version. If none is installed, returns the newest supported one.
 pub fn newest() -> u32 {
     MAJORS.rev().find(|major| find(*major).is_some()).unwrap_or(*MAJORS.end())
 }
 
-/// How a server is started.
+/// The options for [`PostgreSql::start`].
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Further lines of `postgresql.conf`, such as `log_statement = all`.
+    /// Extra lines for `postgresql.conf`, such as `log_statement = all`.
     pub settings: String,
-    /// Whether connections use TLS. If not, the server offers none.
+    /// If true, the server requires TLS. If false, it does not offer TLS at all.
     pub tls: bool,
 }
 
@@ -65,15 +66,15 @@ impl Default for Options {
     }
 }
 
-/// A running private server. Dropping it stops the server and removes its data.
+/// A running temporary PostgreSQL server. Dropping this value stops the server and removes its data.
 pub struct PostgreSql {
     /// The port on 127.0.0.1; the server's certificate is for that address and for `localhost`.
     pub port: u16,
     /// The CA certificate that signed the server's certificate, in PEM.
     pub authority: String,
-    /// A role with LOGIN, CREATEDB and CREATEROLE that is no superuser.
+    /// The name of an admin role that has LOGIN, CREATEDB and CREATEROLE, but is not a superuser.
     pub administrator: String,
-    /// Its password.
+    /// The password of the `administrator` role.
     pub administrator_password: String,
     /// The password of the superuser `postgres`.
     pub superuser_password: String,
@@ -83,7 +84,7 @@ pub struct PostgreSql {
 }
 
 impl PostgreSql {
-    /// Starts a server of a major version, whose programs are fetched if need be, and waits until it is ready.
+    /// Starts a server of the given major version, and waits until it is ready. Downloads the binaries if necessary.
     pub fn start(major: u32, options: Options) -> Result<Self, Error> {
         let programs = obtain(major)?;
         retry(|| {
@@ -105,13 +106,13 @@ impl PostgreSql {
         })
     }
 
-    /// Makes the data folder, with certificate and configuration.
+    /// Runs `initdb`, then writes the server's certificate and configuration into the data folder.
     fn initialize(&self, authority: &LocalCa, settings: &str) -> Result<(), Error> {
         let (folder, data) = (self.processes.folder(), self.data());
         fs::create_dir(&data).map_err(Error::file(&data))?;
         chown_to_server(&data)?;
         if runs_as_root() {
-            // Let the server's user traverse the folder, but not list it.
+            // The server will run as `nobody`. Let that user traverse the folder, but not list it.
             fs::set_permissions(folder, Permissions::from_mode(0o711)).map_err(Error::file(folder))?;
         }
         let password = folder.join("password");
@@ -143,7 +144,7 @@ impl PostgreSql {
         )
     }
 
-    /// The command that runs one of PostgreSQL's programs, as `nobody` if this process is root.
+    /// Builds a command for a PostgreSQL binary such as `initdb`. If this process is root, the command runs as `nobody`.
     pub fn program(&self, name: &str) -> Command {
         let program = self.programs.join(name);
         if !runs_as_root() {
@@ -164,7 +165,8 @@ impl PostgreSql {
         self.processes.wait_until_ready(&[SERVER], POLL, blocker)
     }
 
-    /// Reads the lock file, as `pg_ctl` does: the first line is the server's PID, the eighth its state.
+    /// Checks readiness as `pg_ctl` does, from `postmaster.pid`: the first line is the server's PID, and the eighth is its
+    /// state.
     fn is_ready(&self, pid: &str) -> bool {
         let text = fs::read_to_string(self.data().join("postmaster.pid")).unwrap_or_default();
         let mut lines = text.lines();
@@ -172,7 +174,7 @@ impl PostgreSql {
     }
 
     fn create_administrator(&self) -> Result<(), Error> {
-        // Keep the password out of the log, whatever the settings.
+        // Turn off statement logging first, so that the password stays out of the log even if the options enable logging.
         let statements = format!(
             "SET log_statement = 'none'; SET log_min_duration_statement = -1;\n\
              CREATE ROLE {} LOGIN CREATEDB CREATEROLE PASSWORD '{}';",
@@ -181,18 +183,19 @@ impl PostgreSql {
         self.psql("postgres", &statements).or_fail("creating the administrator's role").map(drop)
     }
 
-    /// Runs SQL statements with `psql` as the superuser, each in a transaction of its own, and stops at the first that
-    /// fails. Rows come one a line with `|` between the columns; errors come with their SQLSTATE.
+    /// Runs SQL statements with `psql` as the superuser, in autocommit mode, and stops at the first error. The output has
+    /// one row per line, with `|` between the columns. Errors include their SQLSTATE.
     pub fn psql(&self, database: &str, statements: &str) -> Output {
         self.psql_as("postgres", &self.superuser_password, database, statements)
     }
 
-    /// Like [`Self::psql`], as another role.
+    /// Like [`Self::psql`], but logs in as `user`.
     pub fn psql_as(&self, user: &str, password: &str, database: &str, statements: &str) -> Output {
         let mut psql = Command::new(self.programs.join("psql"));
         psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only"]);
         psql.args(["--set=ON_ERROR_STOP=1", "--set=VERBOSITY=verbose"]);
-        // Before version 15, libpq does not compare an address with a certificate.
+        // Verify the certificate against the name `localhost`: before version 15, libpq ignores a certificate's IP
+        // addresses.
         psql.env_clear().env("PGHOST", "localhost").env("PGHOSTADDR", "127.0.0.1");
         psql.env("PGPORT", self.port.to_string());
         psql.env("PGUSER", user).env("PGPASSWORD", password).env("PGDATABASE", database);
@@ -210,8 +213,8 @@ impl PostgreSql {
         String::from_utf8_lossy(&fs::read(self.processes.log_file(SERVER)).unwrap_or_default()).into_owned()
     }
 
-    /// Replaces a file of the data folder, such as `pg_hba.conf`, `server.crt` or `server.key`. The server reads it at
-    /// [`Self::restart`]. For a setting use `ALTER SYSTEM`.
+    /// Writes a file in the data folder, such as `pg_hba.conf`, `server.crt` or `server.key`. Call [`Self::restart`] to
+    /// apply it. To change a setting, use `ALTER SYSTEM` instead.
     pub fn write(&self, name: &str, content: &str) -> Result<(), Error> {
         write_for_server(&self.data().join(name), content)
     }
@@ -221,14 +224,15 @@ impl PostgreSql {
         &self.programs
     }
 
-    /// The data folder.
+    /// The server's data directory (`PGDATA`).
     pub fn data(&self) -> PathBuf {
         self.processes.folder().join("data")
     }
 
-    /// Ends all sessions and the server. The data stays, and [`Self::restart`] starts it again on the same port.
+    /// Disconnects all clients and stops the server. The data is kept, and [`Self::restart`] starts the server again on the
+    /// same port.
     pub fn stop(&self) -> Result<(), Error> {
-        // On SIGTERM it would wait for its clients.
+        // SIGINT requests a fast shutdown. On SIGTERM, PostgreSQL would wait for its clients to disconnect.
         self.processes.stop(SERVER, Signal::INT, STOP_GRACE).map(|_| ())
     }
 
@@ -241,7 +245,8 @@ impl PostgreSql {
 
 impl Drop for PostgreSql {
     fn drop(&mut self) {
-        // Stop it cleanly: SIGKILL would leak its shared memory.
+        // Shut the server down cleanly first. Dropping `processes` sends SIGKILL, which would leak PostgreSQL's shared
+        // memory.
         let _ = self.stop();
     }
 }
@@ -256,7 +261,7 @@ fn write_for_server(path: &Path, content: &str) -> Result<(), Error> {
     chown_to_server(path)
 }
 
-/// Makes the server's user the owner of a file or folder.
+/// Gives a file or folder to `nobody` if this process is root, because the server then runs as `nobody`.
 fn chown_to_server(path: &Path) -> Result<(), Error> {
     if runs_as_root() {
         chown(path, Some(NOBODY), Some(NOBODY)).map_err(Error::file(path))?;
@@ -264,7 +269,7 @@ fn chown_to_server(path: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// A new password of 32 hexadecimal digits.
+/// Generates a random password of 32 hexadecimal digits.
 fn password() -> Result<String, Error> {
     let mut bytes = [0; 16];
     aws_lc_rs::rand::fill(&mut bytes).map_err(|_| Error::Failed("no random numbers".to_owned()))?;

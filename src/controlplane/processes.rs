@@ -1,8 +1,8 @@
-//! A temporary folder and the processes that run in it. Both are cleaned up when this program exits,
-//! even on SIGKILL.
+//! Runs child processes in a temporary folder. The processes and the folder are cleaned up when this program exits, even on
+//! SIGKILL.
 //!
-//! The processes run in their own process group. A guard shell reads a pipe from this program; when the pipe
-//! closes, it kills the group and removes the folder.
+//! The children run in a separate process group. The *guard* is a shell that reads a pipe from this program. When the pipe
+//! closes, the guard kills the process group and removes the folder.
 
 use std::collections::BTreeMap;
 use std::fs::{DirBuilder, File};
@@ -19,44 +19,46 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::Error;
 
-/// `$1` is the process group, `$2` the folder. SIGINT comes first, so that PostgreSQL releases its
-/// shared memory.
+/// The cleanup script. It waits until its standard input closes, then kills the process group `$1` and removes the folder
+/// `$2`. It sends SIGINT before SIGKILL, so that PostgreSQL can release its shared memory.
 const GUARD: &str = r#"
 cat >/dev/null
 if kill -s INT -- "-$1"; then sleep 1; kill -s KILL -- "-$1"; fi
 for attempt in 1 2 3 4 5 6 7 8 9; do rm -rf -- "$2" && exit; sleep 1; done
 "#;
 
-/// The variables that a background process inherits. Others may change what it does, such as `ETCD_NAME`.
+/// The only environment variables that a background process inherits. Others, such as `ETCD_NAME`, could change its
+/// behaviour.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "TMPDIR", "LANG"];
 
-/// How long a process may take to be ready. Usually it is seconds; a machine busy with builds takes longer.
+/// The timeout for a process to become ready. Startup usually takes seconds, but much longer on a machine that is busy
+/// compiling.
 const READY: Duration = Duration::from_mins(5);
-/// How long the kernel gets to end a process after SIGKILL.
+/// How long to wait for a process to exit after SIGKILL.
 const KILLED: Duration = Duration::from_secs(30);
-/// The interval between checks of a process.
+/// How often to check whether a process has exited.
 const POLL: Duration = Duration::from_millis(10);
-/// How many of a log's last lines an error shows.
+/// How many lines from the end of a process's log to include in an error.
 const LOG_LINES: usize = 8;
 
 /// The exit code and output of a finished program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Output {
-    /// The exit code; none if a signal ended it.
+    /// The exit code, or `None` if a signal killed the program.
     pub code: Option<i32>,
-    /// Its standard output.
+    /// The program's standard output.
     pub stdout: String,
-    /// Its standard error.
+    /// The program's standard error.
     pub stderr: String,
 }
 
 impl Output {
-    /// Whether it ended with exit code 0.
+    /// Whether the program exited with code 0.
     pub fn is_success(&self) -> bool {
         self.code == Some(0)
     }
 
-    /// Its standard output, or an error that says what it failed to do.
+    /// Returns the standard output if the program succeeded. Otherwise returns an error with `what` and the standard error.
     pub fn or_fail(self, what: &str) -> Result<String, Error> {
         if self.is_success() {
             return Ok(self.stdout);
@@ -65,10 +67,10 @@ impl Output {
     }
 }
 
-/// A folder and its processes. Dropping it ends the processes and removes the folder.
+/// A temporary folder and the child processes that run in it. Dropping this value kills them and removes the folder.
 pub struct Processes {
     folder: PathBuf,
-    /// An idle process that only provides the process group's ID.
+    /// An idle `cat` that leads the process group of all children. Its PID is the group's ID.
     leader: Child,
     guard: Child,
     started: Mutex<BTreeMap<String, Process>>,
@@ -80,7 +82,7 @@ struct Process {
 }
 
 impl Processes {
-    /// Makes a folder that only this user can enter.
+    /// Creates a temporary folder that only the current user can enter, and starts the shell that cleans up on exit.
     pub fn new() -> Result<Self, Error> {
         let folder = new_folder()?;
         let wait = |command: &mut Command| {
@@ -93,12 +95,12 @@ impl Processes {
         Ok(Self { folder, leader, guard, started: Mutex::default() })
     }
 
-    /// The folder.
+    /// The temporary folder, which is the working directory of the background processes.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// The file with a process's output.
+    /// The path of the file that receives the standard output and standard error of the process `name`.
     pub fn log_file(&self, name: &str) -> PathBuf {
         self.folder.join(format!("{name}.log"))
     }
@@ -112,7 +114,7 @@ impl Processes {
         last.map(|line| format!("  {line:.400}")).collect::<Vec<_>>().join("\n")
     }
 
-    /// Runs a program to its end, with `input` on its standard input.
+    /// Runs a command with `input` on its standard input, waits for it to exit, and returns its output.
     pub fn output(&self, mut command: Command, input: &str) -> Result<Output, Error> {
         let program = command.get_program().to_owned();
         let mut run = || {
@@ -130,7 +132,8 @@ impl Processes {
         Ok(Output { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) })
     }
 
-    /// Starts a program in the folder, in the background. Returns its PID.
+    /// Starts a background process in the temporary folder, and returns its PID. Other methods refer to the process by
+    /// `name`.
     pub fn start(&self, name: &str, mut command: Command) -> Result<u32, Error> {
         let path = self.log_file(name);
         let log = File::options().create(true).append(true).mode(0o600).open(&path);
@@ -161,7 +164,7 @@ impl Processes {
         self.start(name, ended.command)
     }
 
-    /// Sends a signal to a process, if it runs.
+    /// Sends a signal to the process `name`. Does nothing if that process is not running.
     pub fn signal(&self, name: &str, signal: Signal) {
         if let Some(process) = self.started().get_mut(name)
             && process.ended().is_none()
@@ -170,7 +173,7 @@ impl Processes {
         }
     }
 
-    /// Asks a process to end with this signal, kills it after `grace`, and waits for it.
+    /// Sends `signal` to a process and waits for it to exit. Sends SIGKILL if it is still running after `grace`.
     pub fn stop(&self, name: &str, signal: Signal, grace: Duration) -> Result<ExitStatus, Error> {
         self.signal(name, signal);
         // A suspended process handles the signal only after SIGCONT.
@@ -181,12 +184,12 @@ impl Processes {
         })
     }
 
-    /// How a process ended; none while it runs.
+    /// Returns the exit status of a process, or `None` if it is still running or was never started.
     pub fn exited(&self, name: &str) -> Option<ExitStatus> {
         self.started().get_mut(name)?.ended()
     }
 
-    /// Waits for a process to end by itself.
+    /// Waits up to `limit` for a process to exit, without sending it a signal.
     pub fn wait(&self, name: &str, limit: Duration) -> Result<ExitStatus, Error> {
         if !self.started().contains_key(name) {
             return Err(Error::Failed(format!("{name} was never started")));
@@ -203,8 +206,9 @@ impl Processes {
         }
     }
 
-    /// Calls `blocker` every `poll` until it returns `None`. Fails if one of the processes exits; a timeout
-    /// is reported for the first one.
+    /// Waits for the processes `names` to become ready. `blocker` is called at the interval `poll`, and returns why they are
+    /// not ready yet, or `None` when they are. Fails if one of them exits. A timeout error shows the log of the first
+    /// process in `names`.
     pub(super) fn wait_until_ready(
         &self,
         names: &[&str],
@@ -247,7 +251,8 @@ impl Drop for Processes {
             let _ = process.child.kill();
             let _ = process.child.wait();
         }
-        // `wait` closes the pipe first. The guard ends once the folder is gone.
+        // `Child::wait` closes the child's standard input, which makes the guard shell clean up. It exits after removing the
+        // folder.
         let _ = self.leader.wait();
         let _ = self.guard.wait();
     }

@@ -1,4 +1,4 @@
-//! Starts a control plane and hands out what its users need.
+//! Starts a local Kubernetes control plane, and gives access to it through kubeconfigs and `kubectl`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,13 +12,13 @@ use super::parts::{self, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, LocalCa,
 use super::{Binaries, Error, Output, Processes, Version, free_port};
 use crate::pki::Pair;
 
-/// How often a start is tried when another process takes a port meanwhile.
+/// How many times to try starting a server whose port turns out to be taken by another process.
 const ATTEMPTS: u32 = 3;
-/// The interval between readiness checks. Each runs `kubectl`, which competes with the starting process for
-/// CPU.
+/// The interval between readiness checks. It is long because each check runs `kubectl`, which takes CPU from the starting
+/// server.
 const POLL: Duration = Duration::from_millis(500);
 
-/// A running private control plane. Dropping it stops its processes and removes its data.
+/// A running local control plane. Dropping it stops its processes and removes its data.
 pub struct ControlPlane {
     binaries: Binaries,
     server: String,
@@ -28,7 +28,8 @@ pub struct ControlPlane {
 }
 
 impl ControlPlane {
-    /// Starts etcd, kube-apiserver and kube-controller-manager, and waits until they work. kube-apiserver also gets `flags`.
+    /// Starts etcd, kube-apiserver and kube-controller-manager, and waits until they are ready. `flags` are extra flags for
+    /// kube-apiserver.
     pub fn start(binaries: &Binaries, flags: &[&str]) -> Result<Self, Error> {
         retry(|| Self::try_start(binaries.clone(), flags))
     }
@@ -55,7 +56,7 @@ impl ControlPlane {
         plane.processes.start(KUBE_APISERVER, parts::kube_apiserver(&plane.binaries, etcd, port, flags))?;
         plane.wait_until_ready()?;
         plane.processes.start(KUBE_CONTROLLER_MANAGER, parts::kube_controller_manager(&plane.binaries))?;
-        // The controller manager creates this service account in every namespace.
+        // The controller manager is working once it has created the service account `default`.
         plane.wait_until(&[KUBE_CONTROLLER_MANAGER], &["get", "serviceaccount", "default"])?;
         Ok(plane)
     }
@@ -65,8 +66,8 @@ impl ControlPlane {
         self.wait_until(&[KUBE_APISERVER, ETCD], &["get", "--raw=/readyz", "--request-timeout=10s"])
     }
 
-    /// Repeats a `kubectl` command until it succeeds. Fails if one of `processes` exits; a timeout is
-    /// reported for the first one.
+    /// Repeats a `kubectl` command until it succeeds. Fails if one of `processes` exits. A timeout error shows the log of
+    /// the first process in that list.
     pub fn wait_until(&self, processes: &[&str], arguments: &[&str]) -> Result<(), Error> {
         self.processes.wait_until_ready(processes, POLL, || {
             let output = self.kubectl(arguments, None)?;
@@ -79,7 +80,7 @@ impl ControlPlane {
         self.kubectl_as(&self.kubeconfig, arguments, input)
     }
 
-    /// Runs `kubectl` with a kubeconfig.
+    /// Like [`Self::kubectl`], but with the credentials in the given kubeconfig.
     pub fn kubectl_as(
         &self,
         kubeconfig: &Path,
@@ -88,12 +89,14 @@ impl ControlPlane {
     ) -> Result<Output, Error> {
         let mut kubectl = Command::new(&self.binaries.kubectl);
         kubectl.args(arguments).env("KUBECONFIG", kubeconfig);
-        // Discovery is cached by address, and another control plane may have had the same port before.
+        // Do not share kubectl's discovery cache: it is keyed by address, and an earlier control plane may have used this
+        // port.
         kubectl.env("KUBECACHEDIR", self.folder().join("kubectl-cache"));
         self.processes.output(kubectl, input.unwrap_or_default())
     }
 
-    /// Makes a kubeconfig with a real token of a service account, which must exist; it lasts a week.
+    /// Writes a kubeconfig that authenticates as an existing service account, and returns its path. The token is valid for a
+    /// week.
     pub fn kubeconfig_for_service_account(&self, namespace: &str, name: &str) -> Result<PathBuf, Error> {
         // Use a new file for each call: another caller's process may be reading its kubeconfig.
         static NEXT: AtomicU32 = AtomicU32::new(0);
@@ -126,13 +129,13 @@ current-context: covenant
         Ok(path)
     }
 
-    /// The components, and other processes that end with the control plane. A restarted component keeps its
-    /// port and data.
+    /// The control plane's processes. Use this to stop or restart a component, which keeps its port and data, or to start
+    /// another process that must stop with the control plane.
     pub fn processes(&self) -> &Processes {
         &self.processes
     }
 
-    /// The administrator's kubeconfig, readable by this user alone.
+    /// The path of the administrator's kubeconfig. Only the current user can read the file.
     pub fn kubeconfig(&self) -> &Path {
         &self.kubeconfig
     }
@@ -147,17 +150,17 @@ current-context: covenant
         &self.authority
     }
 
-    /// The release.
+    /// The Kubernetes release that this control plane runs.
     pub fn version(&self) -> Version {
         self.binaries.version
     }
 
-    /// The `kubectl` that is used.
+    /// The path of the binary that [`Self::kubectl`] runs.
     pub fn kubectl_binary(&self) -> &Path {
         &self.binaries.kubectl
     }
 
-    /// The data folder, removed at the end; its users may put files of their own into it.
+    /// The control plane's temporary folder, which is removed on drop. Callers may put their own files there.
     pub fn folder(&self) -> &Path {
         self.processes.folder()
     }

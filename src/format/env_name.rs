@@ -1,12 +1,12 @@
-//! Portable environment variable names. Kubernetes allows more (since 1.34, any printable ASCII except `=`),
-//! but shells and languages can read only these.
+//! Validates that environment variable names are portable: letters, digits and `_`, with no leading digit. Since 1.34,
+//! Kubernetes allows any printable ASCII except `=`, but shells and many languages cannot read such variables.
 
 use super::name::{MAX_NAME_BYTES, regex_message, too_long};
 
-/// The grammar as a regular expression, for messages and schemas.
+/// The regular expression for a portable variable name, for use in messages and schemas.
 pub const GRAMMAR: &str = "[A-Za-z_][A-Za-z0-9_]*";
 
-/// Whether `name` is a letter or `_`, followed by letters, digits and `_`, all ASCII. Says nothing about its length.
+/// Whether `name` is a letter or `_`, followed by letters, digits and `_`, all ASCII. The length is not checked.
 pub fn is_portable(name: &str) -> bool {
     !name.starts_with(|character: char| character.is_ascii_digit())
         && !name.is_empty()

@@ -2,12 +2,12 @@
 
 use serde::de::IgnoredAny;
 
-/// Whether `value` is exactly one JSON value in UTF-8, with nothing but JSON's own white space around it.
+/// Whether `value` is exactly one JSON value in UTF-8, optionally surrounded by JSON whitespace.
 ///
-/// Refused: a byte order mark, invalid UTF-8, comments, trailing commas, `NaN`. Accepted, as RFC 8259 does: any depth,
-/// numbers of any size, duplicate names, lone surrogates written as escapes. Time and memory grow linearly.
+/// A byte order mark, invalid UTF-8, comments, trailing commas and `NaN` are rejected. As in RFC 8259, any nesting depth,
+/// numbers of any size, duplicate keys and escaped lone surrogates are accepted. Time and memory are linear in the length.
 pub fn is_valid(value: &[u8]) -> bool {
-    // Check UTF-8 first: the parser does not validate the strings that it ignores.
+    // Check UTF-8 separately: with `IgnoredAny`, serde_json skips strings without validating their encoding.
     std::str::from_utf8(value).is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
 }
 

@@ -1,11 +1,11 @@
-//! Syntax checks of values and names: JSON, URI, PEM, RFC 3339, environment names, Kubernetes names. They are
-//! pure, and a check of a Secret value returns only yes or no, never a position or reason.
+//! Pure syntax checks for Secret values (JSON, URI, PEM, RFC 3339) and for names (environment variables, Kubernetes names).
 //!
-//! Value checks take bytes and do not copy them, except that the URI check copies a host list and zeroizes
-//! it. Name checks return the API server's own messages, because names are part of a spec and not secret.
+//! A check of a value returns only yes or no, because a position or a reason could reveal part of the value. It does not
+//! copy the value, except that the URI check makes a zeroized copy to parse a list of hosts. A check of a name returns the
+//! API server's own messages, because names are not secret.
 //!
-//! A format for keys has its parser here, its name in `api/secret_contract/effective.rs`, and its check in
-//! `rules/secret_contract/state/keys.rs`.
+//! To add a `format` for the keys of a SecretContract, put its parser here, its name in `api/secret_contract/effective.rs`,
+//! and its check in `rules/secret_contract/state/keys.rs`.
 
 pub mod env_name;
 pub mod json;

@@ -1,9 +1,9 @@
 //! Validates Kubernetes names with the exact messages of `k8s.io/apimachinery` (1.37), so that users see the
 //! same text as for built-in kinds. Each function returns the errors, if any.
 
-/// The longest DNS subdomain, and with it the longest Secret key, in bytes.
+/// The maximum length of a DNS subdomain and of a Secret key, in bytes.
 pub const MAX_NAME_BYTES: usize = 253;
-/// The longest DNS label, and the longest name part of a qualified name, in bytes.
+/// The maximum length of a DNS label and of the name part of a qualified name, in bytes.
 pub const MAX_LABEL_BYTES: usize = 63;
 
 const LABEL: &str = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
@@ -13,7 +13,7 @@ const QUALIFIED_NAME: &str = "([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]";
 
 const QUALIFIED_NAME_RULE: &str = "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character";
 
-/// A DNS subdomain (RFC 1123): the name of most objects, such as a Secret. At most 253 bytes.
+/// Validates a DNS subdomain (RFC 1123) of at most 253 bytes. Most objects, including Secrets, have such names.
 pub fn dns_subdomain(value: &str) -> Vec<String> {
     let mut messages = too_long(value, MAX_NAME_BYTES);
     if !is_subdomain(value) {
@@ -27,7 +27,7 @@ pub fn dns_subdomain(value: &str) -> Vec<String> {
     messages
 }
 
-/// A DNS label (RFC 1123): the name of a namespace or a container. At most 63 bytes.
+/// Validates a DNS label (RFC 1123) of at most 63 bytes, such as the name of a namespace or a container.
 pub fn dns_label(value: &str) -> Vec<String> {
     let mut messages = too_long(value, MAX_LABEL_BYTES);
     if is_label(value) {
@@ -46,7 +46,7 @@ pub fn dns_label(value: &str) -> Vec<String> {
     messages
 }
 
-/// A key of a Secret or `ConfigMap`, which is also a file name in a volume. At most 253 bytes.
+/// Validates a key of a Secret or `ConfigMap`. It has at most 253 bytes, and must be usable as a file name in a volume.
 pub fn secret_key(value: &str) -> Vec<String> {
     let mut messages = too_long(value, MAX_NAME_BYTES);
     if value.is_empty() || !value.bytes().all(is_name_byte) {
@@ -65,8 +65,8 @@ pub fn secret_key(value: &str) -> Vec<String> {
     messages
 }
 
-/// A qualified name, the key of a label or an annotation: `name` or `prefix/name`, the prefix a DNS subdomain, the
-/// name at most 63 bytes.
+/// Validates a qualified name, such as a label or annotation key. The form is `name` or `prefix/name`, where the prefix is a
+/// DNS subdomain and the name has at most 63 bytes.
 pub fn qualified_name(value: &str) -> Vec<String> {
     let mut messages = Vec::new();
     let examples = ["MyName", "my.name", "123-abc"];
@@ -97,7 +97,7 @@ pub fn qualified_name(value: &str) -> Vec<String> {
     messages
 }
 
-/// The value of a label: empty, or like the name part of a qualified name.
+/// Validates a label value. It must be empty, or have the syntax of a label key without a prefix.
 pub(crate) fn label_value(value: &str) -> Vec<String> {
     let mut messages = too_long(value, MAX_LABEL_BYTES);
     if !value.is_empty() && !is_name_part(value) {
@@ -111,12 +111,13 @@ pub(crate) fn label_value(value: &str) -> Vec<String> {
     messages
 }
 
-/// The API server's message for a value longer than `limit`. It counts bytes, although it says characters.
+/// Returns the API server's error message if `value` is longer than `limit` bytes. The message says "characters", but the
+/// API server counts bytes too.
 pub(super) fn too_long(value: &str, limit: usize) -> Vec<String> {
     if value.len() > limit { vec![format!("must be no more than {limit} characters")] } else { Vec::new() }
 }
 
-/// The API server's message for a value that does not match a grammar, including its odd spacing.
+/// Formats the API server's error message for a value that does not match a regex, including its odd double spaces.
 pub(super) fn regex_message(rule: &str, grammar: &str, examples: &[&str]) -> String {
     let examples: Vec<String> = examples.iter().map(|example| format!("'{example}', ")).collect();
     format!("{rule} (e.g. {}regex used for validation is '{grammar}')", examples.join(" or "))

@@ -1,19 +1,24 @@
-//! Checks PEM syntax (RFC 7468, with the headers of RFC 1421), without decoding the content. Covenant's own
-//! certificates are parsed in `pki`.
+//! Checks PEM syntax (RFC 7468, with the headers of RFC 1421), without decoding the content. Covenant's own certificates are
+//! parsed in `pki`.
 //!
-//! Stricter than most readers, because those skip what they do not understand: a truncated block or a stray line would
-//! pass as "no certificate" instead of failing.
+//! This check is stricter than most PEM parsers. They skip text that they do not understand, so they would not report a
+//! truncated block or a stray line.
 
 use std::iter::from_fn;
 
-/// Whether `value` is one or more PEM blocks with nothing but white space (space, tab, CR, LF) outside them.
+/// Whether `value` consists of one or more PEM blocks, with only whitespace (space, tab, CR, LF) around them.
 ///
-/// A block is a `-----BEGIN label-----` line, optionally `Key: value` lines and a blank line, padded base64 with white
-/// space anywhere in it, and an `-----END label-----` line with the same label. Both boundary lines begin at the line
-/// start and hold nothing else but white space behind. An empty body is accepted. Lines end in LF or CR LF.
-/// Time grows linearly.
+/// A block has these parts:
+///
+/// 1. a `-----BEGIN label-----` line;
+/// 2. optionally, `Key: value` lines followed by a blank line;
+/// 3. padded base64, which may be empty and may contain whitespace;
+/// 4. an `-----END label-----` line with the same label.
+///
+/// The BEGIN and END lines must not be indented, but may have trailing whitespace. Lines end in LF or CR LF. The check takes
+/// linear time.
 pub fn is_valid(value: &[u8]) -> bool {
-    // A line keeps its CR: it counts as white space wherever white space is allowed.
+    // Splitting at LF is enough for CR LF too: the trailing CR is later accepted as whitespace.
     let mut lines = value.split(|&byte| byte == b'\n').peekable();
     let mut has_block = false;
     while let Some(begin) = lines.find(|line| !is_blank(line)) {
@@ -31,7 +36,7 @@ pub fn is_valid(value: &[u8]) -> bool {
     has_block
 }
 
-/// Whether a body is padded base64. It is only counted, never decoded.
+/// Whether `body` is padded base64. Only checks and counts the characters, without decoding them.
 fn is_base64(body: impl Iterator<Item = u8>) -> bool {
     let (mut letters, mut padding) = (0_usize, 0);
     for byte in body.filter(|&byte| !is_space(byte)) {
@@ -52,7 +57,7 @@ fn is_blank(line: &[u8]) -> bool {
     line.iter().all(|&byte| is_space(byte))
 }
 
-/// The label of a boundary line that begins with `opening`.
+/// Parses a BEGIN or END line that starts with `opening`, and returns its label, such as `CERTIFICATE`.
 fn boundary<'a>(line: &'a [u8], opening: &[u8]) -> Option<&'a [u8]> {
     let rest = line.strip_prefix(opening)?;
     let end = rest.windows(5).position(|five| five == b"-----")?;
@@ -60,7 +65,7 @@ fn boundary<'a>(line: &'a [u8], opening: &[u8]) -> Option<&'a [u8]> {
     (is_label(label) && is_blank(closing.strip_prefix(b"-----")?)).then_some(label)
 }
 
-/// RFC 7468: empty, or visible characters with single hyphens or spaces between them.
+/// Whether `label` is valid under RFC 7468: either empty, or visible ASCII characters separated by single hyphens or spaces.
 fn is_label(label: &[u8]) -> bool {
     label.is_empty()
         || label
@@ -68,7 +73,7 @@ fn is_label(label: &[u8]) -> bool {
             .all(|part| !part.is_empty() && part.iter().all(u8::is_ascii_graphic))
 }
 
-/// `Key: value` on one line. A line that begins with white space would be a folded header, which is refused.
+/// Whether `line` is a `Key: value` header. Headers that continue on an indented line are not supported.
 fn is_header(line: &[u8]) -> bool {
     let Some(colon) = line.iter().position(|&byte| byte == b':') else {
         return false;

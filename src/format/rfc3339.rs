@@ -1,16 +1,16 @@
-//! Parses RFC 3339 timestamps strictly. The rules check age and clock skew.
+//! Parses RFC 3339 timestamps strictly. Checks of a timestamp's age, or of clock skew, are in `rules`.
 
 use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::tz::Offset;
 
-/// Reads `2026-01-31T23:59:59.5+01:00`: upper-case `T` and `Z`, two digits in every field (four in the year), any
-/// number of digits behind a point, seconds up to 59, an offset up to 23:59; nothing around it.
+/// Parses a timestamp such as `2026-01-31T23:59:59.5+01:00`.
 ///
-/// Digits finer than a nanosecond are cut off. The last day of the year 9999 is beyond what [`Timestamp`] holds and
-/// reads as its greatest value.
+/// `T` and `Z` must be upper case. The year has four digits, and every other field has two. Leap seconds, offsets above
+/// 23:59 and surrounding text are rejected. The fraction may have any length, and is truncated to nanoseconds. Times at the
+/// very end of the year 9999 do not fit in a [`Timestamp`], and are returned as [`Timestamp::MAX`].
 pub fn parse(text: &str) -> Option<Timestamp> {
-    // jiff accepts many more forms, so check the form here and leave only the calendar to jiff.
+    // jiff accepts many formats besides RFC 3339. So check the layout here, and let jiff only validate the date and time.
     let (civil, rest) = text.split_at_checked(19)?;
     if !has_form(civil, "9999-19-39T29:59:59") {
         return None;
@@ -33,7 +33,8 @@ fn offset(zone: &str) -> Option<Offset> {
     Some(if zone.starts_with('-') { -offset } else { offset })
 }
 
-/// Whether `text` matches `form`, where each digit is the maximum for its position.
+/// Whether `text` matches the template `form`, such as `29:59`. A digit in `form` matches any digit up to that value. Other
+/// characters match only themselves.
 fn has_form(text: &str, form: &str) -> bool {
     let fits = |(byte, wanted): (u8, u8)| {
         byte == wanted || wanted.is_ascii_digit() && (b'0'..wanted).contains(&byte)

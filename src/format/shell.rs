@@ -1,11 +1,12 @@
-//! Quoting for the commands that messages suggest. People paste them, so a name from the input must stay one word of text.
+//! Shell quoting for the commands that Covenant's messages suggest. Users paste these commands into a shell, so a name from
+//! untrusted input must stay a single literal argument.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
 use crate::go::quote::visible;
 
-/// `text` as one word of a shell command, on one line. It is quoted only where it has to be.
+/// Quotes `text` as a single shell word on one line. Returns it unchanged if it needs no quotes.
 pub fn quote(text: &str) -> Cow<'_, str> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:@+,".contains(&byte);
     if !text.is_empty() && text.bytes().all(is_plain) {
@@ -14,8 +15,8 @@ pub fn quote(text: &str) -> Cow<'_, str> {
     if visible(text) == text {
         return format!("'{}'", text.replace('\'', r"'\''")).into();
     }
-    // A line break or an unprintable character needs the escapes of $'…'. With the quote itself escaped as a number, a
-    // shell without them still sees one quoted word.
+    // Line breaks and unprintable characters need the $'…' syntax. Write a single quote in octal too, not as \', so that
+    // even a shell without that syntax sees one quoted word.
     let mut word = String::from("$'");
     for byte in text.bytes() {
         if is_plain(byte) {

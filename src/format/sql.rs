@@ -1,11 +1,11 @@
-//! Quoting for the SQL statements that messages suggest. People paste them as a superuser, so a name from a server must stay
-//! text, on one line.
+//! SQL quoting for the statements that Covenant's messages suggest. Users run these statements as a superuser, so a name
+//! that was read from a server must not be able to inject SQL or break the line.
 
 use std::fmt::Write as _;
 
 use crate::go::quote::visible;
 
-/// `name` as a quoted identifier.
+/// Quotes `name` as a PostgreSQL identifier, and escapes unprintable characters.
 pub(crate) fn identifier(name: &str) -> String {
     let quoted = name.replace('"', "\"\"");
     if visible(name) == name {
@@ -14,7 +14,7 @@ pub(crate) fn identifier(name: &str) -> String {
     format!("U&\"{}\"", escaped(&quoted, "\\+", 6))
 }
 
-/// `text` as a string constant, whatever `standard_conforming_strings` is.
+/// Quotes `text` as a PostgreSQL string literal. The result is correct with `standard_conforming_strings` on or off.
 pub(crate) fn literal(text: &str) -> String {
     let quoted = text.replace('\'', "''");
     if visible(text) == text && !text.contains('\\') {
@@ -23,7 +23,8 @@ pub(crate) fn literal(text: &str) -> String {
     format!("E'{}'", escaped(&quoted, "\\U", 8))
 }
 
-/// Doubles backslashes, and writes each unprintable character as `prefix` and its code point in so many `digits`.
+/// Doubles backslashes, and replaces each unprintable character with `prefix` and its code point in hex, padded to `digits`
+/// digits.
 fn escaped(text: &str, prefix: &str, digits: usize) -> String {
     let mut escaped = String::new();
     for character in text.chars() {

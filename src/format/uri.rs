@@ -1,18 +1,16 @@
-//! Is a value a URI (RFC 3986)? Syntax alone: no network, no DNS, no list of schemes, no range of ports.
+//! Checks URI syntax (RFC 3986). It does not use the network or DNS, and accepts any scheme and any port number.
 
 use std::fmt::Write as _;
 
 use fluent_uri::{Uri, UriRef};
 use zeroize::Zeroizing;
 
-/// Whether `value` is a URI with a scheme; a fragment is allowed, nothing is trimmed.
+/// Whether `value` is a URI with a scheme. A fragment is allowed. Surrounding whitespace is not.
 ///
-/// Two departures from RFC 3986, both on purpose:
-/// - A bare scheme (`https:`, `https://`) is rejected, because it usually comes from a template with an empty
-///   variable.
-/// - For every scheme but `http` and `https` the authority may be a comma-separated list of `host[:port]`, as the
-///   connection strings of `MongoDB`, PostgreSQL and Kafka have it; each item by the grammar of RFC 3986, which allows
-///   an empty host.
+/// This deliberately differs from RFC 3986 in two ways:
+/// - A bare scheme (`https:`, `https://`) is rejected, because it usually comes from a template with an empty variable.
+/// - Except for `http` and `https`, the authority may be a comma-separated list of `host[:port]`, as in the connection
+///   strings of `MongoDB`, PostgreSQL and Kafka. Each item must follow RFC 3986, which allows an empty host.
 pub fn is_valid(value: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(value) else {
         return false;
@@ -28,7 +26,7 @@ pub fn is_valid(value: &[u8]) -> bool {
 
 /// Percent-encodes everything except letters, digits and `-._~`, so that `text` is safe in any part of a URI.
 pub fn escape(text: &str) -> Zeroizing<String> {
-    // Preallocate, because reallocation would leave copies in memory.
+    // Allocate for the worst case. `text` may be a password, and a reallocation would leave a copy that is never zeroized.
     let mut escaped = Zeroizing::new(String::with_capacity(text.len() * 3));
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
@@ -45,7 +43,7 @@ fn is_http(scheme: &str) -> bool {
     scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https")
 }
 
-/// Whether `scheme:rest` is a valid URI apart from a list of hosts in its authority.
+/// Whether `scheme:rest` is a valid URI when its authority may list several hosts, as in `mongodb://h1:1,h2:2/db`.
 fn has_host_list(scheme: &str, rest: &str) -> bool {
     let Some(hierarchy) = rest.strip_prefix("//") else {
         return false;
@@ -58,14 +56,14 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
         Some((user, hosts)) => (Some(user), hosts),
         None => (None, authority),
     };
-    // Reject a raw `@` in the password: the host item after it would parse as having its own user
-    // information.
+    // Reject a second `@`, such as an unescaped one in the password. Each host is parsed separately below, and `x@host`
+    // would pass there as a user name and a host.
     if hosts.contains('@') {
         return false;
     }
     let mut items = hosts.split(',');
     let first = items.next().unwrap_or_default();
-    // Parse the URI with only the first host, then each other host alone, so that each byte is parsed once.
+    // Parse the URI with only its first host, then parse each remaining host separately. This keeps the time linear.
     let (user, at) = user.map_or(("", ""), |user| (user, "@"));
     let with_first = Zeroizing::new([scheme, "://", user, at, first, tail].concat());
     Uri::parse(with_first.as_str()).is_ok()
@@ -116,7 +114,7 @@ mod tests {
         "http://xn--nw2a.xn--j6w193g/",
         "http://223.255.255.254",
         "blob:https://whatwg.org/d0360e2f-caee-469f-9a2f-87d5b0456f6f",
-        // Lists of hosts.
+        // URIs with a comma-separated list of hosts.
         "mongodb://h1,h2,h3/db",
         "mongodb://user:pass@h1:27017,h2:27017,[::1]:27019/db?replicaSet=rs0",
         "postgresql://h1:5432,h2:5433/db?target_session_attrs=read-write",
@@ -171,7 +169,7 @@ mod tests {
         "https://example.org/foobar`.txt",
         "https://example.org/foobar^.txt",
         "https://example.org/foobar|.txt",
-        // Lists of hosts.
+        // Host lists that are malformed, or that the scheme does not allow.
         "https://h1:443,h2:443/",
         "HTTP://h1:80,h2:80/",
         "mongodb://u@h1:1,v@h2:2/",

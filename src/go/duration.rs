@@ -1,5 +1,5 @@
-//! Go's `time.Duration` as text: [`parse`] is `time.ParseDuration`, `Display` is `Duration.String`. The
-//! longest unit is the hour. Each field's rule checks its own range.
+//! Parses and formats durations as Go does: [`parse`] matches `time.ParseDuration`, and `Display` matches `Duration.String`.
+//! The largest unit is the hour. Callers check whether a duration is in the range that their field allows.
 
 use std::fmt;
 
@@ -25,12 +25,12 @@ impl GoDuration {
         Self { nanoseconds: (hours as i64).saturating_mul(HOUR.cast_signed()) }
     }
 
-    /// The whole span in nanoseconds.
+    /// The duration in nanoseconds.
     pub const fn nanoseconds(self) -> i64 {
         self.nanoseconds
     }
 
-    /// The same span as the standard library's type; `None` for a negative one.
+    /// Converts to a `std::time::Duration`. Returns `None` if the duration is negative.
     pub fn to_std(self) -> Option<std::time::Duration> {
         u64::try_from(self.nanoseconds).ok().map(std::time::Duration::from_nanos)
     }
@@ -42,13 +42,13 @@ pub enum DurationError {
     /// A missing number, or a value out of range.
     #[error("time: invalid duration {}", quoted(.text))]
     Invalid {
-        /// The whole text.
+        /// The complete input that failed to parse.
         text: String,
     },
-    /// A number at the end, or before another number, without its unit.
+    /// A number has no unit, as in `3` or `1h5`.
     #[error("time: missing unit in duration {}", quoted(.text))]
     MissingUnit {
-        /// The whole text.
+        /// The complete input that failed to parse.
         text: String,
     },
     /// A unit other than ns, us, µs, ms, s, m and h.
@@ -56,7 +56,7 @@ pub enum DurationError {
     UnknownUnit {
         /// The unknown unit.
         unit: String,
-        /// The whole text.
+        /// The complete input that failed to parse.
         text: String,
     },
 }
@@ -67,13 +67,14 @@ const SECOND: u64 = 1_000 * MILLISECOND;
 const MINUTE: u64 = 60 * SECOND;
 const HOUR: u64 = 60 * MINUTE;
 
-/// The magnitude of the most negative duration, and the bound of every intermediate sum.
+/// The absolute value of `i64::MIN`. While parsing, any term or sum above this is an overflow.
 const LIMIT: u64 = 1 << 63;
 
-/// Reads what Go's `time.ParseDuration` reads: an optional sign, then `0` or numbers with units such as `1h30m`,
-/// `.5s` or `1.h`, adding up to less than 2^63 nanoseconds. What is finer than a nanosecond is cut off.
+/// Parses a duration like Go's `time.ParseDuration`: an optional sign, then `0` or numbers with units, such as `1h30m`,
+/// `.5s` or `1.h`. The total must fit in an `i64` of nanoseconds. Fractions of a nanosecond are truncated.
 ///
-/// Go's sum wraps to zero when two terms are exactly 2^63 ns; here that is an error like any other overflow.
+/// There is one difference: if two terms are each exactly 2^63 ns, Go's sum wraps to zero, but this function reports an
+/// overflow.
 pub fn parse(text: &str) -> Result<GoDuration, DurationError> {
     let invalid = || DurationError::Invalid { text: text.to_owned() };
     let (negative, unsigned) = match text.strip_prefix('-') {
@@ -97,7 +98,8 @@ pub fn parse(text: &str) -> Result<GoDuration, DurationError> {
     nanoseconds.map(GoDuration::from_nanoseconds).ok_or_else(invalid)
 }
 
-/// One number with its unit from the start of `rest`, in nanoseconds, and what follows it.
+/// Parses one term, such as `30m`, from the start of `rest`. Returns its nanoseconds and the remaining input. `text` is the
+/// complete input, for error messages.
 fn parse_term<'a>(rest: &'a str, text: &str) -> Result<(u64, &'a str), DurationError> {
     let invalid = || DurationError::Invalid { text: text.to_owned() };
     let (whole_digits, after) = split_while(rest, |character| character.is_ascii_digit());
@@ -129,16 +131,16 @@ fn split_while(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {
     text.split_at_checked(end).unwrap_or((text, ""))
 }
 
-/// `0.digits` of a unit in whole nanoseconds.
+/// Converts the digits after a decimal point to nanoseconds. `unit` is the length of the term's unit in nanoseconds.
 ///
-/// Go computes this in floating point, and its rounding affects the result (`0.3333333333333333333h` is
-/// exactly 20 minutes), so this uses the same operations in the same order.
+/// Go computes this in floating point, and its rounding affects the result (`0.3333333333333333333h` is exactly 20 minutes).
+/// So this function uses the same operations in the same order.
 #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
 fn fraction_nanoseconds(digits: &str, unit: u64) -> u64 {
     let mut fraction = 0_u64;
     let mut scale = 1_f64;
     for digit in digits.bytes() {
-        // Digits beyond what fits are dropped; they are worth far less than a nanosecond.
+        // Ignore further digits when `fraction` would overflow. They amount to far less than a nanosecond.
         if fraction > (LIMIT - 1) / 10 {
             break;
         }
@@ -155,7 +157,7 @@ fn fraction_nanoseconds(digits: &str, unit: u64) -> u64 {
 fn unit_nanoseconds(unit: &str) -> Option<u64> {
     Some(match unit {
         "ns" => 1,
-        // With the micro sign U+00B5 or the Greek letter mu U+03BC.
+        // Go accepts "µs" with either the micro sign (U+00B5) or the Greek letter mu (U+03BC).
         "us" | "\u{b5}s" | "\u{3bc}s" => MICROSECOND,
         "ms" => MILLISECOND,
         "s" => SECOND,

@@ -146,7 +146,7 @@ proptest! {
     #[test]
     fn display_round_trips(nanoseconds in any::<i64>()) {
         let duration = GoDuration::from_nanoseconds(nanoseconds);
-        // Parsing uses floating point, but Go guarantees that its own output round-trips to the nanosecond.
+        // Parsing a fraction uses floating point, but Go guarantees that a formatted duration parses back exactly.
         prop_assert_eq!(parse(&duration.to_string()), Ok(duration));
     }
 

@@ -10,7 +10,7 @@ use super::unicode::{self, Ranges};
 /// The longest value, in characters, that [`quote_bounded`] shows in full.
 pub const QUOTED_CHARACTERS: usize = 64;
 
-/// `text` as Go's `strconv.Quote` (`%q`) writes it, quotes included.
+/// Quotes `text` like Go's `strconv.Quote` (`%q`).
 pub fn quote(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     quoted.push('"');
@@ -33,8 +33,8 @@ pub fn quote_bounded(text: &str) -> String {
     }
 }
 
-/// `text` as Go's `encoding/json` writes a string, quotes included: `<`, `>`, `&`, U+2028 and U+2029 are escaped,
-/// other text beyond ASCII is not.
+/// Encodes `text` as a JSON string, like Go's `encoding/json`. That escapes `<`, `>`, `&`, U+2028 and U+2029, but leaves
+/// other non-ASCII characters unchanged.
 pub fn json_string(text: &str) -> String {
     json(&text.into())
 }
@@ -62,11 +62,12 @@ pub fn visible(text: &str) -> String {
 /// Escapes unprintable characters in JSON. The result parses to the same value, and cannot control a terminal
 /// or reverse the text direction.
 pub fn visible_json(json: &str) -> Cow<'_, str> {
-    // Keep the whitespace between values; control characters inside strings are already escaped.
+    // Leave ASCII control characters alone. In valid JSON they can only be whitespace between values, because those in
+    // strings are already escaped.
     escaped_json(json, |character| character >= '\u{7f}' && !is_print(character))
 }
 
-/// JSON with the characters that `hides` selects written as escapes.
+/// Replaces each character of `json` that the predicate selects with a `\uXXXX` escape.
 fn escaped_json(json: &str, hides: impl Fn(char) -> bool) -> Cow<'_, str> {
     if !json.contains(&hides) {
         return Cow::Borrowed(json);
@@ -108,7 +109,8 @@ fn push_hexadecimal(quoted: &mut String, kind: char, digits: usize, character: c
     let _ = write!(quoted, "\\{kind}{:0digits$x}", u32::from(character));
 }
 
-/// Go's `strconv.IsPrint`: letters, marks, numbers, punctuation, symbols, and of the spaces only U+0020.
+/// Whether a character is printable according to Go's `strconv.IsPrint`: a letter, mark, number, punctuation, symbol or the
+/// ASCII space.
 pub fn is_print(character: char) -> bool {
     static PRINTABLE: OnceLock<Ranges> = OnceLock::new();
     matches!(character, ' '..='~')
@@ -122,7 +124,7 @@ pub fn is_print(character: char) -> bool {
 mod tests {
     use super::*;
 
-    /// Made with Go 1.27: `strconv.Quote` and `json.Marshal`.
+    /// Each row has an input, its `strconv.Quote` and its `json.Marshal`, as produced by Go 1.27.
     const TABLE: &[(&str, &str, &str)] = &[
         ("", r#""""#, r#""""#),
         ("plain text", r#""plain text""#, r#""plain text""#),
@@ -172,7 +174,7 @@ mod tests {
         let whole = "ü".repeat(QUOTED_CHARACTERS);
         assert_eq!(quote_bounded(&whole), format!("\"{whole}\""));
         assert_eq!(quote_bounded(&format!("{whole}x")), format!("\"{whole}…\""));
-        // Escapes are not counted, and are never cut in two.
+        // The limit counts characters before escaping, so truncation never splits an escape sequence.
         let controls = "\u{7f}".repeat(QUOTED_CHARACTERS + 1);
         assert_eq!(quote_bounded(&controls), format!("\"{}…\"", r"\x7f".repeat(QUOTED_CHARACTERS)));
     }

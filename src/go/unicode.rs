@@ -5,10 +5,10 @@ use regex_syntax::hir::{Class, HirKind};
 /// A set of code points as sorted, disjoint, inclusive ranges.
 pub(super) type Ranges = Vec<(u32, u32)>;
 
-/// The code points that `class`, a character class in the syntax of `regex-syntax`, stands for.
+/// Returns the code points of `class`, a character class in the syntax of `regex-syntax`.
 ///
-/// Only called with classes written down in this crate; one that does not parse gives the empty set, which the
-/// tests of every caller would show.
+/// An invalid class gives the empty set instead of an error. All callers pass hard-coded classes, and their tests would
+/// catch that.
 pub(super) fn ranges_of(class: &str) -> Ranges {
     let Ok(hir) = regex_syntax::parse(class) else {
         return Ranges::new();
@@ -17,7 +17,7 @@ pub(super) fn ranges_of(class: &str) -> Ranges {
         HirKind::Class(Class::Unicode(set)) => {
             set.iter().map(|range| (u32::from(range.start()), u32::from(range.end()))).collect()
         }
-        // A class of one code point comes back as that literal.
+        // `regex-syntax` simplifies a class with a single code point to a literal.
         HirKind::Literal(literal) => std::str::from_utf8(&literal.0)
             .unwrap_or_default()
             .chars()

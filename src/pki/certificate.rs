@@ -16,25 +16,27 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
     pub(super) der: CertificateDer<'static>,
-    /// The first instant at which it is valid.
+    /// The start of the certificate's validity period, inclusive.
     pub not_before: Timestamp,
-    /// The last instant at which it is valid.
+    /// The end of the certificate's validity period, inclusive.
     pub not_after: Timestamp,
-    /// Whether it is a CA that may sign certificates.
+    /// Whether this is a CA certificate that is allowed to sign other certificates.
     pub may_sign: bool,
-    /// Whether its extended key usage, if present, allows server authentication (RFC 5280, 4.2.1.12).
+    /// Whether the certificate may be used by a TLS server: its extended key usage is absent or allows `serverAuth` (RFC
+    /// 5280, 4.2.1.12).
     pub(super) may_serve: bool,
     /// `SubjectPublicKeyInfo` in DER.
     pub(super) public_key: Vec<u8>,
 }
 
 impl Certificate {
-    /// The valid certificates of a PEM text, in order. Anything else in the text is skipped.
+    /// Parses all certificates in a PEM bundle, in order. Malformed certificates and other text are skipped. Expiry is not
+    /// checked.
     pub fn all_in(pem: &[u8]) -> Vec<Self> {
         CertificateDer::pem_slice_iter(pem).filter_map(|der| Self::of(&der.ok()?)).collect()
     }
 
-    /// The certificate in these bytes, if it is one.
+    /// Parses a DER certificate. Returns `None` if it is malformed.
     pub(super) fn of(der: &CertificateDer<'static>) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(der).ok()?;
         let (key_usage, extended_usage) = (parsed.key_usage().ok().flatten(), parsed.extended_key_usage());

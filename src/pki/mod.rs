@@ -51,7 +51,7 @@ impl Error {
 pub struct PrivateKey(Zeroizing<String>);
 
 impl PrivateKey {
-    /// The PEM text, to be written where only its owner can read it.
+    /// The key in PEM. Store it only where other users cannot read it.
     pub fn pem(&self) -> &str {
         &self.0
     }
@@ -65,7 +65,7 @@ impl PrivateKey {
 pub struct Pair {
     /// The certificate in PEM.
     pub cert_pem: String,
-    /// Its private key in PEM.
+    /// The certificate's private key in PEM.
     pub key_pem: PrivateKey,
 }
 
@@ -82,8 +82,8 @@ pub struct LeafRequest {
 }
 
 impl LeafRequest {
-    /// A server certificate. Clients verify the names and addresses added with [`Self::dns_name`]
-    /// and [`Self::ip_address`], never the common name.
+    /// Creates a request for a server certificate. Add the server's names with [`Self::dns_name`] and [`Self::ip_address`],
+    /// because clients ignore the common name.
     pub fn serving(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Self {
         Self {
             common_name: common_name.to_owned(),
@@ -96,7 +96,7 @@ impl LeafRequest {
         }
     }
 
-    /// A client certificate. Kubernetes takes the common name as the user, and each
+    /// Creates a request for a client certificate. Kubernetes uses the common name as the user name, and each
     /// [`Self::organization`] as a group.
     pub fn client(common_name: &str, not_before: Timestamp, not_after: Timestamp) -> Self {
         Self {
@@ -127,7 +127,7 @@ impl LeafRequest {
     }
 }
 
-/// A certificate authority that holds its own key.
+/// A certificate authority (CA) with its private key, which can issue certificates.
 pub struct Authority {
     cert_pem: String,
     issuer: Issuer<'static, KeyPair>,
@@ -173,7 +173,7 @@ impl Authority {
         PrivateKey::of(self.issuer.key())
     }
 
-    /// Makes a key and signs a certificate for it.
+    /// Generates a private key, and issues a certificate for it that is signed by this CA.
     pub fn issue(&self, request: LeafRequest) -> Result<Pair, Error> {
         let LeafRequest { common_name, organizations, usage, dns_names, ip_addresses, not_before, not_after } =
             request;

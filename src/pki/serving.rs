@@ -1,4 +1,5 @@
-//! A serving certificate with its chain and private key. It is validated the same way whatever its source.
+//! Loads and validates a TLS serving certificate with its chain and private key, whether it comes from files or from a
+//! Secret.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,47 +12,47 @@ use rustls::sign::CertifiedKey;
 
 use super::{Certificate, Error};
 
-/// What the two halves of a pair are called in messages, such as two file names.
+/// Where a certificate and its private key were read from, such as two file names. Used only in error messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Places {
-    /// The source of the certificate.
+    /// The name of the file or Secret entry that holds the certificate.
     pub certificate: String,
-    /// The source of the private key.
+    /// The name of the file or Secret entry that holds the private key.
     pub key: String,
 }
 
 impl Error {
-    /// `place` cannot be read, or is not there.
+    /// The error for a file or Secret, named by `place`, that is missing or cannot be read.
     pub fn unreadable(place: impl fmt::Display, reason: impl fmt::Display) -> Self {
         Self(format!("cannot read {place}: {reason}"))
     }
 
-    /// There is no certificate in `place`.
+    /// The error for a file or Secret, named by `place`, that contains no PEM certificate.
     pub fn no_certificate(place: impl fmt::Display) -> Self {
         Self(format!("{place} holds no PEM certificate (BEGIN CERTIFICATE)"))
     }
 
-    /// The certificate in `place` cannot be parsed.
+    /// The error for a file or Secret, named by `place`, whose certificate is not valid X.509.
     pub fn malformed(place: impl fmt::Display) -> Self {
         Self(format!("{place} holds a certificate that is not valid X.509"))
     }
 }
 
-/// A pair that can be served: key and certificate belong together.
+/// A TLS server's certificate chain and private key. The key has been verified to match the leaf certificate.
 #[derive(Clone)]
 pub struct ServingPair {
     key: Arc<CertifiedKey>,
-    /// Where the certificate was read, for messages.
+    /// The file or Secret that the certificate was read from, for error messages.
     place: String,
-    /// The first instant at which it is valid.
+    /// The start of the leaf certificate's validity period, inclusive.
     pub not_before: Timestamp,
-    /// The last instant at which it is valid.
+    /// The end of the leaf certificate's validity period, inclusive.
     pub not_after: Timestamp,
     may_serve: bool,
 }
 
 impl ServingPair {
-    /// The pair in two PEM texts. The first certificate is the leaf; others are its chain.
+    /// Parses a certificate chain (leaf first) and a private key from PEM. Fails if the key does not match the leaf.
     pub fn from_pem(cert_pem: &[u8], key_pem: &[u8], places: &Places) -> Result<Self, Error> {
         let Places { certificate, key } = places;
         let no_certificate = || Error::no_certificate(certificate);
@@ -79,7 +80,8 @@ impl ServingPair {
         Ok(Self { key: Arc::new(certified), place: certificate.clone(), not_before, not_after, may_serve })
     }
 
-    /// Checks the certificate's name, key usage and validity at `now`. Does not verify the chain.
+    /// Checks that the leaf certificate covers the host `name`, allows server authentication, and is valid at `now`. Does
+    /// not verify the chain.
     pub fn check(&self, name: &str, now: Timestamp) -> Result<(), Error> {
         let Self { place, not_before, not_after, .. } = self;
         let refused = |problem: &str| Error(format!("the certificate in {place} {problem}"));
@@ -97,7 +99,7 @@ impl ServingPair {
         Ok(())
     }
 
-    /// What a TLS server needs of it.
+    /// The chain and the key in the form that a rustls server needs.
     pub fn certified_key(&self) -> &Arc<CertifiedKey> {
         &self.key
     }
@@ -107,13 +109,13 @@ impl ServingPair {
         &self.key.cert
     }
 
-    /// Whether both present the same certificates.
+    /// Whether both pairs have the same certificate chain.
     pub fn is_same(&self, other: &Self) -> bool {
         self.key.cert == other.key.cert
     }
 }
 
-/// Shows until when it is valid, and nothing of the key.
+/// Shows only the expiry time, never the private key.
 impl fmt::Debug for ServingPair {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("ServingPair").field("not_after", &self.not_after).finish_non_exhaustive()

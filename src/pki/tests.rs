@@ -22,7 +22,7 @@ fn der(pem: &str) -> rustls::pki_types::CertificateDer<'static> {
     parse_x509_pem(pem.as_bytes()).unwrap().1.contents.into()
 }
 
-/// Verifies a server certificate as a TLS client that trusts the CA would.
+/// Verifies a server certificate like a TLS client that trusts only `authority`.
 fn verify(authority: &Authority, pair: &Pair, name: &str, at: Timestamp) -> Result<(), rustls::Error> {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(der(&authority.cert_pem())).unwrap();

@@ -1,4 +1,4 @@
-//! The only access to the wall clock. Rules and planners take `now` as an argument.
+//! The only place where Covenant reads the wall clock. Pure code, such as the validation rules, takes `now` as an argument.
 
 use jiff::Timestamp;
 

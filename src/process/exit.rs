@@ -1,4 +1,4 @@
-//! Process startup and exit: a one-line error message and an exit code.
+//! Wraps `main`: starts the async runtime, and turns an error into a one-line message and an exit code.
 
 use std::fmt::Display;
 use std::io::Write as _;
@@ -8,26 +8,26 @@ use super::telemetry;
 
 /// The maximum number of worker threads. More would only cost memory.
 const CORES: usize = 8;
-/// The maximum number of blocking threads. It exceeds the default review concurrency, so that file access and
-/// DNS still work if reviews hang.
+/// The maximum number of blocking threads. It is higher than the webhook's default limit of concurrent admission reviews, so
+/// that threads remain for file access and DNS even if all reviews hang.
 const BLOCKING: usize = 32;
 
-/// Why a process fails to start, or stops. An error is one line that names the problem and the remedy.
+/// Why a process failed to start or stopped early. An error message is one line with the problem and how to fix it.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// An invalid flag, file, port or kubeconfig: exit code 2, and the process never started.
+    /// The process could not start because of an invalid flag, file, port or kubeconfig. The exit code is 2.
     #[error("{0}")]
     Configuration(String),
-    /// The process ran and stopped by itself: exit code 1, so that its supervisor starts it again.
+    /// The process had to stop because of a runtime failure. The exit code is 1, so that its supervisor restarts it.
     #[error("{0}")]
     Stopped(String),
-    /// Requested output to print, such as `--help`: exit code 0.
+    /// Not a failure: the user asked for output such as `--help`, and this is the text to print. The exit code is 0.
     #[error("{0}")]
     Printed(String),
 }
 
 impl StartError {
-    /// A configuration error: `what` is wrong, `remedy` is what to do about it.
+    /// Creates a configuration error. `what` describes the problem, and `remedy` says how to fix it.
     pub fn configuration(what: impl Display, remedy: impl Display) -> Self {
         Self::Configuration(one_line(&format!("{what}; {remedy}")))
     }
@@ -42,18 +42,18 @@ impl StartError {
     }
 }
 
-/// Runs a process called `name`: installs the panic hook and the TLS provider, then runs `body` on an async runtime,
-/// and turns its error into one line on standard error and an exit code.
+/// Runs the program `name`: installs the panic hook and the TLS provider, then runs `body` on an async runtime. If `body`
+/// fails, prints the error as one line on standard error and returns the matching exit code.
 pub fn run<Body>(name: &str, body: impl FnOnce() -> Body) -> ExitCode
 where
     Body: Future<Output = Result<(), StartError>>,
 {
     telemetry::install_panic_hook();
     let log = telemetry::End;
-    // Install the provider before any TLS configuration is built. The call fails harmlessly if one is
+    // rustls needs its crypto provider before any TLS configuration is built. An error only means that one is already
     // installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    // At least two workers, so that a hung review does not block the others.
+    // Use at least two worker threads, so that one stuck admission review cannot block all others.
     let workers = std::thread::available_parallelism().map_or(1, usize::from).clamp(2, CORES);
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = match runtime.worker_threads(workers).max_blocking_threads(BLOCKING).enable_all().build() {
@@ -61,7 +61,7 @@ where
         Err(error) => return report(name, &StartError::Stopped(format!("no threads to run on: {error}"))),
     };
     let result = runtime.block_on(body());
-    // A blocking evaluation that is still running must not delay the exit.
+    // Exit without waiting for blocking tasks, such as a contract evaluation that is still running.
     runtime.shutdown_background();
     drop(log);
     match result {

@@ -1,7 +1,7 @@
 //! The flags that the webhook and the controller share, their value parsers, and their error messages.
 //!
-//! Every flag can also be given as an environment variable, `COVENANT_` and its name in capitals; the flag wins. A
-//! repeatable flag takes its variable's values separated by commas.
+//! Every flag also has an environment variable: `--log-level` is `COVENANT_LOG_LEVEL`. The flag overrides the variable. For
+//! a repeatable flag, the variable takes a comma-separated list.
 
 use std::ffi::OsString;
 use std::net::SocketAddr;
@@ -17,22 +17,22 @@ use crate::format;
 use crate::go::duration::{self, GoDuration};
 use crate::rules::Installation;
 
-/// The group of the External Secrets Operator.
+/// The API group of the External Secrets Operator.
 const EXTERNAL_SECRETS_GROUP: &str = "external-secrets.io";
 
 /// The flags of both the webhook and the controller.
 #[derive(Clone, Debug, clap::Args)]
 pub struct SharedFlags {
-    /// Kubeconfig file. Without it: the pod's own service account, else `$KUBECONFIG`,
-    /// else `~/.kube/config`.
+    /// Kubeconfig file. By default, the Pod's service account is used inside a cluster, and `$KUBECONFIG` or
+    /// `~/.kube/config` outside.
     #[arg(long, env = "COVENANT_KUBECONFIG", value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
 
-    /// Namespace that Covenant is installed in: its Leases, certificates and admin credentials.
+    /// Namespace that Covenant is installed in. It holds Covenant's Leases, certificates and admin credentials.
     #[arg(long, env = "COVENANT_NAMESPACE", value_name = "NAME", default_value = names::NAMESPACE, value_parser = dns_label)]
     pub namespace: String,
 
-    /// Address and port of /livez, /readyz and /metrics, plain HTTP.
+    /// Address and port on which /livez, /readyz and /metrics are served, over plain HTTP.
     #[arg(long, env = "COVENANT_METRICS_LISTEN", value_name = "ADDRESS:PORT", default_value = "0.0.0.0:8080", value_parser = socket_address)]
     pub metrics_listen: SocketAddr,
 
@@ -44,15 +44,15 @@ pub struct SharedFlags {
     #[arg(long, env = "COVENANT_LOG_FORMAT", value_name = "FORMAT", default_value = "json")]
     pub log_format: LogFormat,
 
-    /// What objects may refer to.
+    /// The flags that restrict which ExternalSecret versions and credential paths an object may refer to.
     #[command(flatten)]
     pub rules: RuleFlags,
 }
 
-/// The flags that change what the rules accept. `covenant check` takes them too.
+/// The flags that change which objects pass validation. `covenant check` accepts them too.
 #[derive(Clone, Debug, clap::Args)]
 pub struct RuleFlags {
-    /// apiVersion that a contract's externalSecretRef may name. Repeatable.
+    /// An apiVersion that is allowed in a contract's externalSecretRef. Repeatable.
     #[arg(
         long = "external-secret-api-version",
         env = "COVENANT_EXTERNAL_SECRET_API_VERSION",
@@ -63,7 +63,8 @@ pub struct RuleFlags {
     )]
     pub external_secret_api_versions: Vec<String>,
 
-    /// Where the credential of an imported database may be, as in kubernetes/billing. Repeatable; by default anywhere.
+    /// Path prefix under which an imported database's credential must be stored, such as kubernetes/billing. Repeatable. By
+    /// default, any path is allowed.
     #[arg(
         long = "credential-path",
         env = "COVENANT_CREDENTIAL_PATH",
@@ -75,7 +76,7 @@ pub struct RuleFlags {
 }
 
 impl RuleFlags {
-    /// The installation's settings for spec validation.
+    /// Converts these flags to the settings that spec validation takes.
     pub fn installation(&self) -> Installation {
         Installation {
             external_secret_api_versions: self.external_secret_api_versions.clone(),
@@ -85,10 +86,10 @@ impl RuleFlags {
     }
 }
 
-/// Reads the flags of `F` from the command line and the environment.
+/// Parses the flags of `F` from the command line and the environment.
 ///
-/// `--help` and `--version` come back as [`StartError::Printed`]; anything wrong as one line that names the flag, the
-/// value and what is right.
+/// For `--help` and `--version`, returns [`StartError::Printed`]. For an invalid flag, returns a one-line error with the
+/// flag, its value and the allowed values.
 pub fn parse<F: clap::Parser>(arguments: impl IntoIterator<Item = OsString>) -> Result<F, StartError> {
     F::try_parse_from(arguments).map_err(|error| match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => StartError::Printed(error.render().to_string()),
@@ -96,7 +97,7 @@ pub fn parse<F: clap::Parser>(arguments: impl IntoIterator<Item = OsString>) -> 
     })
 }
 
-/// Formats a clap error as one line, without the usage text and the tip to pass an unknown flag as a value.
+/// Formats a clap error as one line. Omits the usage text, and clap's tip on how to pass an unknown flag as a value.
 pub fn wrong(error: &clap::Error) -> String {
     let rendered = error.render().to_string();
     let is_end =
@@ -105,7 +106,7 @@ pub fn wrong(error: &clap::Error) -> String {
     paragraphs.map(|text| one_line(text.trim_start_matches("  tip: "))).collect::<Vec<_>>().join("; ")
 }
 
-/// A Go duration from `least` to `most`, for `value_parser`.
+/// Returns a clap `value_parser` that accepts a Go duration from `least` to `most`, inclusive.
 pub fn duration_between(
     least: &'static str,
     most: &'static str,
@@ -120,7 +121,7 @@ pub fn duration_between(
     }
 }
 
-/// The name of a namespace: a DNS label.
+/// A clap `value_parser` for a DNS label, such as the name of a namespace.
 pub fn dns_label(text: &str) -> Result<String, String> {
     match format::dns_label(text).into_iter().next() {
         None => Ok(text.to_owned()),
@@ -128,12 +129,12 @@ pub fn dns_label(text: &str) -> Result<String, String> {
     }
 }
 
-/// An address with a port.
+/// A clap `value_parser` for an IP address with a port.
 pub fn socket_address(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| "must be an IP address and a port, such as 0.0.0.0:8080 or [::]:8080".to_owned())
 }
 
-/// `external-secrets.io/<version>`.
+/// A clap `value_parser` for an apiVersion of the form `external-secrets.io/<version>`.
 fn external_secret_api_version(text: &str) -> Result<String, String> {
     let version = text.strip_prefix(EXTERNAL_SECRETS_GROUP).and_then(|rest| rest.strip_prefix('/'));
     let right = version.is_some_and(|version| {
@@ -155,7 +156,7 @@ mod tests {
     struct Flags {
         #[command(flatten)]
         shared: SharedFlags,
-        /// How long.
+        /// An example of a duration flag.
         #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration_between("10s", "24h"))]
         recheck_interval: Duration,
     }

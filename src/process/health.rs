@@ -1,12 +1,11 @@
-//! Liveness and readiness, answered as Kubernetes' own components answer: a set of named checks.
+//! The liveness and readiness endpoints. As in Kubernetes' own components, each consists of named checks.
 //!
-//! `/livez` fails only if a restart would help, never because of certificates or the API server. `/readyz`
-//! passes while every named check passes; `/readyz/<name>` queries one of them; `?verbose` lists them all.
-//! Unlike the API server, these endpoints show why a check fails, to help during installation. Reasons never
-//! hold Secret content.
+//! `/livez` fails only if a restart would help, never because of certificates or the API server. `/readyz` passes if all its
+//! checks pass. `/readyz/<name>` queries one check, and `?verbose` lists them all. Unlike the API server's, these endpoints
+//! show why a check fails, to help during installation. The reasons never contain Secret data.
 //!
-//! `PUT /debug/flags/log-level`, with a level as the body, changes the log level until the process ends. It
-//! is accepted only from loopback, as through `kubectl port-forward`.
+//! `PUT /debug/flags/log-level`, with a level as the body, changes the log level until the process exits. It is accepted
+//! only from loopback, for example through `kubectl port-forward`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -26,11 +25,11 @@ use prometheus_client::registry::Registry;
 use super::metrics;
 use super::telemetry::{self, LogLevel};
 
-/// The named checks of one endpoint. Clones share them.
+/// The named health checks behind `/livez` or `/readyz`. Clones share the same state.
 #[derive(Clone, Debug, Default)]
 pub struct Checks(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
 
-/// A handle to one named check, held by the component that it reports on.
+/// A handle to one health check. The component that the check describes uses it to report its state.
 #[derive(Clone, Debug)]
 pub struct Check {
     name: String,
@@ -38,12 +37,12 @@ pub struct Check {
 }
 
 impl Checks {
-    /// No checks yet, so all pass.
+    /// Creates an empty set of checks, which counts as healthy.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Adds the check `name` (in kebab case). It fails with `reason` until it is updated.
+    /// Registers the check `name` (in kebab case). The check starts out failing with `reason`.
     pub fn register(&self, name: impl Into<String>, reason: impl Into<String>) -> Check {
         let check = Check { name: name.into(), checks: self.clone() };
         check.fail(reason);
@@ -55,7 +54,8 @@ impl Checks {
         self.lock().values().all(Result::is_ok)
     }
 
-    /// Why the check `name` fails; `Ok(())` when it passes, `None` when there is no such check.
+    /// Returns the state of the check `name`: `Ok` if it passes, `Err` with the reason if it fails, or `None` if it does not
+    /// exist.
     pub fn state(&self, name: &str) -> Option<Result<(), String>> {
         self.lock().get(name).cloned()
     }
@@ -69,7 +69,8 @@ impl Checks {
         self.lock().insert(name.to_owned(), state.clone()) != Some(state)
     }
 
-    /// The verdict. On failure or with `?verbose` it has one line for each check, as Kubernetes' components write them.
+    /// Builds the HTTP response for `/livez` or `/readyz`. On failure or with `?verbose`, the body has one line per check,
+    /// in the format of Kubernetes' components.
     fn answer(&self, endpoint: &str, RawQuery(query): RawQuery) -> Response {
         let checks = self.lock();
         let mut text = String::new();
@@ -106,7 +107,7 @@ impl Check {
     }
 }
 
-/// The endpoints `/livez`, `/readyz`, `/readyz/<name>` and `/metrics`; `liveness` holds the checks of the first.
+/// Builds the router for `/livez`, `/readyz`, `/readyz/<name>`, `/metrics` and `/debug/flags/log-level`.
 pub fn router(liveness: Checks, readiness: Checks, registry: Registry) -> Router {
     Router::new()
         .route("/livez", get(|query| async move { liveness.answer("livez", query) }))

@@ -7,11 +7,12 @@ use tokio::net::{TcpListener, TcpSocket};
 
 use super::exit::StartError;
 
-/// The listen backlog, which the kernel caps at its own limit. A client that finds it full retries only after
-/// a second.
+/// The listen backlog, which the kernel caps at its own limit. It is large because a client that finds the backlog full
+/// waits a whole second before it retries.
 const QUEUE: u32 = 65_535;
 
-/// Binds `address` for `flag`; call it inside the runtime. A port in use is a configuration error that names both.
+/// Listens on `address`, which the user set with the command-line flag `flag`. A failure, such as a port in use, becomes a
+/// configuration error that names the flag. Must be called inside the Tokio runtime.
 pub fn bind(flag: &str, address: SocketAddr) -> Result<TcpListener, StartError> {
     listen(address).map_err(|error| {
         StartError::configuration(

@@ -1,7 +1,7 @@
-//! The registry of a process's metrics and its text form.
+//! Helpers to register Prometheus metrics and to encode them as text.
 //!
-//! Each adapter registers its own families; labels come from closed enumerations and never hold a name of an object,
-//! a namespace, a user or a key.
+//! Each component registers its own metrics. Label values come from fixed sets, and never contain the name of an object, a
+//! namespace, a user or a key.
 
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::{Metric, Registry};
@@ -9,7 +9,7 @@ use prometheus_client::registry::{Metric, Registry};
 /// The content type of [`text`].
 pub const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// The names and values of a series' labels.
+/// The labels of one time series, as (name, value) pairs.
 pub type Labels<const N: usize, Value = &'static str> = [(&'static str, Value); N];
 
 /// Creates and registers a metric.
@@ -19,7 +19,7 @@ pub fn add<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, hel
     metric
 }
 
-/// All metrics as `OpenMetrics` text; empty if one of them cannot be written.
+/// Encodes all metrics as `OpenMetrics` text. Returns an empty string if encoding fails.
 pub fn text(registry: &Registry) -> String {
     let mut text = String::new();
     encode(&mut text, registry).map(|()| text).unwrap_or_default()

@@ -1,10 +1,11 @@
-//! What every long-running process needs: flags, telemetry, the clock, health endpoints, signals.
+//! The code that the webhook and the controller share as long-running processes: flags, logging, the clock, health endpoints
+//! and signals.
 //!
-//! [`exit::run`] wraps `main`, and installs the panic hook and the TLS provider. The process then reads its
-//! flags, starts the log and binds the metrics listener before it begins its work. A configuration error is
-//! one line on standard error and exit code 2.
+//! [`exit::run`] wraps `main`, and installs the panic hook and the TLS provider. The process then parses its flags, starts
+//! logging and binds the metrics listener before it begins its work. On a configuration error, it prints one line on
+//! standard error and exits with code 2.
 //!
-//! Nothing here is specific to a rule or a kind.
+//! Nothing here is specific to a validation rule or a resource kind.
 
 pub mod clock;
 pub mod exit;

@@ -1,11 +1,11 @@
-//! The signals that end a process.
+//! Turns SIGTERM and SIGINT into shutdown requests.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use super::exit::StartError;
 
-/// The shutdown requests from signals.
+/// Cancellation tokens that tell the process to shut down.
 #[derive(Clone, Debug, Default)]
 pub struct Termination {
     /// Cancelled at the first SIGTERM or SIGINT: shut down gracefully.
@@ -16,7 +16,8 @@ pub struct Termination {
 
 /// Listens for SIGTERM and SIGINT.
 ///
-/// Must be called inside the runtime, and early: from then on the signals no longer end the process by themselves.
+/// Call this early, inside the Tokio runtime. After the call, these signals no longer kill the process, and only cancel the
+/// tokens.
 pub fn termination() -> Result<Termination, StartError> {
     let listen =
         |kind| signal(kind).map_err(|error| StartError::Stopped(format!("cannot wait for signals: {error}")));

@@ -1,7 +1,8 @@
 //! Logging and the panic hook.
 //!
-//! Only Covenant's own messages are logged at the chosen level. Libraries are kept quiet: they repeat what we
-//! report, and some would print response bodies that they failed to parse.
+//! The configured log level applies only to Covenant's own messages. Libraries log at most warnings, and `kube` logs
+//! nothing: they repeat errors that Covenant already reports, and some would print response bodies that they failed to
+//! parse.
 
 use std::fmt;
 use std::io::Write as _;
@@ -19,7 +20,7 @@ use tracing_subscriber::reload::{self, Handle};
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Layer as _, Registry};
 
-/// How much is logged: everything down to this level.
+/// The minimum severity of the messages that are logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub enum LogLevel {
     /// Failures that need attention.
@@ -34,7 +35,7 @@ pub enum LogLevel {
     Trace,
 }
 
-/// How a log line looks.
+/// The format of the log lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum LogFormat {
     /// One JSON object per line.
@@ -62,7 +63,7 @@ const WAITING: usize = 1024;
 /// Keeps the log's writer thread alive until the process ends.
 static WRITER: Mutex<Option<WorkerGuard>> = Mutex::new(None);
 
-/// The filter of the running log, so that its level can be changed.
+/// A handle to the active log filter, through which [`set_level`] changes the level at runtime.
 static FILTER: OnceLock<Handle<Targets, Registry>> = OnceLock::new();
 
 fn filter(level: LogLevel) -> Targets {
@@ -78,7 +79,7 @@ pub fn set_level(level: LogLevel) -> bool {
     FILTER.get().is_some_and(|handle| handle.reload(filter(level)).is_ok())
 }
 
-/// Starts the log on standard output. Only the first call of a process counts.
+/// Starts logging to standard output. Further calls in the same process have no effect.
 pub fn start(level: LogLevel, format: LogFormat) {
     let (filter, handle) = reload::Layer::new(filter(level));
     let (output, writer) =
@@ -88,14 +89,16 @@ pub fn start(level: LogLevel, format: LogFormat) {
         LogFormat::Json => layer.json().event_format(JsonLine).boxed(),
         LogFormat::Text => layer.boxed(),
     };
-    // A second subscriber (tests in one process) leaves the first in place.
+    // `try_init` fails if logging was already started, as happens when tests share a process. Keep the first subscriber
+    // then.
     if tracing_subscriber::registry().with(filter).with(layer).try_init().is_ok() {
         let _ = FILTER.set(handle);
         *WRITER.lock() = Some(writer);
     }
 }
 
-/// The library's JSON line with the field `time`, which log pipelines parse. The library can only call it `timestamp`.
+/// Formats a log event like the JSON formatter of `tracing_subscriber`, but names the timestamp field `time`, which log
+/// pipelines expect. The library always names it `timestamp`.
 struct JsonLine;
 
 impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for JsonLine {
@@ -115,7 +118,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for Json
     }
 }
 
-/// Flushes the log when dropped, even during a panic. Waits for about a second at most.
+/// A guard that flushes the log when it is dropped, even during a panic. The flush waits for about a second at most.
 #[derive(Debug)]
 pub struct End;
 
@@ -125,7 +128,8 @@ impl Drop for End {
     }
 }
 
-/// Makes a panic report only its location, because its message could hold a Secret value.
+/// Installs a panic hook that reports only the source location. The panic message is omitted, because it could contain a
+/// Secret value.
 pub fn install_panic_hook() {
     std::panic::set_hook(Box::new(|panic| {
         let place = panic.location().map_or_else(

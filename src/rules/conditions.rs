@@ -7,26 +7,26 @@ use crate::api::conditions::{Condition, ConditionStatus, MAX_CONDITIONS, MAX_MES
 
 /// Formats a status timestamp: RFC 3339 in UTC, whole seconds.
 pub fn time(now: Timestamp) -> String {
-    // Truncating a valid timestamp cannot fail, so the fallback is never used.
+    // Drop the fraction of a second. This cannot fail for a valid timestamp, so `unwrap_or` never applies.
     Timestamp::from_second(now.as_second()).unwrap_or(now).to_string()
 }
 
 /// The desired state of a condition.
 pub struct Wanted<'a> {
-    /// Its type.
+    /// The condition's `type`, such as `Ready`.
     pub type_: &'a str,
-    /// Whether it holds.
+    /// The condition's `status`: `True`, `False` or `Unknown`.
     pub status: ConditionStatus,
-    /// Why, in one word.
+    /// The condition's `reason`, a single word in camel case.
     pub reason: &'a str,
-    /// The message; truncated to the limit for conditions.
+    /// The condition's `message`. [`merged`] truncates it if it is too long.
     pub message: String,
 }
 
-/// Returns the wanted conditions in order, followed by the stored conditions of other types.
+/// Builds the new `status.conditions`: the `wanted` conditions in order, followed by the `stored` conditions of other types.
 ///
-/// `lastTransitionTime` changes only with the status. Foreign conditions are kept only up to the schema's limit;
-/// otherwise a client that adds many could block our status writes for good.
+/// A condition's `lastTransitionTime` changes only when its `status` does. Conditions of other types are dropped when the
+/// list reaches the schema's size limit. Otherwise, a client that adds many could make all of Covenant's status writes fail.
 pub fn merged<'a>(
     stored: &[Condition],
     wanted: impl IntoIterator<Item = Wanted<'a>>,

@@ -14,7 +14,8 @@ pub(super) enum Zero {
     Refused,
 }
 
-/// Validates a duration. The schema refuses a text that is empty or too long.
+/// Validates a duration field, and adds any error to `findings`. Empty and overlong values are skipped, because the schema
+/// check already reports them.
 pub(super) fn validate(
     text: &str,
     zero: Zero,

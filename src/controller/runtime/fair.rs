@@ -6,18 +6,20 @@ use std::sync::{Arc, Weak};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
-/// Each namespace has its own queue, and at most `permits` of its waiters enter the common queue. A lone
-/// namespace gets all permits, and a newcomer waits for one round of the others, however long their queues
-/// are.
+/// A semaphore that keeps a busy namespace from starving the others.
+///
+/// A task first acquires its namespace's semaphore, then the common one. So each namespace has at most `permits` tasks that
+/// hold or wait for a common permit. A namespace can use all permits while the others are idle, and a task of a new
+/// namespace waits for at most `permits` tasks of each other namespace.
 pub(crate) struct FairSemaphore {
     permits: usize,
     common: Semaphore,
     namespaces: Mutex<HashMap<String, Weak<Semaphore>>>,
 }
 
-/// Released when it is dropped.
+/// A permit of a [`FairSemaphore`]. Dropping it releases it.
 pub(crate) struct Permit<'a> {
-    // Always `Some`, because the semaphores are never closed.
+    // Both fields are always `Some`: acquiring fails only on a closed semaphore, and these are never closed.
     _common: Option<SemaphorePermit<'a>>,
     _namespace: Option<OwnedSemaphorePermit>,
 }
@@ -37,7 +39,7 @@ impl FairSemaphore {
         if let Some(queue) = queues.get(namespace).and_then(Weak::upgrade) {
             return queue;
         }
-        // Evict unused queues only when the map is full.
+        // Before the map has to grow, remove the namespaces that have no running or waiting task.
         if queues.len() == queues.capacity() {
             queues.retain(|_, queue| queue.strong_count() > 0);
         }
@@ -62,7 +64,7 @@ mod tests {
             tokio::task::yield_now().await;
         };
         join_all(["busy"; 25].into_iter().chain(["quiet"]).map(work)).await;
-        // Two tasks already held the permits when "quiet" arrived, and it is one of the next two.
+        // Two "busy" tasks already held the permits when "quiet" arrived. "quiet" must be among the next two tasks served.
         assert!(served.lock().iter().take(4).any(|namespace| *namespace == "quiet"));
     }
 

@@ -1,4 +1,5 @@
-//! What every controller runs on: the work queue, the loop that reconciles, retries, and the check of the CRDs.
+//! The machinery that all controllers share: the work queue, the reconcile loop, retry delays, fairness between namespaces,
+//! and the startup check of the CRDs.
 
 pub(super) mod crds;
 pub(super) mod engine;

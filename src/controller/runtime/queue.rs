@@ -1,6 +1,7 @@
-//! The work queue of one kind: each object once, urgent ones first, then in the order in which they are due.
+//! The work queue for the objects of one kind. An object is queued at most once. Urgent reconciles run before routine ones,
+//! and within each priority the earliest due time goes first.
 //!
-//! kube's scheduler returns overdue objects in hash order, which starves some of them under load.
+//! kube's scheduler is not used: it returns overdue objects in hash order, which starves some of them under load.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -9,22 +10,23 @@ use tokio::time::Instant;
 
 use crate::controller::ObjectName;
 
-/// The longest that a routine reconcile yields to urgent ones.
+/// How long a routine reconcile can be postponed in favour of urgent ones.
 pub(crate) const LONGEST_DELAY: Duration = Duration::from_mins(5);
 
-/// Whether a user is waiting for the reconcile.
+/// The priority of a reconcile. It is urgent if a user may be waiting for the result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Priority {
-    /// A change, a retry, or a deadline.
+    /// The reconcile was triggered by a change, a retry or a deadline.
     Urgent,
-    /// A periodic check, or a resync after a watch restarted. These come by the thousand, and rarely find anything.
+    /// A periodic check, or a resync after a watch restarted. There can be thousands at once, and they rarely change
+    /// anything.
     Routine,
 }
 
-/// An object whose reconcile begins.
+/// An object that was taken from the queue to be reconciled now.
 pub(super) struct Dequeued {
     pub(super) object: ObjectName,
-    /// How long it was overdue, if it was urgent.
+    /// How long the object waited after its due time. `None` for a routine reconcile.
     pub(super) waited: Option<Duration>,
 }
 
@@ -43,15 +45,16 @@ impl Queue {
             (at, priority) = (at.min(before.0), priority.min(before.1));
         }
         self.due.insert(object.clone(), (at, priority));
-        // A running object is queued when its reconcile ends.
+        // If the object is being reconciled right now, `done` queues it when that reconcile ends.
         if !self.running.contains(&object) {
             self.of(priority).insert((at, object));
         }
     }
 
-    /// Waits for the first object that is due and not running. It is running until [`done`](Self::done). Cancel safe.
+    /// Waits until an object is due, and returns it. That object is not returned again before [`done`](Self::done) is called
+    /// for it. Cancel safe.
     ///
-    /// Routine reconciles are delayed while an urgent one is due, and while the caller `is_busy`.
+    /// While an urgent reconcile is due or `is_busy` is true, routine reconciles are postponed by up to [`LONGEST_DELAY`].
     pub(super) async fn next(&mut self, is_busy: bool) -> Dequeued {
         let [urgent, routine] = [&self.urgent, &self.routine].map(|objects| objects.first().cloned());
         let is_delayed = is_busy || urgent.as_ref().is_some_and(|(at, _)| *at <= Instant::now());
@@ -66,7 +69,7 @@ impl Queue {
         Dequeued { object, waited }
     }
 
-    /// Marks an object's reconcile as finished.
+    /// Marks an object's reconcile as finished. If the object was enqueued in the meantime, it can now be dequeued again.
     pub(super) fn done(&mut self, object: &ObjectName) {
         self.running.remove(object);
         if let Some(&(at, priority)) = self.due.get(object) {

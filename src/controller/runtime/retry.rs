@@ -6,23 +6,23 @@ use std::time::Duration;
 use crate::cluster::backoff::doubled;
 use crate::cluster::request::FailureClass;
 
-/// The delay after `failures` consecutive failures (at least 1). `seed` identifies the object, for jitter.
-/// `None` if a retry cannot help.
+/// Returns the delay before the next retry, or `None` if a retry cannot help. `failures` counts the consecutive failures,
+/// and is at least 1. `seed` identifies the object, so that different objects get different jitter.
 pub(crate) fn pause(class: FailureClass, failures: u32, seed: &str) -> Option<Duration> {
     let (first, longest) = match class {
-        // Our copy is stale, and the watch will deliver the newer one shortly.
+        // Retry soon: the cached object is stale, and the watch is about to deliver the new version.
         FailureClass::Conflict => (Duration::from_millis(200), Duration::from_secs(10)),
-        // The object was deleted, and the watch will report that.
+        // Do not retry: the object was deleted, and the watch will report the deletion.
         FailureClass::NotFound => return None,
         FailureClass::Server | FailureClass::Transport => (Duration::from_secs(1), Duration::from_mins(1)),
-        // An administrator has to act.
+        // Retry slowly: these errors usually last until an administrator fixes them.
         FailureClass::AccessDenied => (Duration::from_mins(1), Duration::from_mins(10)),
         FailureClass::Refused | FailureClass::Internal => (Duration::from_mins(1), Duration::from_mins(30)),
     };
     Some(spread(doubled(first, longest, failures), 0.2, &format!("{seed}/{failures}")))
 }
 
-/// Adds a jitter of up to `share` of `duration`, derived from `seed`.
+/// Lengthens `duration` by a jitter of up to the fraction `share` (0.2 is 20%). The same `seed` gives the same jitter.
 pub(crate) fn spread(duration: Duration, share: f64, seed: &str) -> Duration {
     let mut hasher = DefaultHasher::new();
     seed.hash(&mut hasher);

@@ -1,4 +1,4 @@
-//! Character classes in brackets, `[…]`.
+//! Parses character classes in brackets, such as `[^a-z\d]`.
 
 use super::class;
 use super::cursor::Cursor;
@@ -6,7 +6,8 @@ use super::error::{PatternCode, PatternError};
 use super::escape;
 use super::set::{Named, Set};
 
-/// Parses a class, starting at its `[`. `last_name_end` is the position of the pattern's last `:]`.
+/// Parses a bracketed class. The cursor must be at its `[`. `last_name_end` is the position of the last `:]` in the pattern,
+/// after which no POSIX class such as `[:alpha:]` can start.
 pub(super) fn class(
     cursor: &mut Cursor<'_>,
     fold: bool,

@@ -1,31 +1,34 @@
-//! How much work a match may cost. One step is one instruction that a thread enters at one position of the value; every
-//! instruction is entered at most once at a position, so a value costs at most instructions × (code points + 1) steps.
-//! Steps are counted, never time: the same pattern and value end the same way on every machine.
+//! Limits the work of matching patterns against Secret values.
+//!
+//! Work is counted in *steps*. A step is one instruction of the compiled pattern, executed at one position of the value.
+//! Each instruction runs at most once per position, so a match takes at most instructions × (code points + 1) steps. Unlike
+//! a timeout, a step limit gives the same result on every machine.
 
-/// The steps that one value may cost.
+/// The maximum number of steps for matching one value.
 pub const STEPS_PER_VALUE: u64 = 20_000_000;
-/// The steps that all values of one Secret may cost together.
+/// The default maximum number of steps for matching all values of one Secret.
 pub const STEPS_PER_SECRET: u64 = 100_000_000;
 
-/// The steps that are left for the values of one Secret.
+/// The remaining matcher steps for the values of one Secret. Each match deducts the steps that it used.
 #[derive(Debug, Clone)]
 pub struct Budget {
     total: u64,
 }
 
 impl Budget {
-    /// A budget of `total` steps of which one value may take [`STEPS_PER_VALUE`]. Only the total may differ between
-    /// installations; the other limit is part of the API version.
+    /// Creates a budget of `total` steps. A single value can never use more than [`STEPS_PER_VALUE`]. That limit is not
+    /// configurable, because it is part of the API's behaviour.
     pub fn new(total: u64) -> Self {
         Self { total }
     }
 
-    /// The steps that are left.
+    /// The number of remaining steps.
     pub fn left(&self) -> u64 {
         self.total
     }
 
-    /// Runs `work` with a counter of the steps that one value may take, and deducts what it used.
+    /// Runs one match. `work` gets the number of steps that it may use, and counts it down. The used steps are then deducted
+    /// from the budget.
     pub(super) fn spend<T>(&mut self, work: impl FnOnce(&mut u64) -> T) -> T {
         let granted = self.total.min(STEPS_PER_VALUE);
         let mut left = granted;
@@ -36,7 +39,7 @@ impl Budget {
 }
 
 impl Default for Budget {
-    /// [`STEPS_PER_SECRET`] steps in all.
+    /// Creates a budget of [`STEPS_PER_SECRET`] steps.
     fn default() -> Self {
         Self::new(STEPS_PER_SECRET)
     }
@@ -44,7 +47,7 @@ impl Default for Budget {
 
 /// The match ran out of steps, so its result is unknown.
 ///
-/// Says nothing about the value, the pattern or how far the match had come.
+/// The error has no details, so that it cannot reveal anything about the Secret value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the evaluation limit was exceeded")]
 pub struct StepsExceeded;

@@ -9,7 +9,7 @@ use super::{PatternError, Program};
 /// The default size of a cache, in bytes.
 pub const CACHE_BYTES: usize = 16 * 1024 * 1024;
 
-/// What an entry costs beyond its program and its two copies of the pattern, in bytes: map nodes and their keys.
+/// The estimated overhead of a cache entry in bytes (map nodes and keys), in addition to its program and its pattern.
 const ENTRY_BYTES: usize = 256;
 
 /// Compiled programs by pattern. The least recently used are evicted first.
@@ -17,10 +17,10 @@ const ENTRY_BYTES: usize = 256;
 pub struct Cache {
     limit: usize,
     held: usize,
-    /// A counter that orders the uses.
+    /// Counts the lookups. It serves as a logical clock for the LRU order.
     uses: u64,
     entries: HashMap<Arc<str>, Entry>,
-    /// The patterns by the number of their last use.
+    /// The cached patterns, keyed by the value of `uses` at their last lookup. The first one is evicted next.
     by_use: BTreeMap<u64, Arc<str>>,
 }
 
@@ -36,8 +36,8 @@ impl Cache {
         Self { limit, held: 0, uses: 0, entries: HashMap::new(), by_use: BTreeMap::new() }
     }
 
-    /// The program of `pattern`, compiled on a cache miss. Invalid patterns are not cached, because
-    /// validation rejects them before any match.
+    /// Returns the compiled `pattern`, and compiles it on a cache miss. Errors are not cached: they are rare here, because
+    /// validation rejects a contract with an invalid pattern earlier.
     pub fn program(&mut self, pattern: &str) -> Result<Arc<Program>, PatternError> {
         self.uses += 1;
         if let Some(entry) = self.entries.get_mut(pattern) {
@@ -77,7 +77,7 @@ impl Cache {
 }
 
 impl Default for Cache {
-    /// A cache of [`CACHE_BYTES`].
+    /// Creates an empty cache with a limit of [`CACHE_BYTES`].
     fn default() -> Self {
         Self::new(CACHE_BYTES)
     }
@@ -91,7 +91,7 @@ fn cost(pattern: &str, program: &Program) -> usize {
 mod tests {
     use super::*;
 
-    /// Whether the cache still has the very program it gave before.
+    /// Whether looking up `pattern` returns the same allocation as `program`, which shows that it was not evicted.
     fn kept(cache: &mut Cache, pattern: &str, program: &Arc<Program>) -> bool {
         Arc::ptr_eq(&cache.program(pattern).unwrap(), program)
     }
@@ -132,7 +132,7 @@ mod tests {
         const LIMIT: usize = 56 * 1024;
         let mut cache = Cache::new(LIMIT);
         for count in 1..=1_000 {
-            // The larger ones do not fit at all.
+            // With a high `count`, this program is larger than the whole cache.
             cache.program(&format!("x{{{count}}}y{{1000}}z{{1000}}w{{1000}}v{{1000}}")).unwrap();
             cache.program(&format!("{count}")).unwrap();
             assert!(cache.size_bytes() <= LIMIT);

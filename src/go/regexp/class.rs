@@ -1,5 +1,7 @@
-//! Sets of code points as a pattern builds them: ranges joined, folded and negated in Go's order. Surrogates can occur
-//! in a set, because Go's syntax can name them; no value ever decodes to one, so they match nothing.
+//! Operations on character classes, which are lists of code point ranges: merging, case folding and negation.
+//!
+//! A class can contain surrogates, because Go's syntax can name them. They match nothing, because no value decodes to a
+//! surrogate.
 
 use std::sync::OnceLock;
 
@@ -16,7 +18,7 @@ pub(super) const ANY: &[(u32, u32)] = &[(0, MAX_CODE_POINT)];
 /// Every code point but the line feed.
 pub(super) const ANY_BUT_NEWLINE: &[(u32, u32)] = &[(0, 0x09), (0x0B, MAX_CODE_POINT)];
 
-/// The class that `\d`, `\s` or `\w` stands for: ASCII alone, and no vertical tab in `\s`.
+/// Returns the ranges of `\d`, `\s` or `\w`. As in Go, these are ASCII only, and `\s` excludes the vertical tab.
 pub(super) fn perl(letter: char) -> Option<&'static [(u32, u32)]> {
     match letter {
         'd' => posix("digit"),
@@ -26,7 +28,7 @@ pub(super) fn perl(letter: char) -> Option<&'static [(u32, u32)]> {
     }
 }
 
-/// The class that `[:name:]` stands for.
+/// Returns the ranges of the POSIX class `[:name:]`, or `None` for an unknown name.
 pub(super) fn posix(name: &str) -> Option<&'static [(u32, u32)]> {
     Some(match name {
         "alnum" => &[(0x30, 0x39), (0x41, 0x5A), (0x61, 0x7A)],
@@ -47,9 +49,9 @@ pub(super) fn posix(name: &str) -> Option<&'static [(u32, u32)]> {
     })
 }
 
-/// `ranges` sorted and joined.
+/// Sorts `ranges`, and merges those that overlap or are adjacent.
 pub(super) fn normalized(mut ranges: Ranges) -> Ranges {
-    // The input is mostly a few sorted runs, which the stable sort merges in linear time.
+    // Use the stable sort on purpose: the input is usually a few sorted runs, which it merges in linear time.
     #[allow(clippy::stable_sort_primitive)]
     ranges.sort();
     ranges.dedup_by(|(low, high), (_, last)| {
@@ -62,7 +64,7 @@ pub(super) fn normalized(mut ranges: Ranges) -> Ranges {
     ranges
 }
 
-/// Every code point that is not in `ranges`, which are sorted and joined.
+/// Returns the complement of `ranges`, which must be sorted and merged.
 pub(super) fn negated(ranges: &[(u32, u32)]) -> Ranges {
     let mut gaps = Ranges::with_capacity(ranges.len() + 1);
     let mut next = 0;
@@ -78,7 +80,7 @@ pub(super) fn negated(ranges: &[(u32, u32)]) -> Ranges {
     gaps
 }
 
-/// `ranges`, sorted and joined, with every code point that differs from one of theirs only in case (simple folding).
+/// Adds all case variants of the code points in `ranges` (Unicode simple case folding). `ranges` must be sorted and merged.
 pub(super) fn folded(ranges: &[(u32, u32)]) -> Ranges {
     let pairs = case_pairs();
     let mut added = Ranges::new();
@@ -106,7 +108,8 @@ fn case_pairs() -> &'static [(u32, u32)] {
                 continue;
             };
             let mut orbit = ClassUnicode::new([ClassUnicodeRange::new(character, character)]);
-            // Fails only where the tables were left out of the build; the tests of folding would show it.
+            // Ignore the error: it occurs only if `regex-syntax` is built without its case tables, and then the folding
+            // tests fail.
             let _ = orbit.try_case_fold_simple();
             let members = orbit.iter().flat_map(|range| u32::from(range.start())..=u32::from(range.end()));
             pairs.extend(members.filter(|&member| member != point).map(|member| (point, member)));
@@ -115,7 +118,7 @@ fn case_pairs() -> &'static [(u32, u32)] {
     })
 }
 
-/// A class that holds every code point which folds with another, and few others.
+/// A character class that contains every code point with a case variant, plus a few that have none.
 const CASED: &str = r"[\p{Changes_When_Casemapped}\p{Changes_When_Casefolded}]";
 
 #[cfg(test)]

@@ -1,13 +1,15 @@
-//! Compiles a syntax tree to instructions, expanding counted repetitions. It works backwards, so that each
-//! piece knows its successor. The parser's nesting limit bounds the recursion.
+//! Compiles a pattern's syntax tree to NFA instructions, and expands counted repetitions such as `x{3}`.
+//!
+//! The tree is compiled from the end of the pattern to its start, so the address of the next instruction is always known.
+//! The parser's nesting limit bounds the recursion.
 
 use super::set::Set;
 use super::syntax::{Kind, Look, Node};
 
-/// Refers to an instruction.
+/// The index of an instruction in its program.
 pub(super) type Address = u32;
 
-/// The code points of a set, as sorted ranges.
+/// A character class, as sorted ranges of code points.
 pub(super) type Class = Box<[(u32, u32)]>;
 
 /// One instruction of a program.
@@ -15,25 +17,25 @@ pub(super) type Class = Box<[(u32, u32)]>;
 pub(super) enum Instruction {
     /// The pattern has matched.
     Match,
-    /// Reads exactly this code point.
+    /// Consumes the next code point of the value if it equals `code_point`.
     CodePoint { code_point: u32, next: Address },
-    /// Reads one code point of a class.
+    /// Consumes the next code point of the value if it is in the class with the index `class`.
     Class { class: u32, next: Address },
-    /// Continues if the assertion holds.
+    /// Continues at `next` if the zero-width assertion, such as `^` or `\b`, holds at the current position.
     Look { look: Look, next: Address },
     /// Continues at both addresses.
     Split { first: Address, second: Address },
 }
 
-/// The instructions of a tree whose size was checked, and the first one to run.
+/// Compiles a syntax tree, and returns the instructions and the start address. The caller must have checked the size limit.
 pub(super) fn compile(root: &Node) -> (Vec<Instruction>, Address) {
     let mut code = vec![Instruction::Match];
     let start = node(&mut code, root, 0);
     (code, start)
 }
 
-/// Builds the classes of the sets. A class can take kilobytes, so duplicates stay empty and `code` is
-/// redirected to the first.
+/// Expands each parsed character set to its ranges. A class can take kilobytes, so identical classes are stored once: a
+/// duplicate gets an empty entry, and its instructions in `code` are changed to refer to the first occurrence.
 pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     let mut classes: Vec<Class> = Vec::new();
     let mut firsts = Vec::new();
@@ -52,7 +54,7 @@ pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     classes
 }
 
-/// Compiles a node that continues at `next`, and returns its entry address.
+/// Compiles the node `this`, so that it continues at `next` after matching. Returns the address of its first instruction.
 fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address {
     match &this.kind {
         _ if this.instructions == 0 => next,
@@ -78,7 +80,7 @@ fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address 
     }
 }
 
-/// Writes the repetition out: x{2,} as xx+, x{2,4} as xx(x(x)?)?.
+/// Compiles a repetition by expanding it: `x{2,}` becomes `xx+`, and `x{2,4}` becomes `xx(x(x)?)?`.
 fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>, exit: Address) -> Address {
     let mut entry = exit;
     if let Some(max) = max {
@@ -87,7 +89,8 @@ fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>
             entry = emit(code, Instruction::Split { first, second: exit });
         }
     } else {
-        // The split enters or leaves the loop. Its first target is patched once the body is compiled.
+        // No maximum, so compile a loop: a split that either enters the body or exits. The body's address is filled in
+        // below.
         let split = emit(code, Instruction::Split { first: 0, second: exit });
         let body = node(code, of, split);
         if let Some(Instruction::Split { first, .. }) = code.get_mut(split as usize) {
@@ -103,7 +106,7 @@ fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>
 }
 
 fn emit(code: &mut Vec<Instruction>, instruction: Instruction) -> Address {
-    // The size of a program is limited far below the range of an address.
+    // The conversion cannot fail: the instruction limit is far below `Address::MAX`.
     let address = Address::try_from(code.len()).unwrap_or(Address::MAX);
     code.push(instruction);
     address

@@ -1,6 +1,6 @@
-//! The parser's position in a pattern. It knows nothing of the syntax.
+//! A cursor that the parser uses to read a pattern. It has no knowledge of regex syntax.
 
-/// A place in a pattern, always between two characters.
+/// A read position in a pattern, always on a character boundary.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Cursor<'p> {
     pattern: &'p str,
@@ -8,27 +8,26 @@ pub(super) struct Cursor<'p> {
 }
 
 impl<'p> Cursor<'p> {
-    /// The start of `pattern`.
+    /// Creates a cursor at the start of `pattern`.
     pub(super) fn new(pattern: &'p str) -> Self {
         Self { pattern, at: 0 }
     }
 
-    /// The whole pattern.
     pub(super) fn pattern(&self) -> &'p str {
         self.pattern
     }
 
-    /// The byte position.
+    /// The cursor's byte offset in the pattern.
     pub(super) fn position(&self) -> usize {
         self.at
     }
 
-    /// The unread text.
+    /// The part of the pattern that has not been consumed yet.
     pub(super) fn rest(&self) -> &'p str {
         self.pattern.get(self.at..).unwrap_or_default()
     }
 
-    /// What has been read since the byte position `start`.
+    /// The text from the byte offset `start` up to the cursor.
     pub(super) fn since(&self, start: usize) -> &'p str {
         self.pattern.get(start..self.at).unwrap_or_default()
     }
@@ -50,7 +49,7 @@ impl<'p> Cursor<'p> {
         Some(character)
     }
 
-    /// Consumes `text` if it comes next.
+    /// Consumes `text` if it comes next, and returns whether it did.
     pub(super) fn take(&mut self, text: &str) -> bool {
         let ahead = self.rest().starts_with(text);
         if ahead {
@@ -67,14 +66,14 @@ impl<'p> Cursor<'p> {
         Some(before)
     }
 
-    /// Reads all that is left.
+    /// Consumes and returns the rest of the pattern.
     pub(super) fn take_rest(&mut self) -> &'p str {
         let rest = self.rest();
         self.at = self.pattern.len();
         rest
     }
 
-    /// Reads the next character if it is an ASCII character that `accepts`.
+    /// Consumes and returns the next character if it is ASCII and `accepts` returns true for it.
     pub(super) fn take_if(&mut self, accepts: impl Fn(u8) -> bool) -> Option<u8> {
         let byte = self.rest().bytes().next().filter(u8::is_ascii).filter(|&byte| accepts(byte))?;
         self.at += 1;

@@ -1,10 +1,11 @@
-//! Code points out of raw bytes, as Go's `utf8.DecodeRune` finds them. Values are bytes and need not be text; decoding
-//! in place keeps a Secret from being copied.
+//! Decodes bytes to code points like Go's `utf8.DecodeRune`. A Secret value need not be valid UTF-8. It is decoded in place,
+//! so that no copy of it is left in memory.
 
 /// The replacement for an invalid byte.
 const REPLACEMENT: u32 = 0xFFFD;
 
-/// Each byte that is in no valid UTF-8 sequence is one U+FFFD, so a broken sequence of two bytes gives two of them.
+/// Iterates over the code points of `bytes`. As in Go, every invalid byte becomes one U+FFFD, so a broken two-byte sequence
+/// yields two.
 pub(super) fn code_points(bytes: &[u8]) -> impl Iterator<Item = u32> {
     bytes.utf8_chunks().flat_map(|chunk| {
         let invalid = std::iter::repeat_n(REPLACEMENT, chunk.invalid().len());

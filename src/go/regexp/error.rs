@@ -6,8 +6,8 @@ use super::{MAX_INSTRUCTIONS, MAX_PATTERN_BYTES};
 
 /// Why a pattern does not compile.
 ///
-/// `Display` prints what Go prints: ``error parsing regexp: CODE: `EXPRESSION` ``, which may span lines if
-/// the expression does. The two limits that Go lacks have their own messages.
+/// `Display` prints Go's message, ``error parsing regexp: CODE: `EXPRESSION` ``, which spans several lines if the expression
+/// does. [`PatternCode::TooLarge`] and [`PatternCode::TooLong`] are Covenant's own limits, and have different messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PatternError {
     code: PatternCode,
@@ -19,21 +19,21 @@ pub struct PatternError {
 pub enum PatternCode {
     /// An escape that Go does not know, such as `\h` or `\1`.
     InvalidEscape,
-    /// A range whose end lies before its start, or a class or property name that Go does not know.
+    /// A reversed range such as `[b-a]`, or an unknown name in `[:name:]` or `\p{Name}`.
     InvalidClassRange,
     /// A character class that is not closed.
     MissingBracket,
     /// A group that is not closed.
     MissingParenthesis,
-    /// A `)` without its group.
+    /// A `)` without a matching `(`.
     UnexpectedParenthesis,
-    /// A repetition with nothing before it.
+    /// A repetition operator with nothing to repeat, as in `*a`.
     MissingRepeatArgument,
-    /// A repetition directly after a repetition.
+    /// Two repetition operators in a row, as in `a**`.
     NestedRepeat,
-    /// A repetition of more than 1,000, alone or multiplied, or with its bounds in the wrong order.
+    /// A repeat count above 1,000, nested counts whose product is above 1,000, or reversed bounds as in `x{2,1}`.
     InvalidRepeatCount,
-    /// A capture name that is empty, not closed, or not of letters, digits and `_`.
+    /// A group name that is empty, lacks its closing `>`, or has characters other than letters, digits and `_`.
     InvalidNamedCapture,
     /// A `(?…` construct that Go does not have, such as look-around.
     UnsupportedPerlSyntax,
@@ -41,14 +41,14 @@ pub enum PatternCode {
     TrailingBackslash,
     /// Expressions nested deeper than [`MAX_NESTING`](super::MAX_NESTING).
     NestsTooDeeply,
-    /// A program of more than [`MAX_INSTRUCTIONS`] instructions; not a limit of Go.
+    /// The pattern compiles to more than [`MAX_INSTRUCTIONS`] instructions. This limit is Covenant's, not Go's.
     TooLarge,
-    /// A pattern of more than [`MAX_PATTERN_BYTES`] bytes; not a limit of Go.
+    /// The pattern is longer than [`MAX_PATTERN_BYTES`] bytes. This limit is Covenant's, not Go's.
     TooLong,
 }
 
 impl PatternCode {
-    /// The code in Go's words.
+    /// The text that describes this kind of error in a message, in Go's wording.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::InvalidEscape => "invalid escape sequence",

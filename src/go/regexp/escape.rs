@@ -33,7 +33,7 @@ pub(super) fn class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>
     negate ^= name.starts_with('^');
     let table = property::find(name.strip_prefix('^').unwrap_or(name), fold)
         .ok_or_else(|| PatternError::new(PatternCode::InvalidClassRange, cursor.since(start)))?;
-    // The table is already folded wherever Go folds it.
+    // `fold` is false here, because `property::find` has already applied case folding.
     Ok(Some(Named { table, fold: false, negate }))
 }
 
@@ -58,8 +58,8 @@ pub(super) fn code_point(cursor: &mut Cursor<'_>) -> Result<u32, PatternError> {
     value.ok_or_else(|| PatternError::new(PatternCode::InvalidEscape, cursor.since(start)))
 }
 
-/// Parses the rest of `\0`, `\12` or `\123`. A single non-zero digit would be a back-reference, which Go does
-/// not support.
+/// Parses the rest of an octal escape such as `\0`, `\12` or `\123`. Returns `None` for `\1` to `\7` alone: those would be
+/// back-references, which Go does not support.
 fn octal(cursor: &mut Cursor<'_>, first: char) -> Option<u32> {
     let mut value = first.to_digit(8)?;
     let mut digits = 1;

@@ -1,10 +1,10 @@
-//! Go's regular expressions. [`Program::compile`] parses a pattern as Go 1.27 does, with the same errors.
-//! [`Program::check`] only validates it, and [`Program::is_match`] matches a value within a [`Budget`] of
-//! steps. Contracts need only yes or no, so there are no captures, replacements or positions.
+//! Go's regular expressions. [`Program::compile`] parses a pattern as Go 1.27 does, with the same errors. [`Program::check`]
+//! only validates it, and [`Program::is_match`] matches a value within a [`Budget`] of steps. A SecretContract only needs to
+//! know whether a value matches, so there are no captures, replacements or match positions.
 //!
-//! The `regex` crate is not used, because its syntax differs: `\d`, `\s`, `\<`, `[a&&b]`, `\b{start}` and
-//! invalid UTF-8 silently mean something else there, and its programs are neither small nor bounded in time.
-//! Tests use it as an oracle where the two syntaxes agree.
+//! The `regex` crate is not used, for two reasons. It silently treats `\d`, `\s`, `\<`, `[a&&b]`, `\b{start}` and invalid
+//! UTF-8 differently from Go. And its compiled patterns are large, with no way to limit the work of a match. The tests
+//! compare results with that crate where the two syntaxes agree.
 
 mod bracket;
 mod budget;
@@ -30,14 +30,14 @@ pub use error::{PatternCode, PatternError};
 
 use compile::{Address, Class, Instruction};
 
-/// The longest pattern, in bytes.
+/// The maximum length of a pattern, in bytes.
 pub const MAX_PATTERN_BYTES: usize = 1_024;
-/// The largest program, in instructions, after counted repetitions have been written out.
+/// The maximum number of instructions in a compiled pattern, after counted repetitions such as `x{100}` are expanded.
 pub const MAX_INSTRUCTIONS: usize = 10_000;
-/// The deepest nesting of a pattern's expressions.
+/// The maximum nesting depth of a pattern's syntax tree.
 pub const MAX_NESTING: u32 = 1_000;
 
-/// A compiled pattern. Its size is a function of the pattern alone; it holds no value and can be shared.
+/// A compiled pattern. Matching does not change it or store anything in it, so it can be cached and shared.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Program {
     instructions: Box<[Instruction]>,
@@ -49,8 +49,8 @@ pub struct Program {
 impl Program {
     /// Compiles `pattern`, or returns Go's error for it.
     ///
-    /// The limits are [`MAX_PATTERN_BYTES`], [`MAX_INSTRUCTIONS`] and [`MAX_NESTING`]. The first syntax error
-    /// in the pattern is reported, and takes precedence over too many instructions.
+    /// The limits are [`MAX_PATTERN_BYTES`], [`MAX_INSTRUCTIONS`] and [`MAX_NESTING`]. If a pattern has both a syntax error
+    /// and too many instructions, the first syntax error is reported.
     pub fn compile(pattern: &str) -> Result<Self, PatternError> {
         let (sets, root) = Self::read(pattern)?;
         let (mut instructions, start) = compile::compile(&root);
@@ -65,7 +65,7 @@ impl Program {
         validated::VALIDATED.check(pattern, |pattern| Self::read(pattern).map(drop))
     }
 
-    /// The sets and the tree of a pattern that is within the limits.
+    /// Parses a pattern and checks the size limits. Returns its character sets and its syntax tree.
     fn read(pattern: &str) -> Result<(Vec<set::Set>, syntax::Node), PatternError> {
         if pattern.len() > MAX_PATTERN_BYTES {
             return Err(PatternError::new(PatternCode::TooLong, pattern));
@@ -78,10 +78,10 @@ impl Program {
         Ok((sets, root))
     }
 
-    /// Whether the pattern matches anywhere in `value`. Matching is by code point, and each invalid UTF-8
-    /// byte counts as one U+FFFD.
+    /// Whether the pattern matches anywhere in `value`. Matching is by code point, and each invalid UTF-8 byte counts as one
+    /// U+FFFD.
     ///
-    /// Takes its steps from `budget`, and fails if they run out.
+    /// The work is deducted from `budget`. Fails if the budget runs out before the result is known.
     pub fn is_match(&self, value: &[u8], budget: &mut Budget) -> Result<bool, StepsExceeded> {
         budget.spend(|steps| simulate::is_match(self, value, steps))
     }

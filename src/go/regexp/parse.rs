@@ -9,10 +9,10 @@ use super::set::{Named, Set};
 use super::syntax::{Kind, Look, Node};
 use super::{bracket, escape};
 
-/// The greatest repeat count, alone or as a product of nested ones.
+/// The maximum repeat count, as in `x{1000}`. It also limits the product of nested counts.
 const MAX_REPEAT: u32 = 1_000;
 
-/// Reads `pattern` into the sets that it names and its tree.
+/// Parses `pattern`. Returns its character sets, and the syntax tree, which refers to the sets by index.
 pub(super) fn parse(pattern: &str) -> Result<(Vec<Set>, Node), PatternError> {
     let mut parser = Parser {
         cursor: Cursor::new(pattern),
@@ -33,7 +33,8 @@ pub(super) fn parse(pattern: &str) -> Result<(Vec<Set>, Node), PatternError> {
     Ok((parser.sets, root))
 }
 
-/// The flags in force, as `(?ims)` sets them. `U` (ungreedy) is accepted and has no effect on a yes or no.
+/// The flags that `(?i)`, `(?m)` and `(?s)` set. `(?U)` (ungreedy) is accepted but ignored: it cannot change whether a value
+/// matches.
 #[derive(Debug, Clone, Copy, Default)]
 struct Flags {
     fold: bool,
@@ -41,7 +42,7 @@ struct Flags {
     dot_newline: bool,
 }
 
-/// What has been read of one group; the whole pattern is the outermost one.
+/// A group that is still being parsed. The whole pattern counts as the outermost group.
 #[derive(Debug, Default)]
 struct Group {
     /// The flags to restore after the closing parenthesis.
@@ -55,20 +56,21 @@ struct Parser<'p> {
     cursor: Cursor<'p>,
     sets: Vec<Set>,
     flags: Flags,
-    /// The position of the last `:]`. Searching for it after every `[:` would be quadratic.
+    /// The position of the last `:]` in the pattern. It is computed once, because searching for `:]` after every `[:` would
+    /// take quadratic time.
     last_name_end: Option<usize>,
-    /// The start of the previous token, if that was a repetition.
+    /// The start of the previous token, if that was a repetition operator. Used to reject `a**`.
     last_repeat: Option<usize>,
-    /// The groups around the current one.
+    /// The open groups that enclose `group`, outermost first.
     outer: Vec<Group>,
     group: Group,
 }
 
 impl Parser<'_> {
-    /// Parses the construct that begins with `character`. Returns its start if it is a repetition.
+    /// Parses the token that begins with `character`. If it is a repetition operator, returns its start position.
     fn read(&mut self, character: char) -> Result<Option<usize>, PatternError> {
         let start = self.cursor.position();
-        // The parsers for these two consume their first character themselves.
+        // Leave `[` and `\` unconsumed: the functions that parse classes and escapes expect to start at them.
         if !matches!(character, '[' | '\\') {
             self.cursor.next();
         }
@@ -120,7 +122,7 @@ impl Parser<'_> {
     }
 
     fn push_set(&mut self, set: Set) {
-        // A set costs at least a byte of the pattern, so the number fits.
+        // The conversion cannot fail: a pattern has at most as many sets as bytes.
         self.push(Kind::Set(u32::try_from(self.sets.len()).unwrap_or(u32::MAX)));
         self.sets.push(set);
     }
@@ -133,7 +135,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Reads what begins with a backslash outside of brackets.
+    /// Parses a backslash escape outside brackets: an assertion, `\Q…\E`, a class or a single character.
     fn backslash(&mut self) -> Result<(), PatternError> {
         let looks = [
             ("\\A", Look::TextStart),
@@ -158,8 +160,8 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Repeats the previous node. The operator is already consumed; a following `?` (lazy) is consumed here
-    /// and has no effect.
+    /// Applies a repetition operator, which has already been consumed, to the previous node. A trailing `?` (lazy matching)
+    /// is consumed and ignored.
     fn repeat(&mut self, start: usize, min: u32, max: Option<u32>) -> Result<(), PatternError> {
         if max.unwrap_or(min) > MAX_REPEAT || max.is_some_and(|max| min > max) {
             return Err(self.error(PatternCode::InvalidRepeatCount, start));
@@ -179,7 +181,8 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// The bounds of the repetition that `operator` begins. `None`, with nothing read, for a brace that is plain text.
+    /// If `operator` starts a repetition, parses it and returns its minimum and maximum. Otherwise returns `None` and
+    /// consumes nothing. A `{` that does not start a valid count is a literal.
     fn repetition(&mut self, operator: char) -> Option<(u32, Option<u32>)> {
         match operator {
             '*' => Some((0, None)),
@@ -207,14 +210,14 @@ impl Parser<'_> {
         self.outer.push(std::mem::replace(&mut self.group, inner));
     }
 
-    /// Reads a closing parenthesis.
+    /// Handles a `)`: finishes the current group, and appends it to the enclosing group.
     fn close(&mut self) -> Result<(), PatternError> {
         let Some(outside) = self.outer.pop() else {
             return Err(self.whole_pattern_error(PatternCode::UnexpectedParenthesis));
         };
         let mut node = self.end_group()?;
         if self.group.capture {
-            // It counts as a level of nesting.
+            // Wrap the node, so that a capturing group counts towards the nesting limit, as in Go.
             node = self.parent(Kind::Concat(vec![node]))?;
         }
         self.flags = self.group.flags_outside;
@@ -237,7 +240,7 @@ impl Parser<'_> {
         self.joined(alternatives, Kind::Alternate)
     }
 
-    /// A single node needs no parent.
+    /// Combines `nodes` under a new parent that `join` creates. A single node is returned unchanged.
     fn joined(&self, nodes: Vec<Node>, join: fn(Vec<Node>) -> Kind) -> Result<Node, PatternError> {
         match <[Node; 1]>::try_from(nodes) {
             Ok([only]) => Ok(only),
@@ -245,10 +248,11 @@ impl Parser<'_> {
         }
     }
 
-    /// Reads what follows `(?`: a named group, flags, or a group with flags.
+    /// Parses the text after `(?`: a named group, flags as in `(?i)`, or a group with flags as in `(?i:…)`.
     fn special_group(&mut self, start: usize) -> Result<(), PatternError> {
         for opening in ["P<", "<"] {
-            // At the end of the pattern, Go reports the opening as an invalid flag.
+            // If the pattern ends right after `(?P<` or `(?<`, go on to the flag parser below, which reports the same error
+            // as Go.
             if self.cursor.rest().len() > opening.len() && self.cursor.take(opening) {
                 return self.named_group(start);
             }
@@ -281,7 +285,8 @@ impl Parser<'_> {
         Err(self.error(PatternCode::UnsupportedPerlSyntax, start))
     }
 
-    /// Reads the name of a group and its `>`. Names may repeat; nothing is captured.
+    /// Parses a group's name and the closing `>`. The name is only validated, because nothing is captured. Duplicates are
+    /// allowed.
     fn named_group(&mut self, start: usize) -> Result<(), PatternError> {
         let Some(name) = self.cursor.take_until(">") else {
             return Err(PatternError::new(PatternCode::InvalidNamedCapture, self.cursor.from(start)));

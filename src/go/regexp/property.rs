@@ -1,5 +1,7 @@
-//! Go's names of Unicode properties, `\p{…}`: general categories, their aliases and scripts, and no other. The sets
-//! behind the names come from the tables of `regex-syntax`, which itself knows many more names than Go does.
+//! Resolves the Unicode property names that Go accepts in `\p{…}`: general categories, their aliases, and scripts.
+//!
+//! The code points come from the tables of `regex-syntax`. The names are listed here, because that crate accepts many more
+//! than Go.
 
 use std::collections::HashMap;
 use std::sync::{LazyLock, OnceLock};
@@ -7,21 +9,21 @@ use std::sync::{LazyLock, OnceLock};
 use super::class;
 use crate::go::unicode::{self, Ranges};
 
-/// The code points of the property that Go calls `name`, with case folding applied where `fold` asks for it; `None`
-/// for a name that Go does not know.
+/// Returns the code points of the Unicode property `name`, case-folded if `fold` is set. Returns `None` if Go does not know
+/// the name.
 ///
-/// Case, spaces, `_` and `-` in a name do not matter, as since Go 1.25. Each set is made once, when it is first asked
-/// for: a contract can name properties a hundred thousand times.
+/// As in Go 1.25 and later, names ignore case, spaces, `_` and `-`. Each set is computed on first use and cached, because
+/// the patterns of one contract can contain about 100,000 property names.
 pub(super) fn find(name: &str, fold: bool) -> Option<&'static [(u32, u32)]> {
     static PROPERTIES: LazyLock<HashMap<String, Property>> = LazyLock::new(properties);
     let property = PROPERTIES.get(&key_of(name))?;
     let plain = property.plain.get_or_init(|| property.source.ranges());
-    // Go does not fold the cased letters.
+    // Go does not apply case folding to the category LC (Cased_Letter).
     let folds = fold && !matches!(property.source, Source::Category("LC"));
     Some(if folds { property.folded.get_or_init(|| class::folded(plain)) } else { plain })
 }
 
-/// Normalizes a property name.
+/// Normalizes a property name for lookup: converts it to lower case, and removes `_`, `-` and spaces.
 fn key_of(name: &str) -> String {
     name.chars()
         .filter(|character| !matches!(character, '_' | '-' | ' '))
@@ -29,7 +31,7 @@ fn key_of(name: &str) -> String {
         .collect()
 }
 
-/// A property under one of its names.
+/// A Unicode property. Its code points, with and without case folding, are computed on first use.
 struct Property {
     source: Source,
     plain: OnceLock<Ranges>,
@@ -48,7 +50,7 @@ enum Source {
 
 impl Source {
     fn ranges(self) -> Ranges {
-        // The tables hold only scalar values, which exclude the surrogates.
+        // The tables of `regex-syntax` omit the surrogates, but Go includes them in the categories Cs and C.
         let surrogates = (0xD800, 0xDFFF);
         match self {
             Self::Any => class::ANY.to_vec(),
@@ -66,7 +68,7 @@ impl Source {
     }
 }
 
-/// Every property by the key of each of its names.
+/// Builds the lookup table from normalized name to property. Each alias gets a separate entry.
 fn properties() -> HashMap<String, Property> {
     let special = [("Any", Source::Any), ("ASCII", Source::Ascii), ("Assigned", Source::Assigned)];
     let categories = CATEGORIES
@@ -82,7 +84,7 @@ fn properties() -> HashMap<String, Property> {
         .collect()
 }
 
-/// The general categories with their aliases, one entry for each alias.
+/// The Unicode general categories as (short name, alias). A category with several aliases appears several times.
 const CATEGORIES: &[(&str, &str)] = &[
     ("C", "Other"),
     ("Cc", "Control"),

@@ -1,30 +1,32 @@
-//! A character set as written in a pattern: `a` under `(?i)`, `\pL`, `[a-z\d]`. Parsing is linear in its
-//! text. It is expanded to code points only during compilation, because validation does not need them and a
-//! few letters can name hundreds of ranges.
+//! A character set as written in a pattern, such as `\pL`, `[a-z\d]`, or `a` under `(?i)`.
+//!
+//! A set is expanded to code point ranges only when the pattern is compiled. Validation does not need the ranges, and
+//! expansion is expensive: `\pL` alone has hundreds of them.
 
 use super::class;
 use crate::go::unicode::Ranges;
 
-/// A set that has a name, such as `\D`, `[:alpha:]` or `\p{Greek}`.
+/// A predefined character class, such as `\D`, `[:alpha:]` or `\p{Greek}`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Named {
-    /// Sorted and joined.
+    /// The class's code point ranges, sorted and merged.
     pub(super) table: &'static [(u32, u32)],
-    /// Whether case folding must still be applied. It precedes negation, so `(?i)\W` lacks the Kelvin sign.
+    /// Whether `table` still needs case folding. Folding comes before negation, so `(?i)\W` does not match the Kelvin sign,
+    /// which folds to `k`.
     pub(super) fold: bool,
     pub(super) negate: bool,
 }
 
-/// A set of code points as a pattern writes it.
+/// A parsed character set that has not been expanded to code point ranges yet.
 #[derive(Debug, Default)]
 pub(super) struct Set {
     /// Whether case folding applies to `plain`.
     pub(super) fold: bool,
-    /// Whether the set is negated.
+    /// Whether the whole set is negated, as in `[^…]`.
     pub(super) negate: bool,
-    /// Characters and ranges, in pattern order.
+    /// The literal characters and ranges, such as `a-z`, in the order of the pattern.
     pub(super) plain: Ranges,
-    /// The named sets, without duplicates.
+    /// The predefined classes in the set, such as `\d`, without duplicates.
     pub(super) named: Vec<Named>,
 }
 
@@ -40,7 +42,8 @@ impl Named {
         if self.negate { class::negated(&ranges) } else { ranges }
     }
 
-    /// Compares tables by address, because comparing their contents would cost as much as adding them.
+    /// Whether both are the same class. The tables are compared by address, because comparing their contents would be as
+    /// slow as keeping the duplicate.
     fn is(self, other: Self) -> bool {
         std::ptr::eq(self.table, other.table) && (self.fold, self.negate) == (other.fold, other.negate)
     }

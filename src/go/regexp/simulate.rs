@@ -1,16 +1,18 @@
-//! The simulation of a program on a value: all threads at once, position by position, so that time is bounded by
-//! instructions × code points and no pattern can make it worse. Answers yes or no and nothing else.
+//! Matches a compiled pattern against a value by NFA simulation. All alternatives advance together, one code point at a
+//! time, without backtracking. So the time is at most instructions × code points, for any pattern.
 
 use super::compile::{Address, Instruction};
 use super::syntax::Look;
 use super::{Program, StepsExceeded, decode};
 use crate::go::unicode;
 
-/// Whether the program matches anywhere in `value`, within so many `steps`.
+/// Whether the program matches anywhere in `value`. Decrements `steps` for each executed instruction, and fails if none
+/// remain.
 pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Result<bool, StepsExceeded> {
-    // For each instruction, the last position where it was entered.
+    // For each instruction, the last position of the value at which it ran. This keeps it from running twice at one
+    // position.
     let mut entered = vec![usize::MAX; program.instructions.len()];
-    // The instructions to enter at this position, and at the next.
+    // `waiting` has the instructions to run at the current position, and `following` those for the next position.
     let (mut waiting, mut following) = (Vec::new(), Vec::new());
     let mut previous = None;
     for (position, current) in decode::code_points(value).map(Some).chain([None]).enumerate() {
@@ -47,7 +49,8 @@ pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Resu
     Ok(false)
 }
 
-/// Whether every path through the program asserts the start of the value.
+/// Whether every path through the program begins with `\A` or an equivalent `^`, so that a match can only start at position
+/// 0.
 pub(super) fn is_anchored(instructions: &[Instruction], start: Address) -> bool {
     let mut seen = vec![false; instructions.len()];
     let mut waiting = vec![start];
@@ -69,7 +72,8 @@ pub(super) fn is_anchored(instructions: &[Instruction], start: Address) -> bool 
     true
 }
 
-/// Whether an assertion holds between two code points.
+/// Evaluates an assertion such as `\b` between the code points `previous` and `current`. `None` is the start or the end of
+/// the value.
 fn holds(look: Look, previous: Option<u32>, current: Option<u32>) -> bool {
     const NEWLINE: u32 = 0x0A;
     match look {

@@ -1,46 +1,47 @@
 //! The syntax tree of a pattern. Each node knows its size, so the limits are checked before anything is compiled.
 
-/// An assertion about a position.
+/// A zero-width assertion, such as `^` or `\b`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Look {
-    /// `\A`, and `^` without `m`.
+    /// `\A`, or `^` outside multi-line mode.
     TextStart,
-    /// `\z`, and `$` without `m`.
+    /// `\z`, or `$` outside multi-line mode.
     TextEnd,
-    /// `^` with `m`.
+    /// `^` in multi-line mode, `(?m)`.
     LineStart,
-    /// `$` with `m`.
+    /// `$` in multi-line mode, `(?m)`.
     LineEnd,
-    /// `\b`, of ASCII words.
+    /// `\b`. Only ASCII letters, digits and `_` count as word characters.
     WordBoundary,
-    /// `\B`, of ASCII words.
+    /// `\B`, the opposite of `\b`.
     NotWordBoundary,
 }
 
-/// What a node is.
+/// The type of a syntax tree node, with its operands.
 #[derive(Debug)]
 pub(super) enum Kind {
     /// Matches one code point.
     CodePoint(u32),
-    /// Matches one code point of the set with this index.
+    /// Matches one code point from a character set. The number is an index into the parser's list of sets.
     Set(u32),
-    /// Holds at some positions.
+    /// Matches the empty string where the assertion holds.
     Look(Look),
-    /// `{min,max}`, or `{min,}` without a maximum. `*`, `+` and `?` are short forms of it.
+    /// Repeats the node `of` from `min` to `max` times, or without limit if `max` is `None`. Also represents `*`, `+` and
+    /// `?`.
     Repeat { of: Box<Node>, min: u32, max: Option<u32> },
-    /// One after the other.
+    /// Matches the child nodes in sequence.
     Concat(Vec<Node>),
-    /// Any one of them; never empty.
+    /// Matches any one of the child nodes, as in `a|b`. The list is never empty.
     Alternate(Vec<Node>),
 }
 
-/// A node with what is known of everything below it.
+/// A node of the syntax tree, with the size of its subtree.
 #[derive(Debug)]
 pub(super) struct Node {
     pub(super) kind: Kind,
-    /// The instructions that it compiles to.
+    /// The number of instructions that this subtree compiles to.
     pub(super) instructions: u64,
-    /// Levels of nesting, itself included.
+    /// The height of this subtree. A leaf has height 1.
     pub(super) height: u32,
     /// The largest product of nested repeat counts in this subtree. The parser limits it, which keeps
     /// `instructions` from overflowing.

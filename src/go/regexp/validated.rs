@@ -1,5 +1,4 @@
-//! A cache of recently validated patterns. Many objects use the same few, and a lookup is cheaper than
-//! parsing.
+//! A cache of recently validated patterns. Many contracts use the same few patterns, and a lookup is cheaper than parsing.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Mutex;
@@ -7,7 +6,8 @@ use std::sync::Mutex;
 /// The number of cache slots.
 const SLOTS: usize = 256;
 
-/// Each pattern hashes to one slot, and overwrites it. An empty slot holds the empty pattern, which is valid.
+/// A fixed-size cache of valid patterns. A pattern's hash selects its slot, and a new pattern replaces the previous one
+/// there. Unused slots hold the empty string, which is a valid pattern.
 pub(super) struct Validated([Mutex<String>; SLOTS]);
 
 /// The process-wide cache.

@@ -1,6 +1,7 @@
-//! A snapshot of an ExternalSecret: its target and the status that its operator reports.
+//! The fields of an ExternalSecret that the rules need: which Secret it creates, and the status that the External Secrets
+//! Operator ("the operator") reports.
 //!
-//! Fields are copied as written; the rules interpret them.
+//! The fields are copied without applying defaults. The rules interpret them.
 
 use std::collections::BTreeSet;
 
@@ -8,50 +9,49 @@ use serde_json::Value;
 
 use crate::api::raw;
 
-/// An ExternalSecret in any API version that the installation allows. Empty names and enum values count as absent.
+/// The relevant fields of an ExternalSecret, in any allowed API version. An empty name or enum value becomes `None`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExternalSecretFacts {
-    /// `metadata.uid`; usually absent in files.
+    /// `metadata.uid`. Usually `None` if the object was read from a manifest file.
     pub uid: Option<String>,
-    /// `metadata.generation`; likewise.
+    /// `metadata.generation`. Usually `None` if the object was read from a manifest file.
     pub generation: Option<i64>,
     /// Whether `metadata.deletionTimestamp` is set.
     pub terminating: bool,
-    /// `spec.target.name`: the Secret to produce. The operator takes the ExternalSecret's own name where it is absent.
+    /// `spec.target.name`: the name of the Secret to create. The operator defaults it to the ExternalSecret's own name.
     pub target_name: Option<String>,
-    /// `spec.target.creationPolicy`: `Owner`, `Orphan`, `Merge`, `CreateOrMerge`, `None`. The operator takes `Owner` where it
-    /// is absent.
+    /// `spec.target.creationPolicy`: `Owner`, `Orphan`, `Merge`, `CreateOrMerge` or `None`. The operator defaults it to
+    /// `Owner`.
     pub creation_policy: Option<String>,
-    /// Whether `spec.target.manifest` names an object of another kind than Secret.
+    /// Whether `spec.target.manifest` makes the operator create something other than a Secret, such as a ConfigMap.
     pub target_manifest: bool,
-    /// `spec.refreshPolicy`: `Periodic`, `CreatedOnce`, `OnChange`. The operator takes `Periodic` where it is absent.
+    /// `spec.refreshPolicy`: `Periodic`, `CreatedOnce` or `OnChange`. The operator defaults it to `Periodic`.
     pub refresh_policy: Option<String>,
-    /// `spec.refreshInterval`, a Go duration. The operator takes `1h` where it is absent.
+    /// `spec.refreshInterval`, a Go duration. The operator defaults it to `1h`.
     pub refresh_interval: Option<String>,
-    /// Whether `spec.syncWindows` limits when it is refreshed.
+    /// Whether `spec.syncWindows` restricts the times at which the operator refreshes the Secret.
     pub sync_windows: bool,
-    /// `status.binding.name`: the Secret that the last successful sync has produced.
+    /// `status.binding.name`: the name of the Secret that the last successful sync wrote.
     pub bound_name: Option<String>,
     /// The entry of `status.conditions` with the type `Ready`.
     pub ready: Option<ReadyCondition>,
     /// `status.refreshTime`: when the last sync succeeded, in RFC 3339.
     pub refresh_time: Option<String>,
-    /// `status.syncedResourceVersion`: the generation that was synced, a dash, and a hash. It has nothing to do with a
-    /// resourceVersion.
+    /// `status.syncedResourceVersion`, in the form `<generation>-<hash>`. Despite its name, it is not a resourceVersion.
     pub synced_resource_version: Option<String>,
 }
 
-/// What the operator says about readiness. Its message is free text and is not kept.
+/// The `Ready` condition of an ExternalSecret. Its message is omitted, because it is arbitrary text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReadyCondition {
-    /// `True`, `False` or `Unknown`.
+    /// The condition's `status`: `True`, `False` or `Unknown`.
     pub status: Option<String>,
-    /// Such as `SecretSynced`, `SecretDeleted`.
+    /// The condition's `reason`, such as `SecretSynced` or `SecretDeleted`.
     pub reason: Option<String>,
 }
 
 impl ExternalSecretFacts {
-    /// Extracts the facts from a raw object. Values of the wrong type count as absent.
+    /// Extracts the fields from an ExternalSecret in JSON. A field of the wrong type is treated as absent.
     pub fn of_object(object: &Value) -> Self {
         let part = |name| raw::object(Some(object), name);
         let (metadata, spec, status) = (part("metadata"), part("spec"), part("status"));
@@ -66,7 +66,7 @@ impl ExternalSecretFacts {
             creation_policy: word(target, "creationPolicy"),
             target_manifest: is_of_another_kind(raw::object(target, "manifest")),
             refresh_policy: word(spec, "refreshPolicy"),
-            // Keep an empty string: it is an invalid duration, not an omitted one.
+            // Keep an empty string here, unlike in the other fields: it is an invalid duration, not an omitted one.
             refresh_interval: raw::text(spec, "refreshInterval").map(str::to_owned),
             sync_windows: raw::items(raw::object(spec, "syncWindows"), "windows").next().is_some(),
             bound_name: word(raw::object(status, "binding"), "name"),
@@ -86,8 +86,9 @@ fn is_of_another_kind(manifest: Option<&Value>) -> bool {
     manifest.is_some() && !is_secret
 }
 
-/// The keys that an ExternalSecret will write to `secret`, from its template or else from `spec.data`. `None` if it targets
-/// another Secret, or if the keys depend on the store or on the existing Secret.
+/// Predicts all keys of the Secret named `secret` from the ExternalSecret `object`, using its template or else its
+/// `spec.data`. Returns `None` if the ExternalSecret targets another Secret, or if the keys depend on the secret store or on
+/// the existing Secret.
 pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let spec = raw::object(Some(object), "spec");
     let target = raw::object(spec, "target");
@@ -101,7 +102,7 @@ pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     is_complete.then_some(keys)
 }
 
-/// The keys that an ExternalSecret is known to write, and whether it writes no others.
+/// Returns the keys that an ExternalSecret is known to write, and whether that set is complete.
 pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let spec = raw::object(Some(object), "spec");
     let template = raw::object(raw::object(spec, "target"), "template");
@@ -110,7 +111,8 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
     let has_template = !keys.is_empty() || has(template, "templateFrom");
     let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
-    // Key names are templates too.
+    // Decide whether there can be keys that the spec does not list. Key names can be templates too, so a name with `{{` is
+    // unknown.
     let is_open = has(template, "templateFrom")
         || keys.iter().any(|key| key.contains("{{"))
         || if has_template { merges } else { has(spec, "dataFrom") };

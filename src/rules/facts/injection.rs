@@ -1,4 +1,5 @@
-//! The inputs to injection other than the contract itself.
+//! The cluster state that is needed to evaluate *injection*, in which the webhook adds a contract's keys to Pods as
+//! environment variables.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,28 +7,29 @@ use super::{ContractFacts, Lookup};
 use crate::api::secret_contract::EffectiveContract;
 use crate::rules::injection::{Contract, Coverage};
 
-/// The other contracts of the workloads, and the webhook configuration.
+/// The state outside a contract that decides whether injection works for the contract's workloads.
 #[derive(Debug)]
 pub struct InjectionFacts {
-    /// The contracts of [`ContractFacts::other_contracts`]. One that does not inject is `Absent`; one that is left out counts as
-    /// `NotInInput`.
+    /// The other contracts that the workloads request variables from, by name (see [`ContractFacts::other_contracts`]). A
+    /// contract that does not enable injection is `Absent`. A name that is missing from the map is treated as `NotInInput`.
     pub contracts: BTreeMap<String, Lookup<Contract>>,
-    /// Whether the webhook gets the Pods of the namespace. Where it is `NotInInput`, that is assumed.
+    /// Whether the injection webhook is called for Pods in the contract's namespace. For `NotInInput`, the rules assume that
+    /// it is.
     pub coverage: Lookup<Coverage>,
 }
 
 impl InjectionFacts {
-    /// Nothing was looked up.
+    /// The value to use when neither the other contracts nor the webhook configuration were looked up.
     pub const NONE: Self = Self { contracts: BTreeMap::new(), coverage: Lookup::NotInInput };
 }
 
 impl ContractFacts {
-    /// Whether the contract injects, or one of its workloads asks for injection.
+    /// Whether the contract enables injection, or one of its workloads has the label that requests injection.
     pub fn involves_injection(&self, contract: &EffectiveContract<'_>) -> bool {
         contract.injects() || self.labelled_requests().next().is_some()
     }
 
-    /// The other contracts from which the contract's workloads ask for variables.
+    /// Returns the names of the other contracts that this contract's workloads request variables from.
     pub fn other_contracts(&self, contract: &EffectiveContract<'_>) -> BTreeSet<String> {
         self.labelled_requests()
             .flatten()

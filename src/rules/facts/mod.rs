@@ -1,7 +1,7 @@
-//! The facts that rules may know about other objects. `cluster` builds them from the API server, the CLI from files and
-//! tests from text; rules cannot tell which.
+//! *Facts* are snapshots of the objects that a contract refers to: its Secret, its ExternalSecret and its workloads. The
+//! `cluster` module builds them from the API server, and the CLI builds them from files, so the same rules work on both.
 //!
-//! This module has only data: no client, clock or evaluation. Secret values stay in [`SecretBytes`].
+//! This module has only data: no client, clock or evaluation. Secret values are always wrapped in [`SecretBytes`].
 
 mod external_secret;
 mod injection;
@@ -25,21 +25,20 @@ use std::collections::BTreeSet;
 
 /// The result of looking up one object.
 ///
-/// With any result other than [`Found`](Self::Found) and [`Absent`](Self::Absent), it is unknown whether the object
-/// exists.
+/// Only [`Found`](Self::Found) and [`Absent`](Self::Absent) tell whether the object exists.
 #[derive(Debug)]
 pub enum Lookup<T> {
-    /// It was read.
+    /// The object exists and was read.
     Found(T),
-    /// It does not exist.
+    /// The object does not exist.
     Absent,
-    /// The reader may not read it (HTTP 403).
+    /// The API server denied access to the object (HTTP 403).
     Forbidden,
-    /// It could not be read.
+    /// The request for the object failed.
     Failed(ReadFailure),
-    /// It is not among the files that were given.
+    /// The object is not in the files that were given to the CLI. It may still exist in the cluster.
     NotInInput,
-    /// The API server does not serve its kind.
+    /// The API server does not serve the object's kind, for example because the CRD is not installed.
     NotServed,
 }
 
@@ -62,14 +61,14 @@ impl<T> Lookup<T> {
     }
 }
 
-/// Why an object could not be read. Carries no text from the server or a parser.
+/// Why an object could not be read. It has no message from the server or a parser, because that could quote Secret data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadFailure {
-    /// No connection, or it broke.
+    /// The connection to the API server could not be opened, or broke.
     Connection,
-    /// No answer in time.
+    /// The API server did not respond in time.
     Timeout,
-    /// An answer with this HTTP status.
+    /// The API server responded with this HTTP error status.
     Status(u16),
     /// The response could not be parsed as the object.
     Malformed,
@@ -89,34 +88,34 @@ impl std::fmt::Display for ReadFailure {
     }
 }
 
-/// All inputs of a contract's STATE rules.
+/// The objects that a contract is evaluated against: its Secret, its ExternalSecret and its workloads.
 #[derive(Debug)]
 pub struct ContractFacts {
     /// The Secret that `spec.secretRef` names.
     pub secret: Lookup<SecretFacts>,
     /// The time of the last write to that Secret, as recorded by the API server.
     pub secret_written: Option<jiff::Timestamp>,
-    /// The ExternalSecret that `spec.externalSecretRef` names; none when the contract declares none.
+    /// The ExternalSecret that `spec.externalSecretRef` names. `None` if the contract does not set that field.
     pub external_secret: Option<Lookup<ExternalSecretFacts>>,
     /// The workloads of `spec.workloadRefs`, one per reference, in the same order.
     pub workloads: Vec<Lookup<WorkloadFacts>>,
-    /// The keys that the Secret will have, if the input has it only in sealed form. `None` in a cluster, and if the
-    /// Secret itself was looked up.
+    /// The keys that the Secret will have, if the input files contain it only in encrypted form (a SealedSecret or SOPS).
+    /// `None` in a cluster, and if the plain Secret is available.
     pub sealed_keys: Option<BTreeSet<String>>,
-    /// The input object that will create the Secret, as shown in messages: `Certificate "web"`.
+    /// The object in the input files that will create the Secret, formatted for messages, such as `Certificate "web"`.
     pub made_by: Option<String>,
-    /// The keys that this object will write to the Secret, if known.
+    /// The keys that the object in `made_by` will write to the Secret, if they are known.
     pub produced_keys: Option<BTreeSet<String>>,
-    /// The type that the Secret will have, if it follows from the object that creates it.
+    /// The `type` that the Secret will have, if the object that creates the Secret determines it.
     pub future_type: Option<String>,
-    /// The name that kustomize generated for the Secret, if the contract does not use that name.
+    /// The name that kustomize generated for the Secret, if the contract refers to the Secret by a different name.
     pub generated_name: Option<String>,
-    /// The other inputs to injection for the workloads.
+    /// The other contracts and the webhook configuration, which decide whether variables can be injected into the workloads.
     pub injection: InjectionFacts,
 }
 
 impl ContractFacts {
-    /// The facts of a contract that declares nothing but its Secret.
+    /// Creates the facts for a contract that refers only to a Secret, with no ExternalSecret and no workloads.
     pub const fn of_secret(secret: Lookup<SecretFacts>) -> Self {
         Self {
             secret,

@@ -5,26 +5,26 @@ use std::fmt;
 
 use super::SecretBytes;
 
-/// A Secret's identity and content, both from the same read.
+/// A Secret's metadata and data, both from the same read.
 pub struct SecretFacts {
     /// `metadata.name`.
     pub name: String,
-    /// `metadata.uid`; usually empty in files.
+    /// `metadata.uid`. Usually empty if the Secret was read from a manifest file.
     pub uid: String,
-    /// `metadata.resourceVersion` of this read; empty where the source has none.
+    /// `metadata.resourceVersion`. Usually empty if the Secret was read from a manifest file.
     pub resource_version: String,
-    /// `type`; `Opaque` when omitted, as the API server fills it in.
+    /// The Secret's `type`. It defaults to `Opaque`, as in the API server.
     pub type_: String,
-    /// `metadata.annotations` without the copy of the whole object that `kubectl apply` keeps. Values can hold secrets
-    /// too, so they are guarded like the data.
+    /// `metadata.annotations`, without kubectl's `last-applied-configuration`. Annotation values can contain secrets too, so
+    /// they are wrapped like the data.
     pub annotations: BTreeMap<String, SecretBytes>,
     /// Whether `metadata.deletionTimestamp` is set.
     pub terminating: bool,
-    /// `immutable: true`.
+    /// Whether the Secret has `immutable: true`.
     pub immutable: bool,
     /// `metadata.ownerReferences`.
     pub owner_references: Vec<OwnerReference>,
-    /// `data`, decoded.
+    /// The Secret's `data`, decoded from base64.
     pub data: BTreeMap<String, SecretBytes>,
 }
 
@@ -39,18 +39,19 @@ pub struct OwnerReference {
     pub name: String,
     /// `uid` of the owner.
     pub uid: String,
-    /// `controller: true`.
+    /// Whether the reference has `controller: true`.
     pub controller: bool,
 }
 
 impl SecretFacts {
-    /// The annotation in which `kubectl apply` copies the whole object, including its values. Facts never include it.
+    /// The annotation in which `kubectl apply` stores a copy of the whole Secret, including its values. It is always left
+    /// out of `annotations`.
     pub const LAST_APPLIED_ANNOTATION: &'static str = "kubectl.kubernetes.io/last-applied-configuration";
 
     /// The default type of a Secret.
     pub const DEFAULT_TYPE: &'static str = "Opaque";
 
-    /// The types that the kubelet pulls images with. It ignores a pull Secret of any other type.
+    /// The Secret types that the kubelet accepts in `imagePullSecrets`. It ignores Secrets of any other type there.
     pub const PULL_TYPES: [&'static str; 2] = ["kubernetes.io/dockerconfigjson", "kubernetes.io/dockercfg"];
 
     /// The value of a key, if the Secret has the key.
@@ -59,7 +60,7 @@ impl SecretFacts {
     }
 }
 
-/// Shows what identifies the Secret, and nothing of its content; not even the names of its keys.
+/// Shows only the Secret's name, UID and resourceVersion. Even the names of its keys are omitted.
 impl fmt::Debug for SecretFacts {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter

@@ -12,7 +12,8 @@ impl SecretBytes {
         Self(Zeroizing::new(bytes))
     }
 
-    /// The bytes, for a rule that must read them. The rule may output only a yes or no derived from them.
+    /// Returns the secret bytes for validation. The caller may reveal only whether a check passed, and nothing else about
+    /// them.
     pub fn expose(&self) -> &[u8] {
         &self.0
     }

@@ -1,11 +1,11 @@
-//! Compares generated patterns with two independent oracles: a naive matcher, and the `regex` crate where a
-//! construct exists in both syntaxes.
+//! Generates random patterns, and compares the matcher's results with two independent implementations: a naive matcher in
+//! this file, and the `regex` crate.
 
 use super::matches;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
-/// An expression that exists in both syntaxes.
+/// A generated regular expression that can be written both in Go's syntax and in that of the `regex` crate.
 #[derive(Debug, Clone)]
 enum Expression {
     Empty,
@@ -18,7 +18,7 @@ enum Expression {
     Repeat(Box<Expression>, usize, Option<usize>),
 }
 
-/// A class in both syntaxes, and as a predicate.
+/// A character class, written for Go and for the `regex` crate, with a predicate for the naive matcher.
 #[derive(Debug)]
 struct Set {
     go: &'static str,
@@ -26,7 +26,8 @@ struct Set {
     holds: fn(char) -> bool,
 }
 
-/// An assertion in both syntaxes, and as a predicate on the neighbouring characters.
+/// A zero-width assertion, written for Go and for the `regex` crate. The naive matcher calls `holds` with the characters
+/// before and after the position.
 #[derive(Debug)]
 struct Position {
     go: &'static str,
@@ -88,7 +89,7 @@ fn value() -> impl Strategy<Value = String> {
     prop::collection::vec(prop::sample::select(ALPHABET), 0..8).prop_map(String::from_iter)
 }
 
-/// The expression in one of the languages.
+/// Writes the expression in Go's syntax if `go` is true, and otherwise in that of the `regex` crate.
 fn write(expression: &Expression, go: bool) -> String {
     match expression {
         Expression::Empty => "(?:)".to_owned(),
@@ -118,7 +119,7 @@ fn write(expression: &Expression, go: bool) -> String {
     }
 }
 
-/// Every position where the expression can end that begins at one of `starts`.
+/// The naive matcher. Returns every position in `text` where a match can end if it begins at one of `starts`.
 fn ends(expression: &Expression, text: &[char], starts: &BTreeSet<usize>) -> BTreeSet<usize> {
     let step = |holds: &dyn Fn(char) -> bool| {
         starts.iter().filter(|&&at| text.get(at).is_some_and(|&c| holds(c))).map(|at| at + 1).collect()
@@ -143,7 +144,7 @@ fn ends(expression: &Expression, text: &[char], starts: &BTreeSet<usize>) -> BTr
                 reached = ends(of, text, &reached);
             }
             let mut all = reached.clone();
-            // More rounds than positions reach nothing new.
+            // Without a maximum, `text.len() + 1` repetitions are enough: more cannot reach a new position.
             for _ in 0..max.map_or(text.len() + 1, |max| max - min) {
                 reached = ends(of, text, &reached);
                 all.extend(&reached);
@@ -166,7 +167,7 @@ proptest! {
             let starts: BTreeSet<usize> = (0..=text.len()).collect();
             let naive = !ends(&expression, &text, &starts).is_empty();
             prop_assert_eq!(matches(&pattern, value.as_bytes()), naive, "{} {:?}", pattern, value);
-            // The crate's `\B` also matches inside a character, where Go has no position.
+            // Skip `\B`: the `regex` crate also matches it between the bytes of one character, and Go does not.
             if !pattern.contains(r"\B") {
                 prop_assert_eq!(other.is_match(value.as_bytes()), naive, "regex: {} {:?}", pattern, value);
             }

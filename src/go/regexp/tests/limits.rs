@@ -1,4 +1,4 @@
-//! The limits of patterns, programs and matches, and what must hold for every input.
+//! Tests the limits on pattern length, program size and matching steps, and properties that must hold for every input.
 
 use super::super::{MAX_INSTRUCTIONS, MAX_PATTERN_BYTES, PatternCode, StepsExceeded, parse};
 use super::{Budget, Program, error, matches};
@@ -13,7 +13,7 @@ fn a_pattern_may_be_1024_bytes_long() {
     let longest = "a".repeat(MAX_PATTERN_BYTES);
     assert!(Program::compile(&longest).is_ok());
     assert_eq!(error(&format!("{longest}a")), "expression too long: it may not be more than 1024 bytes");
-    // Bytes, not characters.
+    // The limit counts bytes, not characters: "é" has two bytes.
     assert_eq!(code(&"é".repeat(MAX_PATTERN_BYTES / 2 + 1)), PatternCode::TooLong);
 }
 
@@ -29,7 +29,7 @@ fn a_program_may_have_10000_instructions() {
         code(r"(?:\pL{1000}){0,1}\pN{1000}.{1000}a{1000}b{1000}c{1000}d{1000}e{1000}f{1000}g{1000}"),
         PatternCode::TooLarge
     );
-    // A syntax error takes precedence.
+    // If a pattern is too large and also has a syntax error, the syntax error is reported.
     assert_eq!(code(&format!("{largest}a)")), PatternCode::UnexpectedParenthesis);
 }
 
@@ -40,7 +40,7 @@ fn size_is_small_where_classes_repeat() {
     assert!(one < 8 * 1024, "{one}");
     assert!(many < one + 16 * 1024, "{many}");
     assert!(Program::compile(&r"\pL".repeat(341)).unwrap().size_bytes() < one + 16 * 1024);
-    // As many different large classes as fit.
+    // The worst case for memory: as many distinct large classes as fit in the maximum pattern length.
     let others: Vec<String> = (0xA1..0xA1 + 102).filter_map(char::from_u32).map(String::from).collect();
     let worst = format!("[\\pN\\pP{}]", others.join("][\\pN\\pP"));
     assert!(worst.len() > 1_000);
@@ -75,7 +75,7 @@ fn the_deepest_patterns_compile_on_a_quarter_of_a_threads_stack() {
 fn steps_are_counted_per_value_and_in_all() {
     let program = Program::compile("^a*$").unwrap();
     let mut budget = Budget::new(100);
-    // A star costs two steps at a position, the anchors one each.
+    // This match uses about 30 of the 100 steps, so the budget is enough for two more.
     assert_eq!(program.is_match(b"aaaaaaaaa", &mut budget), Ok(true));
     let mut spent = 0;
     while program.is_match(b"aaaaaaaaa", &mut budget).is_ok() {
@@ -92,7 +92,7 @@ fn the_worst_patterns_end_by_budget() {
         let program = Program::compile(pattern).unwrap();
         assert_eq!(program.is_match(&value, &mut Budget::new(500_000)), Err(StepsExceeded), "{pattern}");
     }
-    // Linear, and so within the budget of a value of the greatest length.
+    // This pattern takes only a few steps per byte, so even a 1 MiB value stays within the default budget.
     let program = Program::compile("^(a*)*b").unwrap();
     assert_eq!(program.is_match(&value, &mut Budget::default()), Ok(false));
 }

@@ -1,5 +1,5 @@
-//! Tests of whole patterns: every construct where Go differs from other dialects, the limits, and agreement
-//! with two independent oracles. The comparison with a real Go is in `tests/go_oracle.rs`.
+//! Tests of whole patterns: the constructs where Go differs from other regex dialects, the limits, and a comparison with two
+//! independent matchers. The comparison with Go itself is in `tests/go_oracle.rs`.
 
 mod agreement;
 mod characters;
@@ -8,7 +8,7 @@ mod operators;
 
 use super::{Budget, Program};
 
-/// Whether `pattern` matches `value`; panics where it does not compile.
+/// Whether `pattern` matches `value`. Panics if the pattern does not compile.
 pub(super) fn matches(pattern: &str, value: &[u8]) -> bool {
     Program::compile(pattern)
         .unwrap_or_else(|error| panic!("{pattern}: {error}"))
@@ -16,7 +16,7 @@ pub(super) fn matches(pattern: &str, value: &[u8]) -> bool {
         .unwrap()
 }
 
-/// What `Display` says of a pattern that does not compile.
+/// Returns the error message for an invalid pattern. Panics if the pattern compiles.
 pub(super) fn error(pattern: &str) -> String {
     Program::compile(pattern).expect_err(pattern).to_string()
 }
@@ -31,7 +31,7 @@ pub(super) fn check(pattern: &str, yes: &[&str], no: &[&str]) {
     }
 }
 
-/// Checks the error code and the quoted expression of invalid patterns.
+/// Asserts that each pattern fails to compile with the error `code`. A row is (pattern, the part that the error quotes).
 pub(super) fn refuse(code: &str, rows: &[(&str, &str)]) {
     for (pattern, expression) in rows {
         assert_eq!(error(pattern), format!("error parsing regexp: {code}: `{expression}`"), "{pattern}");

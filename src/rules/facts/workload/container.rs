@@ -11,43 +11,43 @@ use crate::api::raw;
 /// A regular or an init container.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Container {
-    /// `name`; empty where it has none.
+    /// The container's `name`, or an empty string if it is missing.
     pub name: String,
-    /// `env`, in written order.
+    /// The entries of `env`, in manifest order.
     pub env: Vec<EnvVar>,
-    /// `envFrom`, in written order, without entries that name no source.
+    /// The entries of `envFrom`, in manifest order. Entries with neither `secretRef` nor `configMapRef` are omitted.
     pub env_from: Vec<EnvFrom>,
-    /// `volumeMounts`, in written order.
+    /// The entries of `volumeMounts`, in manifest order.
     pub volume_mounts: Vec<VolumeMount>,
-    /// Whether the container's or the Pod's `securityContext` makes it run as non-root. Otherwise the image decides.
+    /// Whether the container's or the Pod's `securityContext` forces a non-root user. If false, the image may still set one.
     pub non_root: bool,
 }
 
 /// One entry of `env`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EnvVar {
-    /// The variable.
+    /// The name of the environment variable.
     pub name: String,
-    /// What it is set from.
+    /// Where the variable's value comes from.
     pub source: EnvSource,
-    /// The `$(NAME)` references in its literal value to variables that come from Secrets or may be injected. The rest
-    /// of the value is discarded.
+    /// The `$(NAME)` references in the variable's literal `value`. If the Pod requests injection, all are kept. Otherwise,
+    /// only references to variables with a `secretKeyRef` are kept. The value itself is not stored.
     pub uses: Vec<Reference>,
 }
 
-/// What a variable is set from.
+/// Where the value of an environment variable comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EnvSource {
     /// `valueFrom.secretKeyRef`.
     SecretKey {
-        /// The Secret.
+        /// The name of the Secret.
         name: String,
-        /// The key in it.
+        /// The key within the Secret.
         key: String,
         /// Whether the entry is skipped if the Secret or key is missing.
         optional: bool,
     },
-    /// Anything else: a literal, a field, a key of a ConfigMap.
+    /// Any other source, such as a literal value, a `fieldRef` or a `configMapKeyRef`.
     Other {
         /// Whether the entry is skipped if its source is missing.
         optional: bool,
@@ -65,7 +65,7 @@ pub struct EnvFrom {
     pub optional: bool,
 }
 
-/// The object of an `envFrom`.
+/// The Secret or ConfigMap that an `envFrom` entry refers to.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum EnvFromSource {
     /// `secretRef`, with the Secret's name.
@@ -77,18 +77,20 @@ pub enum EnvFromSource {
 /// One entry of `volumeMounts`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VolumeMount {
-    /// The volume.
+    /// The name of the mounted volume.
     pub name: String,
-    /// Where it is mounted.
+    /// `mountPath`: the path in the container at which the volume is mounted.
     pub mount_path: String,
-    /// `subPath`, unless it is empty: the part of the volume that is mounted.
+    /// `subPath`: the path within the volume to mount. `None` if it is absent or empty.
     pub sub_path: Option<String>,
-    /// `subPathExpr`, unless it is empty: as `subPath`, with variables. It wins where both are set.
+    /// `subPathExpr`: like `subPath`, but with `$(NAME)` references. It takes precedence if both are set. `None` if it is
+    /// absent or empty.
     pub sub_path_expr: Option<String>,
 }
 
 impl Container {
-    /// `context` is the pod's `securityContext`, and `is_labelled` whether the pod asks for injection.
+    /// Reads one entry of `containers` or `initContainers`. `context` is the Pod's `securityContext`. `is_labelled` is true
+    /// if the Pod has the label that requests injection.
     pub(super) fn of_item(item: &Value, context: Option<&Value>, is_labelled: bool) -> Self {
         let item = Some(item);
         Self {
@@ -114,7 +116,8 @@ fn environment(container: Option<&Value>, is_labelled: bool) -> Vec<EnvVar> {
     env
 }
 
-/// For each field, the container's `securityContext` overrides the Pod's.
+/// Whether the container must run as a non-root user. `contexts` has the container's `securityContext`, then the Pod's. For
+/// each field, the container's value overrides the Pod's.
 fn is_non_root(contexts: [Option<&Value>; 2]) -> bool {
     let user = contexts.into_iter().find_map(|context| raw::integer(context, "runAsUser"));
     let never_root = || contexts.into_iter().find_map(|context| raw::flag(context, "runAsNonRoot"));
@@ -130,7 +133,7 @@ impl EnvVar {
 
 impl EnvSource {
     fn of_item(item: &Value) -> Self {
-        // A literal wins over a source, unless it is empty.
+        // A non-empty `value` takes precedence over `valueFrom`.
         if raw::text(Some(item), "value").is_some_and(|value| !value.is_empty()) {
             return Self::Other { optional: false };
         }

@@ -1,4 +1,5 @@
-//! The label and the annotation by which a pod template asks for injection.
+//! Reads the label and the annotation with which a Pod requests *injection*: the webhook then adds the keys of the named
+//! contracts to the Pod as environment variables.
 
 use serde_json::Value;
 
@@ -8,30 +9,32 @@ use crate::api::{names, raw};
 /// The label that Velero adds to every object that it restores.
 const RESTORED_LABEL: &str = "velero.io/restore-name";
 
-/// A pod template's request for injection.
+/// The label and the annotation with which a pod template asks the webhook to inject environment variables.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InjectionRequest {
     /// The label `secrets.codepop.tech/inject`.
     pub label: InjectLabel,
-    /// The distinct names in the annotation `secrets.codepop.tech/contracts`, truncated to one more than the limit.
+    /// The contract names in the annotation `secrets.codepop.tech/contracts`, without duplicates. At most one name beyond
+    /// the limit per Pod is kept, which is enough to detect that there are too many.
     pub contracts: Vec<String>,
 }
 
-/// The value of the label. The webhook's `objectSelector` selects all but `Off`, so that a mistyped value is refused and not
-/// overlooked.
+/// The value of the label `secrets.codepop.tech/inject`. The webhook's `objectSelector` matches every value except
+/// `"false"`, so that a Pod with a mistyped value is rejected instead of silently ignored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectLabel {
-    /// There is no label, or it is `"false"`, or Velero has restored the Pod with its variables.
+    /// The label is absent or `"false"`. Also used for a Pod that Velero has restored, which already has its variables.
     #[default]
     Off,
-    /// It is `"true"`.
+    /// The label is `"true"`.
     On,
-    /// It is anything else.
+    /// The label has any other value.
     Invalid,
 }
 
 impl InjectionRequest {
-    /// The request in the `metadata` of a Pod, or of the pod template of another `kind`.
+    /// Reads the label and the annotation from `metadata`, which belongs to a Pod or to the pod template of a workload of
+    /// this `kind`.
     pub(super) fn of_metadata(kind: &str, metadata: Option<&Value>) -> Self {
         if kind == "Pod" && is_restored(metadata) {
             return Self::default();
@@ -52,14 +55,17 @@ impl InjectionRequest {
         Self { label, contracts }
     }
 
-    /// Whether the webhook injects into its Pods, or refuses them.
+    /// Whether the label is `On` or `Invalid`. In both cases the webhook handles the Pod: it injects variables or rejects
+    /// the Pod.
     pub fn is_labelled(&self) -> bool {
         self.label != InjectLabel::Off
     }
 }
 
-/// Velero restores Pods without their owners and before the contracts, and needs them to restore their volumes. Such a Pod has
-/// its variables already. Forging the label gains nothing: the Pod is admitted as its author wrote it.
+/// Whether Velero restored this Pod from a backup. Such a Pod already has its variables, so injection is skipped.
+///
+/// The Pod must not be rejected: Velero needs it to restore volumes, and creates it before the contracts and without
+/// `ownerReferences`. Forging Velero's label gains nothing, because the Pod is then admitted unchanged.
 fn is_restored(metadata: Option<&Value>) -> bool {
     raw::text(raw::object(metadata, "labels"), RESTORED_LABEL).is_some()
         && raw::items(metadata, "ownerReferences").next().is_none()

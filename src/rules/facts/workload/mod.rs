@@ -25,31 +25,32 @@ pub use volume::{KeyToPath, ProjectedSource, SecretSource, Volume, VolumeSource}
 
 use crate::api::raw;
 
-/// An object with a pod template.
+/// A snapshot of a workload: a Pod, or an object with a pod template, such as a Deployment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorkloadFacts {
     /// Whether `metadata.deletionTimestamp` is set.
     pub terminating: bool,
-    /// The spec of its Pods.
+    /// The workload's pod template.
     pub pod: PodTemplate,
-    /// The progress of its rollout.
+    /// The progress of the workload's rollout.
     pub rollout: Rollout,
 }
 
 /// The part of a pod template that can bring a Secret into a container.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PodTemplate {
-    /// `containers`, in written order.
+    /// The entries of `containers`, in manifest order.
     pub containers: Vec<Container>,
-    /// `initContainers`, native sidecars (`restartPolicy: Always`) among them, in written order.
+    /// The entries of `initContainers`, in manifest order. This includes native sidecars (`restartPolicy: Always`).
     pub init_containers: Vec<Container>,
     /// `volumes`, in order, except those overridden by a StatefulSet's `volumeClaimTemplates`.
     pub volumes: Vec<Volume>,
-    /// Whether `securityContext.fsGroup` is set: then every container may read the files of the volumes.
+    /// Whether `securityContext.fsGroup` is set. If so, every container can read the files in Secret volumes through that
+    /// group.
     pub fs_group: bool,
-    /// The names in `imagePullSecrets`, in written order.
+    /// The Secret names in `imagePullSecrets`, in manifest order.
     pub image_pull_secrets: Vec<String>,
-    /// The injection label and annotation.
+    /// The label and the annotation that ask the webhook to inject environment variables.
     pub injection: InjectionRequest,
 }
 
@@ -63,7 +64,7 @@ impl WorkloadFacts {
         }
     }
 
-    /// Extracts the facts from a raw object. Values of the wrong type count as absent.
+    /// Extracts the relevant fields from a workload in JSON. A field of the wrong type is treated as absent.
     pub fn of_object(object: &Value) -> Self {
         let metadata = raw::object(Some(object), "metadata");
         let spec = raw::object(Some(object), "spec");
@@ -101,23 +102,23 @@ impl WorkloadFacts {
 }
 
 impl PodTemplate {
-    /// The volume of this name.
+    /// Finds a volume by its name.
     pub fn volume(&self, name: &str) -> Option<&Volume> {
         self.volumes.iter().find(|volume| volume.name == name)
     }
 }
 
-/// The items of a list that are objects.
+/// Iterates over the list field `name` of `parent`, and skips items that are not JSON objects.
 fn objects<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = &'a Value> {
     raw::items(parent, name).map(|item| item.value).filter(|item| item.is_object())
 }
 
-/// A text field; an absent one is empty, as the API server stores it.
+/// Reads a string field. Returns an empty string if the field is absent, which the API server treats the same way.
 fn text(parent: Option<&Value>, name: &str) -> String {
     raw::text(parent, name).unwrap_or_default().to_owned()
 }
 
-/// `optional`, by default false.
+/// Reads the `optional` field of a Secret or ConfigMap reference. The default is false.
 fn optional(parent: Option<&Value>) -> bool {
     raw::flag(parent, "optional").unwrap_or(false)
 }
