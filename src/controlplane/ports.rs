@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_port_is_given_twice_though_none_is_bound() {
+    fn unbound_ports_are_not_allocated_twice() {
         let mut processes = [Reserved::new(), Reserved::new()];
         let mut given = BTreeSet::new();
         for _ in 0..=BLOCK {

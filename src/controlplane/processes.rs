@@ -35,7 +35,7 @@ const INHERITED: [&str; 4] = ["PATH", "HOME", "TMPDIR", "LANG"];
 /// compiling.
 const READY: Duration = Duration::from_mins(5);
 /// How long to wait for a process to exit after SIGKILL.
-const KILLED: Duration = Duration::from_secs(30);
+const KILL_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often to check whether a process has exited.
 const POLL: Duration = Duration::from_millis(10);
 /// How many lines from the end of a process's log to include in an error.
@@ -180,7 +180,7 @@ impl Processes {
         self.signal(name, Signal::CONT);
         self.wait(name, grace).or_else(|_| {
             self.signal(name, Signal::KILL);
-            self.wait(name, KILLED)
+            self.wait(name, KILL_TIMEOUT)
         })
     }
 
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_may_write_before_it_has_read_everything() {
+    fn large_input_and_output_do_not_deadlock() {
         let processes = Processes::new().unwrap();
         let output = processes
             .output(shell("head -c 300000 /dev/zero; cat; echo no >&2; exit 3"), &"a".repeat(300_000));
@@ -290,16 +290,16 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_followed_and_may_be_started_again() {
+    fn exit_code_and_log_are_recorded_across_restarts() {
         let processes = Processes::new().unwrap();
         let mut command = shell("echo $OWN$CARGO_MANIFEST_DIR; exit 7");
         command.env("OWN", "own");
         processes.start("short", command).unwrap();
         for _ in 0..2 {
-            assert_eq!(processes.wait("short", KILLED).unwrap().code(), Some(7));
+            assert_eq!(processes.wait("short", KILL_TIMEOUT).unwrap().code(), Some(7));
             processes.start_again("short").unwrap();
         }
-        processes.wait("short", KILLED).unwrap();
+        processes.wait("short", KILL_TIMEOUT).unwrap();
         assert_eq!(processes.last_lines("short"), "  own\n  own\n  own");
         assert_eq!(processes.start_again("other").unwrap_err().to_string(), "other was never started");
     }
@@ -316,7 +316,7 @@ mod tests {
         assert!(!killed.success());
         processes.start("stopped", shell("exec sleep 600")).unwrap();
         processes.signal("stopped", Signal::STOP);
-        assert!(processes.stop("stopped", Signal::TERM, KILLED).is_ok());
+        assert!(processes.stop("stopped", Signal::TERM, KILL_TIMEOUT).is_ok());
     }
 
     #[test]

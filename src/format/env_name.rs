@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn takes_portable_names_only() {
+    fn accepts_only_portable_names() {
         for name in ["A", "_", "a1", "DATABASE_URL", "__x__", "mixedCase9"] {
             assert!(is_portable(name), "{name}");
         }

@@ -99,7 +99,7 @@ mod tests {
         }
 
         #[test]
-        fn every_text_of_a_serializer_is_valid(text in any::<String>(), number in any::<f64>()) {
+        fn serde_json_output_is_valid(text in any::<String>(), number in any::<f64>()) {
             let value = serde_json::json!({ text.as_str(): [number, &text, null_or(&text)] });
             prop_assert!(is_valid(value.to_string().as_bytes()));
         }

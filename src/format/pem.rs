@@ -149,7 +149,7 @@ mod tests {
     ];
 
     #[test]
-    fn takes_whole_blocks_and_nothing_else() {
+    fn accepts_only_complete_blocks() {
         for text in VALID {
             assert!(is_valid(text.as_bytes()), "{text:?}");
         }

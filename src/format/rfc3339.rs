@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn reaches_both_ends_of_the_four_digit_years() {
+    fn parses_years_0000_and_9999() {
         assert_eq!(parse("9999-12-31T23:59:59Z"), Some(Timestamp::MAX));
         assert_eq!(parse("9999-12-31T23:59:59.999999999-23:59"), Some(Timestamp::MAX));
         assert!(parse("0000-01-01T00:00:00+23:59").is_some_and(|instant| instant < Timestamp::UNIX_EPOCH));

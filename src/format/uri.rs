@@ -79,7 +79,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn everything_that_means_something_in_a_uri_is_escaped() {
+    fn reserved_and_non_ascii_characters_are_escaped() {
         assert_eq!(escape("a-b._~9").as_str(), "a-b._~9");
         assert_eq!(escape("p@s:/?#[]%+&= ä").as_str(), "p%40s%3A%2F%3F%23%5B%5D%25%2B%26%3D%20%C3%A4");
     }
@@ -182,7 +182,7 @@ mod tests {
     ];
 
     #[test]
-    fn follows_rfc_3986_and_the_two_departures() {
+    fn follows_rfc_3986_except_for_bare_schemes_and_host_lists() {
         for text in VALID {
             assert!(is_valid(text.as_bytes()), "{text}");
         }

@@ -114,7 +114,7 @@ fn reads_what_go_reads() {
 }
 
 #[test]
-fn refuses_what_go_refuses_in_the_same_words() {
+fn errors_match_go() {
     for (text, message) in INVALID {
         assert_eq!(parse(text).unwrap_err().to_string(), *message);
     }

@@ -68,13 +68,13 @@ pub fn visible_json(json: &str) -> Cow<'_, str> {
 }
 
 /// Replaces each character of `json` that the predicate selects with a `\uXXXX` escape.
-fn escaped_json(json: &str, hides: impl Fn(char) -> bool) -> Cow<'_, str> {
-    if !json.contains(&hides) {
+fn escaped_json(json: &str, needs_escape: impl Fn(char) -> bool) -> Cow<'_, str> {
+    if !json.contains(&needs_escape) {
         return Cow::Borrowed(json);
     }
     let mut visible = String::with_capacity(json.len());
     for character in json.chars() {
-        if hides(character) {
+        if needs_escape(character) {
             for unit in character.encode_utf16(&mut [0; 2]) {
                 let _ = write!(visible, "\\u{unit:04x}");
             }
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn visible_json_means_the_same() {
+    fn visible_json_parses_to_the_same_value() {
         for (text, _, _) in TABLE {
             let json = serde_json::to_string_pretty(&[text]).unwrap();
             let visible = visible_json(&json);
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn cuts_only_what_is_longer_than_the_bound() {
+    fn truncates_only_text_over_the_limit() {
         let whole = "ü".repeat(QUOTED_CHARACTERS);
         assert_eq!(quote_bounded(&whole), format!("\"{whole}\""));
         assert_eq!(quote_bounded(&format!("{whole}x")), format!("\"{whole}…\""));
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn json_reads_back_what_was_written() {
+    fn json_string_round_trips() {
         for (text, _, _) in TABLE {
             let back: String = serde_json::from_str(&json_string(text)).unwrap();
             assert_eq!(&back, text);

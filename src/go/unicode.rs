@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn finds_both_ends_of_a_range() {
+    fn contains_includes_both_ends_of_a_range() {
         let ranges = [(5, 7), (9, 9)];
         let held: Vec<u32> = (0..12).filter(|&point| contains(&ranges, point)).collect();
         assert_eq!(held, [5, 6, 7, 9]);

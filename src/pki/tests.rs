@@ -33,10 +33,10 @@ fn verify(authority: &Authority, pair: &Pair, name: &str, at: Timestamp) -> Resu
     verifier.verify_server_cert(&der(&pair.cert_pem), &[], &name, &[], at).map(|_| ())
 }
 
-fn with_certificate(pem: &str, look: impl FnOnce(&X509Certificate<'_>)) {
+fn with_certificate(pem: &str, inspect: impl FnOnce(&X509Certificate<'_>)) {
     let (_, block) = parse_x509_pem(pem.as_bytes()).unwrap();
     let (_, certificate) = X509Certificate::from_der(&block.contents).unwrap();
-    look(&certificate);
+    inspect(&certificate);
 }
 
 #[test]

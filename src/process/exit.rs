@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use super::telemetry;
 
 /// The maximum number of worker threads. More would only cost memory.
-const CORES: usize = 8;
+const MAX_WORKER_THREADS: usize = 8;
 /// The maximum number of blocking threads. It is higher than the webhook's default limit of concurrent admission reviews, so
 /// that threads remain for file access and DNS even if all reviews hang.
 const BLOCKING: usize = 32;
@@ -54,7 +54,7 @@ where
     // installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     // Use at least two worker threads, so that one stuck admission review cannot block all others.
-    let workers = std::thread::available_parallelism().map_or(1, usize::from).clamp(2, CORES);
+    let workers = std::thread::available_parallelism().map_or(1, usize::from).clamp(2, MAX_WORKER_THREADS);
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = match runtime.worker_threads(workers).max_blocking_threads(BLOCKING).enable_all().build() {
         Ok(runtime) => runtime,

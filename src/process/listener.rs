@@ -9,7 +9,7 @@ use super::exit::StartError;
 
 /// The listen backlog, which the kernel caps at its own limit. It is large because a client that finds the backlog full
 /// waits a whole second before it retries.
-const QUEUE: u32 = 65_535;
+const BACKLOG: u32 = 65_535;
 
 /// Listens on `address`, which the user set with the command-line flag `flag`. A failure, such as a port in use, becomes a
 /// configuration error that names the flag. Must be called inside the Tokio runtime.
@@ -28,7 +28,7 @@ fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
     #[cfg(unix)]
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
-    socket.listen(QUEUE)
+    socket.listen(BACKLOG)
 }
 
 /// Serves `router` on `listener` until the process ends.

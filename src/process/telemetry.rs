@@ -58,7 +58,7 @@ impl From<LogLevel> for LevelFilter {
 
 /// How many log lines are buffered. Further lines are dropped, so that a blocked standard output cannot stall
 /// the process.
-const WAITING: usize = 1024;
+const BUFFERED_LINES: usize = 1024;
 
 /// Keeps the log's writer thread alive until the process ends.
 static WRITER: Mutex<Option<WorkerGuard>> = Mutex::new(None);
@@ -83,7 +83,7 @@ pub fn set_level(level: LogLevel) -> bool {
 pub fn start(level: LogLevel, format: LogFormat) {
     let (filter, handle) = reload::Layer::new(filter(level));
     let (output, writer) =
-        NonBlockingBuilder::default().buffered_lines_limit(WAITING).finish(std::io::stdout());
+        NonBlockingBuilder::default().buffered_lines_limit(BUFFERED_LINES).finish(std::io::stdout());
     let layer = tracing_subscriber::fmt::layer().with_ansi(false).with_writer(output);
     let layer = match format {
         LogFormat::Json => layer.json().event_format(JsonLine).boxed(),

@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn namespaces_that_are_done_are_forgotten() {
+    async fn idle_namespaces_are_evicted() {
         let semaphore = FairSemaphore::new(2);
         for number in 0..1000 {
             drop(semaphore.acquire(&number.to_string()).await);

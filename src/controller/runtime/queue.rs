@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn objects_come_once_and_at_their_earliest_time() {
+    async fn object_is_dequeued_once_at_its_earliest_due_time() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         for number in (0..100).rev() {
             queue.add(key(number), now + Duration::from_hours(1), Routine);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_change_during_a_reconcile_waits_for_its_end_and_holds_up_no_other() {
+    async fn running_object_is_requeued_after_done_without_blocking_others() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         queue.add(key("a"), now, Urgent);
         assert_eq!(queue.next(false).await.object, key("a"));

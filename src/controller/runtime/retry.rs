@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_by_class_and_are_bounded() {
+    fn backoff_depends_on_failure_class_and_is_capped() {
         let within = |class, failures, low: u64, high: u64| {
             let pause = pause(class, failures, "uid").unwrap().as_millis();
             assert!(

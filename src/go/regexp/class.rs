@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn negates_to_the_very_ends() {
+    fn negation_includes_the_first_and_last_code_point() {
         assert_eq!(negated(&[]), ANY);
         assert_eq!(negated(ANY), []);
         assert_eq!(negated(&[(0x0A, 0x0A)]), ANY_BUT_NEWLINE);
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn folds_whole_orbits_and_leaves_surrogates_alone() {
+    fn folding_adds_all_case_variants_and_keeps_surrogates() {
         assert_eq!(folded(&[(0x6B, 0x6B)]), [(0x4B, 0x4B), (0x6B, 0x6B), (0x212A, 0x212A)]);
         assert_eq!(folded(&[(0x3C2, 0x3C2)]), [(0x3A3, 0x3A3), (0x3C2, 0x3C3)]);
         assert_eq!(folded(&[(0x130, 0x131)]), [(0x130, 0x131)]);
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_folds_that_is_not_among_the_cased() {
+    fn cased_class_contains_every_code_point_that_folds() {
         let mut others = regex_syntax::parse(CASED).map(|hir| match hir.into_kind() {
             regex_syntax::hir::HirKind::Class(regex_syntax::hir::Class::Unicode(set)) => set,
             _ => ClassUnicode::empty(),
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn folds_like_the_tables_whatever_the_set() {
+    fn folding_matches_regex_syntax() {
         for ranges in [
             &[(0x41, 0x5A)][..],
             &[(0, 0xFFFF)],

@@ -23,7 +23,7 @@ mod tests {
     }
 
     #[test]
-    fn every_scalar_value_comes_back() {
+    fn every_scalar_value_round_trips() {
         for character in '\0'..=char::MAX {
             let mut buffer = [0; 4];
             let bytes = character.encode_utf8(&mut buffer).as_bytes();

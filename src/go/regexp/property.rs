@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_categories_cover_everything_once() {
+    fn major_categories_partition_all_code_points() {
         let parts: Ranges = ["L", "M", "N", "P", "S", "Z", "C"]
             .iter()
             .flat_map(|name| find(name, false).unwrap_or_default().to_vec())
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn names_match_loosely_but_only_gos_names() {
+    fn only_go_names_are_accepted_ignoring_case_and_separators() {
         for name in [
             "Greek",
             "greek",

@@ -94,8 +94,8 @@ pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let target = raw::object(spec, "target");
     let name = word(target, "name").or_else(|| word(raw::object(Some(object), "metadata"), "name"));
     let policy = word(target, "creationPolicy");
-    let makes_it_alone = matches!(policy.as_deref(), None | Some("Owner" | "Orphan"));
-    if name.as_deref() != Some(secret) || !makes_it_alone || raw::object(target, "manifest").is_some() {
+    let is_sole_writer = matches!(policy.as_deref(), None | Some("Owner" | "Orphan"));
+    if name.as_deref() != Some(secret) || !is_sole_writer || raw::object(target, "manifest").is_some() {
         return None;
     }
     let (keys, is_complete) = written_keys(object);
@@ -113,13 +113,13 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
     // Decide whether there can be keys that the spec does not list. Key names can be templates too, so a name with `{{` is
     // unknown.
-    let is_open = has(template, "templateFrom")
+    let has_unknown_keys = has(template, "templateFrom")
         || keys.iter().any(|key| key.contains("{{"))
         || if has_template { merges } else { has(spec, "dataFrom") };
     if merges || !has_template {
         keys.extend(raw::items(spec, "data").filter_map(|item| word(Some(item.value), "secretKey")));
     }
-    let is_complete = !is_open && !keys.is_empty();
+    let is_complete = !has_unknown_keys && !keys.is_empty();
     (keys, is_complete)
 }
 

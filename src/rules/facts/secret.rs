@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn debug_shows_the_identity_alone() {
+    fn debug_shows_no_keys_or_values() {
         let secret = SecretFacts {
             name: "s".into(),
             uid: "u".into(),

@@ -158,7 +158,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(600))]
 
     #[test]
-    fn the_simulation_agrees_with_both(expression in expression(), values in prop::collection::vec(value(), 4)) {
+    fn matcher_agrees_with_naive_matcher_and_regex_crate(expression in expression(), values in prop::collection::vec(value(), 4)) {
         let pattern = write(&expression, true);
         prop_assume!(pattern.len() <= 1_024);
         let other = regex::bytes::Regex::new(&write(&expression, false)).unwrap();

@@ -133,7 +133,7 @@ fn surrogates_are_accepted_and_match_nothing() {
 }
 
 #[test]
-fn class_names_are_exact_and_their_end_is_sought_everywhere() {
+fn invalid_posix_class_names_are_rejected() {
     refuse(
         "invalid character class range",
         &[
@@ -231,7 +231,7 @@ fn property_names() {
 }
 
 #[test]
-fn other_includes_the_unassigned() {
+fn category_c_includes_unassigned_code_points() {
     check(r"^\pC$", &["\u{378}", "\0", "\u{ad}", "\u{e000}"], &["a"]);
     check(r"^\PC$", &["a", " "], &["\u{378}"]);
 }

@@ -72,7 +72,7 @@ fn the_deepest_patterns_compile_on_a_quarter_of_a_threads_stack() {
 }
 
 #[test]
-fn steps_are_counted_per_value_and_in_all() {
+fn matches_share_one_step_budget() {
     let program = Program::compile("^a*$").unwrap();
     let mut budget = Budget::new(100);
     // This match uses about 30 of the 100 steps, so the budget is enough for two more.
@@ -86,7 +86,7 @@ fn steps_are_counted_per_value_and_in_all() {
 }
 
 #[test]
-fn the_worst_patterns_end_by_budget() {
+fn expensive_patterns_exhaust_the_budget() {
     let value = vec![b'a'; 1 << 20];
     for pattern in ["(?:a?){500}a{500}$", "(?:(?:a|a)*|(?:a|a)*){30}b", "(?:.*a){20}b|(x+x+)+y"] {
         let program = Program::compile(pattern).unwrap();
@@ -112,7 +112,7 @@ fn errors_and_debug_reveal_no_value() {
 }
 
 /// Random text made mostly of regex metacharacters.
-fn soup() -> impl Strategy<Value = String> {
+fn random_pattern() -> impl Strategy<Value = String> {
     let token = prop_oneof![
         6 => prop::sample::select(vec![
             "(", ")", "(?:", "(?i)", "(?", "(?P<n>", "(?<", "|", "*", "+", "?", "{", "}", "{2}", "{1,3}", "{0,}", "{1001}",
@@ -128,7 +128,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn parser_never_panics(pattern in soup()) {
+    fn parser_never_panics(pattern in random_pattern()) {
         match Program::compile(&pattern) {
             Ok(program) => prop_assert!(program.instructions() <= MAX_INSTRUCTIONS),
             Err(error) => {
@@ -139,7 +139,7 @@ proptest! {
     }
 
     #[test]
-    fn a_program_is_a_function_of_its_pattern(pattern in soup(), value in prop::collection::vec(any::<u8>(), 0..20)) {
+    fn compilation_is_deterministic_and_matching_changes_nothing(pattern in random_pattern(), value in prop::collection::vec(any::<u8>(), 0..20)) {
         if let Ok(program) = Program::compile(&pattern) {
             let size = program.size_bytes();
             let (_, root) = parse::parse(&pattern).unwrap();
@@ -152,7 +152,7 @@ proptest! {
 
     #[test]
     fn a_bad_byte_is_a_replacement_character(
-        pattern in soup(),
+        pattern in random_pattern(),
         parts in prop::collection::vec(prop_oneof![Just(None), any::<char>().prop_map(Some), "[akK\u{e9}\n]".prop_map(|text| text.chars().next())], 0..8),
         bad in prop_oneof![Just(0x80_u8), Just(0xBF), Just(0xC0), Just(0xFE), Just(0xFF)],
     ) {

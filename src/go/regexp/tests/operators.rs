@@ -122,7 +122,7 @@ fn repeats_do_not_stack() {
 }
 
 #[test]
-fn braces_that_are_no_repeat_are_literal() {
+fn braces_without_a_valid_count_are_literal() {
     for pattern in
         ["{", "a{", "a{1", "a{1,", "a{x}", "a{}", "a{,}", "a{,2}", "a{-1}", "}", "a{1,x}", "a{1,2", "a{1 }"]
     {
@@ -244,7 +244,7 @@ fn ends_of_lines_and_text() {
 }
 
 #[test]
-fn preference_does_not_change_the_answer() {
+fn greediness_does_not_change_the_result() {
     check("^(|a)*$", &["", "aaa"], &["b"]);
     check("^(a|)*b$", &["b", "aab"], &["c"]);
     check("(?U)^a+$", &["aa"], &["b"]);

@@ -277,7 +277,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_json_has_facts(object in any_json()) {
+        fn arbitrary_json_does_not_panic(object in any_json()) {
             let pod = json!({"spec": {"template": {"spec": object}}});
             prop_assert_eq!(WorkloadFacts::of_object(&pod), WorkloadFacts::of_object(&pod));
             WorkloadFacts::of_object(&object);
