@@ -1,7 +1,7 @@
 //! Validates raw JSON against its CRD's schema, with the API server's messages.
 //!
-//! Types, required fields, enums, bounds and uniqueness are defined only in the schema. This module reads it so that
-//! the CLI and controller report what the API server would. CEL is not run here; each kind's rules repeat it.
+//! Types, required fields, enums, bounds and uniqueness are defined only in the schema. This module reads it so that the CLI
+//! and controller report the same errors as the API server. CEL rules are not run here; each kind reimplements them in Rust.
 
 use std::cell::OnceCell;
 use std::collections::HashSet;
@@ -21,8 +21,8 @@ use crate::api::{Kind, raw};
 /// Stop suggesting names for unknown fields once an object has this many findings.
 const SUGGESTED: usize = 100;
 
-/// Validates `object` against its kind's schema, except for `metadata`. A value of the wrong type is not descended into, but
-/// its siblings are still checked. Keeps at most `most` findings, since hostile input can have very many.
+/// Validates `object` against its kind's schema, except for `metadata`. Skips the contents of a value that has the wrong
+/// type, but still checks its siblings. Keeps at most `most` findings, to bound memory on hostile input.
 pub fn check(kind: Kind, object: &Value, most: usize) -> Findings {
     let mut findings = Findings::at_most(most);
     if let Value::Object(fields) = object {
@@ -31,7 +31,8 @@ pub fn check(kind: Kind, object: &Value, most: usize) -> Findings {
     findings
 }
 
-/// The current position in the walk. Most values are valid, so the field path is built only for a finding.
+/// The position of a value in the object, as a linked list of its parents. The field path is only built from it when there
+/// is an error to report.
 #[derive(Clone, Copy)]
 struct Place<'a> {
     above: Option<&'a Place<'a>>,
@@ -44,17 +45,18 @@ enum Step<'a> {
     Item(&'a Item<'a>),
 }
 
-/// An item of a list.
+/// A list item, with the list's schema and the item's index.
 struct Item<'a> {
     list: &'a JSONSchemaProps,
     index: usize,
     value: &'a Value,
-    /// The identity as text, cached because it may be long and each finding needs it.
+    /// The result of `shown` as JSON text. Cached because it may be long, and every finding on this item needs it.
     key: OnceCell<Option<String>>,
 }
 
 impl<'a> Item<'a> {
-    /// The identity of an item in a set or list-map: the string itself, or the values of its keys.
+    /// The values that must be unique within the list: the string itself for list type `set`, or the key fields for list
+    /// type `map`.
     fn identity(&self) -> Option<Vec<&'a Value>> {
         match self.list.x_kubernetes_list_type.as_deref()? {
             "set" => self.value.is_string().then(|| vec![self.value]),
@@ -63,7 +65,8 @@ impl<'a> Item<'a> {
         }
     }
 
-    /// The identity as the API server shows it.
+    /// The item as the API server prints it in a "Duplicate value" error: the string itself, or an object with only the key
+    /// fields.
     fn shown(&self) -> Option<Value> {
         let values = self.identity()?.into_iter().cloned();
         Some(if self.value.is_object() { self.key_names().zip(values).collect() } else { self.value.clone() })
@@ -80,7 +83,7 @@ impl Place<'_> {
             (Some(above), Step::Field(name)) => above.child(name.to_owned()),
             (None, Step::Field(name)) => FieldPath::root(name.to_owned()),
             (above, Step::Item(item)) => {
-                // Not reached: the root is always a field.
+                // The fallback is never used: a path always starts with a field, not with a list item.
                 let above = above.unwrap_or_else(|| FieldPath::root(""));
                 match item.key.get_or_init(|| Some(item.shown()?.to_string())) {
                     Some(key) => above.keyed_item(item.index, key),
@@ -104,7 +107,8 @@ fn value_of(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings:
         }
         (Some("boolean"), Value::Bool(_)) => {}
         (wanted, _) => {
-            // If the integer has a format, newer API servers report a fraction with Go's type names.
+            // Match the wording of newer API servers. For a fraction in an integer field with a `format`, they print Go type
+            // names.
             let (wanted, found) = match (wanted, &schema.format, value) {
                 (Some("integer"), Some(format), Value::Number(_)) => (format.as_str(), "float64"),
                 _ => (wanted.unwrap_or_default(), type_name(value)),
@@ -161,14 +165,14 @@ fn fields_of(
     }
     let is_known = |name: &str| schema.properties.as_ref().is_some_and(|fields| fields.contains_key(name));
     for name in object.keys().filter(|name| is_checked(name) && !is_known(name)) {
-        // Suggestions are the most expensive step, and a hundred errors are not typos.
+        // Searching for a similar field name is expensive. Skip it once there are too many errors to be typos.
         let names = known.clone().map(|(name, _)| name.as_str());
         let nearest = if findings.len() < SUGGESTED { suggestion::nearest(name, names) } else { None };
         findings.push(Finding::unknown_field(below(name).path(), nearest));
     }
 }
 
-/// Validates a map, whose keys the user chooses. The API server drops an entry whose value is null.
+/// Validates a map with user-defined keys. Null entries are skipped, because the API server drops them.
 fn map_of(
     schema: &JSONSchemaProps,
     schema_of_entry: &JSONSchemaProps,
@@ -192,7 +196,7 @@ fn array_of(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, fi
         && items.len() as u64 > limit
     {
         findings.push(Finding::too_many(RuleId::FieldBounds, place.path(), items.len(), limit));
-        // Skip items beyond the limit. There may be very many, and "too many" covers them.
+        // Do not validate the items beyond the limit. There may be very many, and the list is already reported as too long.
         items = usize::try_from(limit).ok().and_then(|limit| items.get(..limit)).unwrap_or(items);
     }
     if let Some(limit) = limit(schema.min_items)
@@ -227,7 +231,7 @@ fn text_of(schema: &JSONSchemaProps, text: &str, place: &Place<'_>, findings: &m
         && is_longer(text, limit)
     {
         let length = text.chars().count();
-        // The API server counts code points here and says bytes.
+        // The API server counts code points, although its message says "bytes". Do the same.
         findings.push(Finding::too_long(RuleId::FieldBounds, place.path(), length, limit, "byte"));
     }
     if let Some(limit) = limit(schema.min_length)

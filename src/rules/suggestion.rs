@@ -5,10 +5,10 @@ use strsim::osa_distance;
 /// The largest edit distance that counts as a typo.
 const FARTHEST: usize = 2;
 
-/// Longer words are not compared: a field's name is never that long, and the comparison is quadratic.
+/// Longer words get no suggestion. No field name is that long, and computing the edit distance takes quadratic time.
 const LONGEST: usize = 64;
 
-/// The known word nearest to `word`, if one is at most two edits away (letter case counts as no edit).
+/// Returns the word in `known` that is closest to `word`, if it is at most two edits away. Case is ignored.
 pub fn nearest<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     if word.len() > LONGEST {
         return None;

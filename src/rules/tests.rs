@@ -4,17 +4,17 @@ use serde_json::{Map, Value, json};
 
 use super::*;
 
-/// More than any object needs, and few enough for a test.
+/// The number of errors to generate: far above the limits on findings, but small enough to keep the tests fast.
 const MANY: usize = 5_000;
 
-/// The limit on the total size of one object's findings, in characters.
+/// The maximum allowed size of one object's findings, measured as the length of their `Debug` output.
 const HELD: usize = 1 << 20;
 
 fn validate(kind: Kind, spec: &Value) -> Findings {
     shape(kind, &json!({"metadata": {"name": "a", "namespace": "b"}, "spec": spec}), &Installation::default())
 }
 
-/// Fields that no kind has.
+/// Generates `count` fields that are not in any schema.
 fn unknown(count: usize) -> Map<String, Value> {
     (0..count).map(|number| (format!("x{number}"), json!(number))).collect()
 }
@@ -71,7 +71,7 @@ fn dropped_errors_are_counted_and_still_reject() {
 #[test]
 fn items_beyond_the_limit_are_one_error() {
     let (kind, keys) = contract("requiredKeys", json!(vec![json!({"name": "a/b"}); 300]));
-    // Every name is invalid, and all but the first are duplicates.
+    // One error for the list's length. Only the first 256 items are checked: 256 invalid names and 255 duplicates.
     assert_eq!(validate(kind, &keys).error_count(), 1 + 256 + 255);
     let workload =
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "w", "containers": vec!["A"; 300]});

@@ -1,11 +1,11 @@
-//! Texts of bounded length.
+//! Helpers for truncating messages, and for formatting counts and lists in them.
 
 use std::fmt::Write as _;
 
 /// The suffix of a truncated text.
 const ELLIPSIS: &str = "…";
 
-/// `text`, cut to at most `limit` bytes at the end of a character; a cut text ends in `…`.
+/// Truncates `text` at a character boundary to at most `limit` bytes, including the `…` that marks the truncation.
 pub fn cut(mut text: String, limit: usize) -> String {
     if text.len() <= limit {
         return text;
@@ -15,23 +15,23 @@ pub fn cut(mut text: String, limit: usize) -> String {
     text
 }
 
-/// Whether `text` has more than `limit` characters. Each has one to four bytes, so most texts need not be counted.
+/// Whether `text` has more than `limit` characters. The byte length usually decides this without counting characters.
 pub fn is_longer(text: &str, limit: u64) -> bool {
     let bytes = text.len() as u64;
     bytes > limit && (bytes / 4 > limit || text.chars().count() as u64 > limit)
 }
 
-/// `1 key`, `2 keys`: a count with its noun, whose plural has an `s`.
+/// Formats a count with its noun, adding `s` for the plural: `1 key`, `2 keys`.
 pub fn counted(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
-/// Names in quotes, separated by commas; after `most` of them, how many more there are.
+/// Quotes and joins the first `most` names, and counts the rest: `"a", "b" and 3 more`.
 pub fn listed<'a>(names: impl ExactSizeIterator<Item = &'a str>, most: usize) -> String {
     first_of(names.map(|name| format!("\"{name}\"")), most)
 }
 
-/// The first `most` of the items, separated by commas, and how many more there are.
+/// Joins the first `most` items with commas, and counts the rest: `a, b and 3 more`.
 pub fn first_of(items: impl ExactSizeIterator<Item = String>, most: usize) -> String {
     let total = items.len();
     let mut text = items.take(most).collect::<Vec<_>>().join(", ");

@@ -1,4 +1,5 @@
-//! The rules' view of other objects: in-memory lookups, never API calls. The webhook and the CLI each supply one.
+//! Lets validation rules look up other objects, for example to detect two Tenants that ask for the same database. The
+//! webhook and the CLI each supply these objects as a [`World`]. Lookups are in memory and never call the API server.
 
 mod key;
 
@@ -10,13 +11,13 @@ pub use key::Key;
 
 use crate::api::{Kind, raw};
 
-/// The other objects of the PostgreSQL kinds, as far as they are known.
+/// A read-only view of the known PostgreSQL Instances, Databases and Tenants, for rules that compare objects.
 pub trait World {
-    /// The object of `kind` with this name; `namespace` is empty for a kind without namespaces.
+    /// Looks up an object by kind and name. Pass an empty `namespace` for a cluster-scoped kind.
     fn find(&self, kind: Kind, namespace: &str, name: &str) -> Option<&Value>;
 
-    /// The known objects of `kind` with this key, sorted by namespace and name. There is deliberately no way to list
-    /// all objects: a rule's cost must not grow with the cluster.
+    /// Returns the objects of `kind` that are indexed under `key`, sorted by namespace and name. There is deliberately no
+    /// way to list all objects, so that a rule's cost does not grow with the cluster.
     fn having<'a>(&'a self, kind: Kind, key: &Key) -> Box<dyn Iterator<Item = &'a Value> + 'a>;
 
     /// Whether this view is complete, so that a failed lookup means that the object does not exist.
@@ -30,10 +31,10 @@ pub struct Objects {
     complete: bool,
 }
 
-/// Namespace and name.
+/// An object's namespace and name.
 type Name = (String, String);
 
-/// The objects of one kind.
+/// The objects of one kind by name, with a secondary index by [`Key`].
 #[derive(Clone, Debug, Default)]
 struct Indexed {
     objects: BTreeMap<Name, Value>,
@@ -63,7 +64,8 @@ impl Indexed {
 }
 
 impl Objects {
-    /// An empty store that is not marked complete.
+    /// Creates an empty store. Until [`Self::set_complete`] says otherwise, a missing object counts as unknown rather than
+    /// nonexistent.
     pub fn new() -> Self {
         Self::default()
     }
@@ -80,7 +82,7 @@ impl Objects {
         }
     }
 
-    /// Removes the object with the name of `object`.
+    /// Removes the stored object that has the same namespace and name as `object`.
     pub fn remove(&mut self, kind: Kind, object: &Value) {
         if let (Some(indexed), Some(name)) = (self.kinds.get_mut(&kind), name(object)) {
             indexed.remove(kind, &name);

@@ -1,4 +1,4 @@
-//! The status of a `SecretContract`.
+//! Builds and compares the status of a `SecretContract`.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -7,8 +7,8 @@ use crate::api::secret_contract::{SecretContractStatus, Violation, WorkloadFindi
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time, time};
 use crate::rules::secret_contract::state::{self, Report};
 
-/// Builds the status for this generation from `report`. The `stored` status supplies the transition times of
-/// unchanged conditions, and other controllers' conditions.
+/// Builds a contract's new status from an evaluation `report`. Conditions whose status is unchanged keep their transition
+/// times from `stored`. Other controllers' conditions are preserved.
 pub fn of_report(
     report: &Report,
     stored: &SecretContractStatus,
@@ -39,7 +39,7 @@ pub fn of_report(
     }
 }
 
-/// Sets the `PodsCurrent` condition, placed after Ready, or removes it.
+/// Sets the `PodsCurrent` condition, directly after Ready. Removes it if `wanted` is `None`.
 pub fn set_pods_current(status: &mut SecretContractStatus, wanted: Option<Wanted<'_>>, now: Timestamp) {
     let conditions = &mut status.conditions;
     let stored: Vec<_> =
@@ -54,7 +54,7 @@ pub fn set_pods_current(status: &mut SecretContractStatus, wanted: Option<Wanted
     }
 }
 
-/// The entries that the status shows, sorted.
+/// Sorts `entries`, and returns as many of the first ones as a list in the status may hold.
 fn first<T: Ord>(entries: &[T]) -> impl Iterator<Item = &T> {
     let mut sorted: Vec<&T> = entries.iter().collect();
     sorted.sort();
@@ -85,7 +85,7 @@ fn workload_finding(finding: &state::WorkloadFinding) -> WorkloadFinding {
     }
 }
 
-/// Whether two statuses are equal, ignoring check and transition times and the order of conditions.
+/// Whether two statuses are equal, ignoring `lastCheckedTime`, transition times and the order of conditions.
 pub fn same(left: &SecretContractStatus, right: &SecretContractStatus) -> bool {
     let timeless = |status: &SecretContractStatus| SecretContractStatus {
         last_checked_time: None,
@@ -95,8 +95,8 @@ pub fn same(left: &SecretContractStatus, right: &SecretContractStatus) -> bool {
     same_ignoring_time(&left.conditions, &right.conditions) && timeless(left) == timeless(right)
 }
 
-/// When the next scheduled check is due: one interval after the last, or now if `lastCheckedTime` is missing,
-/// invalid or in the future.
+/// When the contract's next periodic check is due: `interval` after `lastCheckedTime`. Returns `now` if that field is
+/// missing, invalid or in the future.
 pub fn next_check(stored: &SecretContractStatus, interval: SignedDuration, now: Timestamp) -> Timestamp {
     let last = stored.last_checked_time.as_ref().and_then(|last| last.parse::<Timestamp>().ok());
     match last {
@@ -105,7 +105,7 @@ pub fn next_check(stored: &SecretContractStatus, interval: SignedDuration, now: 
     }
 }
 
-/// The status of Ready in a stored status; Unknown when it has none.
+/// Returns the status of the Ready condition, or Unknown if there is no such condition.
 pub fn ready(status: &SecretContractStatus) -> ConditionStatus {
     let ready = status.conditions.iter().find(|condition| condition.type_ == READY);
     ready.map(|condition| condition.status).unwrap_or_default()

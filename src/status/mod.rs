@@ -1,6 +1,7 @@
-//! Turns findings and plans into status. Pure: `now` and the generation are arguments.
+//! Builds an object's status from evaluation results. There is no I/O: the caller passes in the time and the generation.
 //!
-//! A status is compared with the stored one ignoring time, and written only when it differs or a scheduled check is due.
+//! The controller only writes a status if it differs from the stored one in more than timestamps, or if a periodic check is
+//! due.
 
 pub mod contract;
 
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 pub use crate::rules::conditions::time;
 
-/// The stored status of an object. One that is absent or cannot be understood reads as empty, and is then rewritten.
+/// Parses the `status` of `object`. A missing or malformed status is returned as empty, so that the controller rewrites it.
 pub fn stored<S: DeserializeOwned + Default>(object: &Value) -> S {
     object.get("status").and_then(|status| S::deserialize(status).ok()).unwrap_or_default()
 }

@@ -11,22 +11,22 @@ use crate::rules::finding::{Fault, Findings};
 use crate::rules::protection::{self, Refusal};
 use crate::rules::{self, Installation, shape};
 
-/// What was decided, for the answer, the log and the metrics.
+/// The outcome of an admission review. The response, the log entry and the metrics are derived from it.
 #[derive(Debug, Default)]
 pub struct Decision {
-    /// The kind whose rules decided. None where the request passes without them.
+    /// The kind whose rules were applied, or `None` if the review was decided without any kind's rules.
     pub kind: Option<Kind>,
-    /// What was found in the object.
+    /// The validation errors and warnings for the object.
     pub findings: Findings,
-    /// How many errors became warnings because the stored object has them too.
+    /// The number of errors that were downgraded to warnings because the object already had them before this update.
     pub ratcheted: usize,
-    /// Why a deletion or a Pod is denied.
+    /// The reason for denying a deletion or the creation of a Pod. Validation errors are in `findings` instead.
     pub refusal: Option<Refusal>,
     /// The comma-separated identifiers of the rules that had findings.
     pub rule_ids: String,
-    /// What is added to a Pod.
+    /// The JSON patch that injects environment variables into a Pod. Empty for other objects.
     pub patch: Patch,
-    /// Whether a Pod is denied because of an unknown contract.
+    /// Whether a Pod is denied because a SecretContract that it requests is not in the webhook's cache.
     pub misses_contract: bool,
 }
 
@@ -36,8 +36,8 @@ impl Decision {
         self.refusal.is_none() && !self.findings.has_errors()
     }
 
-    /// Whether the denial is due to a missing object. That object may just not have reached the webhook's
-    /// cache yet.
+    /// Whether the request is denied because a referenced object was not found. A retry may succeed, because the webhook's
+    /// cache can lag behind.
     pub fn misses_another_object(&self) -> bool {
         self.misses_contract || self.findings.errors().any(|finding| finding.fault == Fault::NotFound)
     }
@@ -60,7 +60,7 @@ pub fn validate(review: &Review, installation: &Installation, view: &View) -> De
     }
     let ratcheted = found - findings.error_count();
     if rules::stands_beside_others(kind) {
-        // This holds the view's lock, so keep other work out of the closure.
+        // The closure runs while the object cache is locked, so keep other work out of it.
         findings.extend(view.look(|world| rules::beside(kind, object, old, world)));
         findings = findings.in_document_order(rules::order(kind));
     }
@@ -68,7 +68,7 @@ pub fn validate(review: &Review, installation: &Installation, view: &View) -> De
     Decision { kind: Some(kind), findings, ratcheted, rule_ids, ..Decision::default() }
 }
 
-/// Each rule once, in the order of the findings.
+/// Joins the identifiers of the rules that have findings with commas, in order and without duplicates.
 fn rule_ids(kind: Kind, findings: &Findings) -> String {
     let mut rules = Vec::new();
     for finding in findings {
@@ -79,7 +79,7 @@ fn rule_ids(kind: Kind, findings: &Findings) -> String {
     rules.iter().map(|rule| rule.identifier(kind)).collect::<Vec<_>>().join(",")
 }
 
-/// Validates a DELETE.
+/// Validates a DELETE request, and denies it if a deletion protection rule applies to the object.
 pub fn protect(review: &Review, _: &Installation, view: &View) -> Decision {
     if review.operation == Operation::Delete
         && review.sub_resource.is_empty()

@@ -11,16 +11,16 @@ use super::admit::Decision;
 use super::review::Review;
 use crate::rules::finding::{Finding, Findings};
 
-/// How many causes a response lists; the rest are only counted.
+/// The maximum number of errors listed in a response's `status.details.causes`. The rest are only counted.
 const CAUSES: usize = 100;
 
-/// The size limit of the message and the causes together, in bytes of JSON.
+/// The combined size limit of a response's `status.message` and causes, in bytes of JSON.
 const TEXT: usize = 16 * 1024;
 
-/// How many warnings a response holds.
+/// The maximum number of warnings in a response.
 const WARNINGS: usize = 10;
 
-/// How long a warning may be, in characters: the API server cuts at 256.
+/// The maximum length of a warning, in characters. It stays below the 256 at which the API server truncates.
 const WARNING: usize = 250;
 
 /// The initial size of the response buffer, in bytes. Most denials fit.
@@ -47,7 +47,7 @@ struct Response<'a> {
     audit_annotations: Option<AuditAnnotations<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     patch_type: Option<&'static str>,
-    /// Base64 of the patch as JSON.
+    /// The JSON patch, base64-encoded.
     #[serde(skip_serializing_if = "Option::is_none")]
     patch: Option<String>,
 }
@@ -83,7 +83,7 @@ struct Details<'a> {
 }
 
 impl Details<'_> {
-    /// All causes in one line, as apimachinery joins errors.
+    /// Joins all causes into one line, in the format that apimachinery uses for an invalid object.
     fn message(&self) -> String {
         let (open, close) = if self.causes.len() == 1 { ("", "") } else { ("[", "]") };
         let mut message = String::with_capacity(CAPACITY / 2);
@@ -102,14 +102,14 @@ struct Cause {
     field: String,
 }
 
-/// The response to a review, as JSON.
+/// Serialises the `AdmissionReview` response for `decision` as JSON.
 pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     let status = if let Some(refusal) = &decision.refusal {
         let message = refusal.message.clone();
         Some(Status { status: "Failure", code: 403, reason: "Forbidden", message, details: None })
     } else if decision.findings.has_errors() {
-        // Same format as for built-in kinds. The message must be self-contained: when applying several
-        // objects, `kubectl` shows nothing else.
+        // Use the same format as for invalid built-in objects. The message repeats all causes, because `kubectl` shows only
+        // the message when it applies several objects.
         let (group, kind, name) = (&review.kind.group, &review.kind.kind, review.shown_name());
         let details = Details { group, kind, name, causes: causes(&decision.findings) };
         let message = details.message();
@@ -135,12 +135,13 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     };
     let envelope = Envelope { api_version: "admission.k8s.io/v1", kind: "AdmissionReview", response };
     let mut json = Vec::with_capacity(CAPACITY);
-    // Strings, numbers and booleans under string keys cannot fail to serialise.
+    // Ignoring the result is safe: these plain structs always serialise, and writing to a `Vec` cannot fail.
     let _ = serde_json::to_writer(&mut json, &envelope);
     json
 }
 
-/// One cause for each error that fits, and one that counts the rest.
+/// Converts the errors to status causes, up to the limits on count and size. If any are left out, a final cause says how
+/// many.
 fn causes(findings: &Findings) -> Vec<Cause> {
     let mut causes = Vec::new();
     let mut length = 0;
@@ -164,7 +165,7 @@ fn causes(findings: &Findings) -> Vec<Cause> {
     causes
 }
 
-/// The distinct warnings, at most [`WARNINGS`].
+/// Formats the warnings without duplicates. If there are more than [`WARNINGS`], the last line counts the rest.
 fn warnings(findings: &Findings) -> Vec<String> {
     let mut seen = HashSet::new();
     let mut lines: Vec<String> =
@@ -177,14 +178,15 @@ fn warnings(findings: &Findings) -> Vec<String> {
     lines
 }
 
-/// How long a text is as JSON, in bytes.
+/// An upper bound on the length of `text` after JSON escaping, in bytes.
 fn json_len(text: &str) -> usize {
     let quoted = text.bytes().filter(|byte| matches!(byte, b'"' | b'\\')).count();
     let controls = text.bytes().filter(|byte| *byte < b' ').count();
     text.len() + quoted + controls * "u0000".len()
 }
 
-/// Formats a warning so that the API server neither drops it (control characters) nor truncates it.
+/// Formats a finding as a warning. Replaces control characters and limits the length, because the API server would otherwise
+/// drop or truncate it.
 fn warning(finding: &Finding) -> String {
     let line: String =
         finding.line().chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
@@ -242,7 +244,7 @@ mod tests {
         }
     }
 
-    /// Uses the longest possible object names.
+    /// Even with a 253-character object name, a warning about a conflict must still end with its full explanation.
     #[test]
     fn the_warnings_about_other_objects_are_not_cut() {
         for (field, text) in [

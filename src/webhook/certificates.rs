@@ -1,6 +1,6 @@
 //! Loads the serving certificate, and the client CAs from `--client-ca-file`.
 //!
-//! Both are reloaded every ten seconds. An unusable update never replaces a working one.
+//! Both are reloaded every ten seconds. If a new version is unusable, the working one stays in use.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,18 +24,18 @@ use crate::process::exit::StartError;
 use crate::process::health::Check;
 use crate::rules::facts::Lookup;
 
-/// The reload interval, with and without a certificate.
+/// How often certificates are reloaded. `POLL_WITHOUT` applies until the first serving certificate is loaded.
 const POLL: Duration = Duration::from_secs(10);
 const POLL_WITHOUT: Duration = Duration::from_secs(1);
 
-/// The TLS configuration of new connections; none before there is a certificate.
+/// The TLS configuration for new connections. It is empty until the first certificate is loaded.
 pub type Tls = Arc<ArcSwapOption<ServerConfig>>;
 
-/// Where the certificate and its key come from.
+/// Where the serving certificate and its private key are loaded from.
 pub(super) enum Source {
     /// Two PEM files.
     Files { certificate: PathBuf, key: PathBuf },
-    /// The keys `tls.crt` and `tls.key` of one Secret, through the API.
+    /// The keys `tls.crt` and `tls.key` of a Secret, read from the API server.
     Secret { client: Client, namespace: String, name: String },
 }
 
@@ -90,7 +90,7 @@ impl ClientCas {
             let certificate = certificate.map_err(|_| Error::no_certificate(file.display()))?;
             roots.add(certificate).map_err(|_| Error::malformed(file.display()))?;
         }
-        // `build` fails if there is no root.
+        // `build` fails if the file contained no CA certificate.
         let verifier = WebPkiClientVerifier::builder(Arc::new(roots))
             .build()
             .map_err(|_| Error::no_certificate(file.display()))?;
@@ -98,8 +98,8 @@ impl ClientCas {
     }
 }
 
-/// The TLS configuration: TLS 1.2 and 1.3, and only HTTP/1.1, which API servers use for Services and accept
-/// everywhere else. With `clients`, the handshake requires a client certificate that this verifier accepts.
+/// Builds the server's TLS configuration, for TLS 1.2 and 1.3. It offers only HTTP/1.1, which all API servers accept. If
+/// `clients` is set, the handshake requires a client certificate that this verifier accepts.
 pub fn tls_config(pair: &ServingPair, clients: Option<Arc<dyn ClientCertVerifier>>) -> ServerConfig {
     let builder = ServerConfig::builder();
     let builder = match clients {
@@ -112,24 +112,24 @@ pub fn tls_config(pair: &ServingPair, clients: Option<Arc<dyn ClientCertVerifier
     config
 }
 
-/// The current TLS configuration and its inputs.
+/// Keeps the TLS configuration up to date with the serving certificate and the client CAs.
 pub(super) struct Certificates {
     source: Source,
     client_ca_file: Option<PathBuf>,
-    /// The DNS name that API servers verify.
+    /// The DNS name of the webhook's Service. API servers expect it in the serving certificate.
     service_name: String,
     metrics: Metrics,
     pair: Option<ServingPair>,
     clients: Option<ClientCas>,
     tls: Tls,
-    /// The last logged errors, so that repeats are logged once.
+    /// The most recent reload errors, remembered so that a repeated error is logged only once.
     last_error: Option<String>,
     last_client_error: Option<String>,
 }
 
 impl Certificates {
-    /// Fails if the files cannot be loaded. A pair that API servers would reject (wrong name, expired) is
-    /// served anyway, but the process is not ready. A Secret may be filled in later.
+    /// Loads the certificate files, and fails if they are unreadable or malformed. A certificate that is expired or has the
+    /// wrong name is served anyway, but readiness fails. A certificate from a Secret is loaded later, by `run`.
     pub(super) async fn start(
         source: Source,
         client_ca_file: Option<PathBuf>,
@@ -164,7 +164,8 @@ impl Certificates {
         self.tls.clone()
     }
 
-    /// Reloads forever. `ready` passes while the current certificate is valid for the Service.
+    /// Reloads the certificates periodically, forever. The `ready` check passes while the serving certificate is valid for
+    /// the Service.
     pub(super) async fn run(mut self, mut trust: Trust, ready: Check) {
         loop {
             self.reload_clients();
@@ -181,7 +182,8 @@ impl Certificates {
         }
     }
 
-    /// Switches to a new pair, unless it is invalid and the current one is valid.
+    /// Loads the certificate and key again, and serves them if they changed. An invalid certificate never replaces a valid
+    /// one.
     async fn reload(&mut self) {
         let loaded = self.source.load().await;
         let works = |pair: &ServingPair| pair.check(&self.service_name, clock::now());
@@ -204,8 +206,8 @@ impl Certificates {
                 tracing::warn!(error, "keeping the certificate in use");
                 self.count("failed");
             } else {
-                // Not counted as a failed reload: every installation starts with an empty Secret. Readiness
-                // shows a long wait.
+                // Do not count this as a failed reload, because every installation starts with an empty Secret. If the wait
+                // is long, the failing readiness check shows it.
                 tracing::warn!(error, "waiting for a certificate");
             }
         }

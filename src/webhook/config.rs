@@ -1,19 +1,20 @@
-//! The limits of the webhook with their defaults.
+//! The webhook's resource limits and timeouts, with their defaults.
 
 use std::time::Duration;
 
-/// Limits of size and number.
+/// Limits on request sizes and concurrency, which protect the webhook from overload.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// The largest request body, in bytes. A review holds two objects of up to 3 MiB, escaped.
+    /// The maximum size of a request body, in bytes. It must fit the old and the new object, each up to 3 MiB before JSON
+    /// escaping.
     pub body_bytes: usize,
-    /// How many reviews are evaluated at once.
+    /// The maximum number of admission reviews evaluated at the same time.
     pub concurrent_reviews: usize,
-    /// How many more reviews may wait.
+    /// The maximum number of admission reviews waiting to be evaluated.
     pub queued_reviews: usize,
-    /// How many bytes the bodies of all reviews may have together.
+    /// The maximum total body size of all queued and running reviews, in bytes.
     pub queued_bytes: usize,
-    /// How many connections are open at once.
+    /// The maximum number of open connections.
     pub connections: usize,
 }
 
@@ -29,21 +30,21 @@ impl Default for Limits {
     }
 }
 
-/// Time limits.
+/// The webhook's timeouts for connections, reviews and shutdown.
 #[derive(Clone, Debug)]
 pub struct Timeouts {
-    /// From the TCP connection to the end of the TLS handshake. The API server gives up after 10 s.
+    /// The time allowed for the TLS handshake on a new connection. The API server itself gives up after 10 s.
     pub handshake: Duration,
-    /// How long a connection may be idle, including the time for the next request's headers. API servers keep
-    /// idle connections for 90 s, and do not retry a request sent on a closing connection.
+    /// How long a connection may be idle until the next request's headers are complete. It must exceed the API server's 90 s
+    /// idle timeout, because the API server does not retry a request sent on a closing connection.
     pub idle: Duration,
-    /// From the headers of a request to the end of its body.
+    /// The time allowed for receiving a request's body, after its headers have arrived.
     pub body: Duration,
-    /// The longest time for a review.
+    /// The maximum time for answering an admission review, including the wait in the queue.
     pub review: Duration,
-    /// How long new requests are still served after the signal to stop, until no API server picks this endpoint.
+    /// How long to keep accepting requests after the shutdown signal, so that API servers have time to stop using this Pod.
     pub drain_delay: Duration,
-    /// How long in-flight requests may take to finish after that.
+    /// How long in-flight requests may take to finish after `drain_delay` has passed.
     pub drain_timeout: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! The flags of the webhook.
+//! The command-line flags of `covenant-webhook`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -23,53 +23,55 @@ pub struct Arguments {
     #[command(flatten)]
     pub(super) shared: SharedFlags,
 
-    /// Address and port of the admission endpoint, TLS.
+    /// Address and port on which to serve admission requests over TLS.
     #[arg(long, env = "COVENANT_LISTEN", value_name = "ADDRESS:PORT", default_value = "0.0.0.0:8443", value_parser = socket_address)]
     pub(super) listen: SocketAddr,
 
-    /// PEM file of the serving certificate with its chain; read again when it changes.
+    /// PEM file with the serving certificate and its chain. It is reloaded when it changes.
     #[arg(long, env = "COVENANT_TLS_CERT_FILE", value_name = "FILE")]
     tls_cert_file: Option<PathBuf>,
 
-    /// PEM file of the certificate's private key; read again when it changes.
+    /// PEM file with the serving certificate's private key. It is reloaded when it changes.
     #[arg(long, env = "COVENANT_TLS_KEY_FILE", value_name = "FILE")]
     tls_key_file: Option<PathBuf>,
 
-    /// Secret that holds certificate and key as tls.crt and tls.key, instead of the two files; read through the API.
+    /// Secret with the serving certificate in tls.crt and its key in tls.key, read from the API server. Use it instead of
+    /// --tls-cert-file and --tls-key-file.
     #[arg(long, env = "COVENANT_TLS_SECRET", value_name = "NAMESPACE/NAME", value_parser = secret_name)]
     tls_secret: Option<SecretName>,
 
-    /// PEM file of the CAs that must have signed a client's certificate; read again when it changes. None given: clients
+    /// PEM file with the CAs that client certificates must be signed by. It is reloaded when it changes. If unset, clients
     /// are not authenticated.
     #[arg(long, env = "COVENANT_CLIENT_CA_FILE", value_name = "FILE")]
     pub(super) client_ca_file: Option<PathBuf>,
 
-    /// Base address of an OpenTelemetry collector that takes OTLP over HTTP, such as http://localhost:4318, for the spans of
-    /// reviews whose trace is sampled. None given: no spans.
+    /// Base URL of an OpenTelemetry collector that accepts OTLP over HTTP, such as http://localhost:4318. The webhook sends
+    /// it a span for each review whose trace is sampled. If unset, no spans are sent.
     #[arg(long, env = "COVENANT_OTLP_ENDPOINT", value_name = "URL", value_parser = spans::endpoint)]
     pub(super) otlp_endpoint: Option<Uri>,
 
-    /// Largest body of a review, in bytes.
+    /// Maximum size of an admission review's body, in bytes.
     #[arg(long, env = "COVENANT_MAX_BODY_BYTES", value_name = "BYTES", default_value_t = Limits::default().body_bytes as u64, value_parser = clap::value_parser!(u64).range(64 * 1024..=64 * 1024 * 1024))]
     max_body_bytes: u64,
 
-    /// How many reviews are evaluated at once.
+    /// Maximum number of admission reviews evaluated at the same time.
     #[arg(long, env = "COVENANT_MAX_CONCURRENT_REVIEWS", value_name = "COUNT", default_value_t = Limits::default().concurrent_reviews as u64, value_parser = clap::value_parser!(u64).range(1..=1024))]
     max_concurrent_reviews: u64,
 
-    /// How many reviews may be queued; further ones get HTTP 429, and the API server retries them.
+    /// Maximum number of admission reviews waiting in the queue. Further reviews get HTTP 429, and the API server retries
+    /// them.
     #[arg(long, env = "COVENANT_MAX_QUEUED_REVIEWS", value_name = "COUNT", default_value_t = Limits::default().queued_reviews as u64, value_parser = clap::value_parser!(u64).range(0..=100_000))]
     max_queued_reviews: u64,
 
-    /// How many bytes the bodies of all in-flight reviews may hold together.
+    /// Maximum total body size of all queued and running admission reviews, in bytes.
     #[arg(long, env = "COVENANT_MAX_QUEUED_BYTES", value_name = "BYTES", default_value_t = Limits::default().queued_bytes as u64, value_parser = clap::value_parser!(u64).range(64 * 1024..=1 << 32))]
     max_queued_bytes: u64,
 
-    /// How many connections may be open at once.
+    /// Maximum number of open connections.
     #[arg(long, env = "COVENANT_MAX_CONNECTIONS", value_name = "COUNT", default_value_t = Limits::default().connections as u64, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     max_connections: u64,
 
-    /// How long new requests are still served after the signal to stop.
+    /// How long to keep accepting new requests after the shutdown signal.
     #[arg(long, env = "COVENANT_DRAIN_DELAY", value_name = "DURATION", default_value = "15s", value_parser = duration_between("0s", "10m"))]
     pub(super) drain_delay: Duration,
 
@@ -78,7 +80,7 @@ pub struct Arguments {
     drain_timeout: Duration,
 }
 
-/// What `--tls-secret` names.
+/// The parsed value of `--tls-secret`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct SecretName {
     namespace: String,
@@ -95,7 +97,7 @@ fn secret_name(text: &str) -> Result<SecretName, String> {
 }
 
 impl Arguments {
-    /// The one source of the certificate.
+    /// Determines where to load the serving certificate from. Fails unless the flags give either both files or a Secret.
     pub(super) async fn source(&self) -> Result<Source, StartError> {
         let what = match (&self.tls_cert_file, &self.tls_key_file, &self.tls_secret) {
             (Some(certificate), Some(key), None) => {

@@ -1,4 +1,5 @@
-//! Handles one admission request: reads the review within limits, evaluates it, and reports the verdict.
+//! Handles admission requests over HTTP. It applies the size and concurrency limits, evaluates the review, and records the
+//! result in logs and metrics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,22 +27,22 @@ use crate::cluster::view::View;
 use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
 
-/// Bodies over this many bytes are evaluated one at a time on a blocking thread, because a review can take
-/// thirty times its size in memory. For a small review, the handoff would cost a quarter of its total time.
+/// Reviews with a larger body are evaluated one at a time on a blocking thread, because a review can take thirty times its
+/// size in memory. Smaller reviews stay on the async runtime, where they avoid a thread switch that costs a quarter of their
+/// time.
 const LARGE: usize = 64 * 1024;
 
-/// How long, and how often, a review is re-evaluated while an object that it refers to is missing
-/// from the cache.
+/// If a review references an object that is not in the cache yet, it is retried every `CACHE_POLL` for up to `CACHE_WAIT`.
 const CACHE_WAIT: Duration = Duration::from_secs(1);
 const CACHE_POLL: Duration = Duration::from_millis(50);
 
-/// Rules are bounded, so a review that overruns its deadline this long is a bug. Readiness fails after the
-/// first period, and liveness after the second.
+/// If a review is still running `NOT_READY` after its deadline, readiness fails. After a further `NOT_ALIVE`, liveness fails
+/// too. All rules have a bounded cost, so only a bug can cause this.
 const NOT_READY: Duration = Duration::from_secs(10);
 const NOT_ALIVE: Duration = Duration::from_secs(20);
 const HANGS: &str = "a review does not end; see the log";
 
-/// How a review becomes a decision.
+/// A function that decides an admission review, such as `admit::validate`.
 pub type Judge = fn(&Review, &Installation, &View) -> Decision;
 
 /// Handles admission requests.
@@ -55,16 +56,16 @@ pub struct Handler {
     spans: Option<Spans>,
     ready: Check,
     alive: Check,
-    /// One permit for each in-flight review.
+    /// Limits the number of reviews that are being received, queued or evaluated. Each holds one permit.
     slots: Arc<Semaphore>,
-    /// One permit for each byte of their bodies.
+    /// Limits the total size of the request bodies in memory. Each byte holds one permit.
     memory: Arc<Semaphore>,
-    /// One permit for each review being evaluated; a large review takes all of them.
+    /// Limits concurrent evaluations. A review takes one permit, but a large review takes all of them and so runs alone.
     workers: Arc<Semaphore>,
 }
 
-/// Why a request gets an HTTP error instead of a verdict. The API server retries after 429; otherwise
-/// `failurePolicy` decides.
+/// Why a request gets an HTTP error instead of an admission response. The API server retries after a 429. For other errors,
+/// the webhook's `failurePolicy` applies.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 enum Failure {
     #[error("too many reviews at once; try again in a second")]
@@ -98,7 +99,7 @@ impl IntoResponse for Failure {
     }
 }
 
-/// A request body, with the permits that it holds until dropped.
+/// A request body, with the semaphore permits that reserve its queue slot and its memory until it is dropped.
 struct Received {
     body: Bytes,
     _share: [OwnedSemaphorePermit; 2],
@@ -131,13 +132,13 @@ impl Handler {
         }
     }
 
-    /// Replaces the validation of CREATE and UPDATE, for tests.
+    /// Replaces the function that validates CREATE and UPDATE requests. For tests.
     #[must_use]
     pub fn with_judge(self, evaluate: Judge) -> Self {
         Self { evaluate, ..self }
     }
 
-    /// Sends the spans of sampled reviews to a collector.
+    /// Sets the exporter for trace spans. `None` disables tracing.
     #[must_use]
     pub fn with_spans(self, spans: Option<Spans>) -> Self {
         Self { spans, ..self }
@@ -152,7 +153,7 @@ impl Handler {
         Self { ready, alive, ..self }
     }
 
-    /// The routes: `/validate` for CREATE and UPDATE, `/protect` for DELETE, `/inject` for new Pods.
+    /// Builds the router: `/validate` for CREATE and UPDATE, `/protect` for DELETE, and `/inject` for new Pods.
     pub fn router(self) -> Router {
         let validate = self.evaluate;
         let answered_by = |evaluate: Judge| {
@@ -187,7 +188,7 @@ impl Handler {
             if !decision.misses_another_object() || Instant::now() >= until {
                 break (review, decision, answer);
             }
-            // The caller may have seen that object before our watch delivers it.
+            // The referenced object may be so new that our watch has not delivered it yet. Wait, then evaluate again.
             sleep(CACHE_POLL).await;
         };
         self.report(&review, &decision, started, trace);
@@ -195,8 +196,8 @@ impl Handler {
         Ok((json, Body::from(answer)).into_response())
     }
 
-    /// The timeout of a review. Uses only half of `?timeout=`, because the API server rounds it up to a
-    /// second and does not lower it on retries.
+    /// Returns the time allowed for a review: at most half of the request's `?timeout=`. The margin is needed because the
+    /// API server rounds that value up to a second, and does not lower it on retries.
     fn review_timeout(&self, query: Option<&str>) -> Duration {
         let mut parameters = query.unwrap_or_default().split('&');
         let asked =
@@ -206,10 +207,10 @@ impl Handler {
         })
     }
 
-    /// Reads a body, if there is room for it.
+    /// Reads the request body. Fails if the body is too large or too slow, or if the queue is full.
     async fn receive(&self, mut body: Body) -> Result<Received, Failure> {
         let limit = self.limits.body_bytes;
-        // The API server always sends `Content-Length`.
+        // Without `Content-Length`, reserve the maximum size. The API server always sends that header.
         let size = body.size_hint().upper().map_or(limit, |size| usize::try_from(size).unwrap_or(usize::MAX));
         let share = self.share(size);
         let read = async {
@@ -220,8 +221,8 @@ impl Handler {
                     Err(_) => Err(Failure::Incomplete),
                 },
                 Err(failure) => {
-                    // Drain the body, or a caller that is still sending would lose the response
-                    // with the connection.
+                    // Drain the body before answering. Otherwise the connection closes while the client is still sending,
+                    // and the client never sees the response.
                     while let Some(Ok(_)) = body.frame().await {}
                     Err(failure)
                 }
@@ -230,7 +231,7 @@ impl Handler {
         timeout(self.timeouts.body, read).await.unwrap_or(Err(Failure::Incomplete))
     }
 
-    /// Acquires the permits for a body of this size.
+    /// Reserves a queue slot and `size` bytes of the memory limit. Fails immediately if either is unavailable.
     fn share(&self, size: usize) -> Result<[OwnedSemaphorePermit; 2], Failure> {
         let bytes = u32::try_from(size).ok().filter(|_| size <= self.limits.body_bytes);
         let bytes = bytes.ok_or(Failure::TooLarge(self.limits.body_bytes))?;
@@ -261,13 +262,13 @@ impl Handler {
             let decision = evaluate(&review, &handler.installation, &handler.view);
             let answer = answer(&review, &decision);
             if review.name.is_empty() {
-                // Most Pods have only a `generateName` at this point.
+                // Most Pods have no name yet during admission, so use `generateName` for the log.
                 review.name = review.shown_name().to_owned();
             }
-            // Drop the objects, which take most of the memory, before the next review gets the permit.
+            // Drop the review's objects before the worker permit is released, because they take most of the memory.
             Ok((Review { object: None, old_object: None, ..review }, decision, answer))
         };
-        // A panic ends only the task.
+        // Evaluate in a separate task, so that a panic only fails this review.
         let mut work = if is_large { spawn_blocking(work) } else { tokio::spawn(async { work() }) };
         let Ok(result) = timeout_at(deadline, &mut work).await else {
             tokio::spawn(watch_overrun(work, self.ready.clone(), self.alive.clone()));
@@ -337,7 +338,7 @@ async fn watch_overrun<T>(mut work: JoinHandle<T>, ready: Check, alive: Check) {
     if timeout(NOT_ALIVE, &mut work).await.is_ok() {
         ready.pass();
     } else {
-        // Only a restart helps.
+        // The hung task cannot be cancelled, so fail liveness to have the kubelet restart the process.
         alive.fail(HANGS);
     }
 }

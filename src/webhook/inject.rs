@@ -1,4 +1,5 @@
-//! Turns the review of a new Pod into a JSON patch with its variables, or into a denial.
+//! The mutating webhook for Pods. It adds the environment variables of the requested SecretContracts as a JSON patch, or
+//! denies the Pod.
 
 use json_patch::jsonptr::PointerBuf;
 use json_patch::{AddOperation, Patch, PatchOperation};
@@ -15,10 +16,11 @@ use crate::rules::injection::{self, Error, Owner, Plan, Variable};
 use crate::rules::protection::Refusal;
 use crate::rules::text::counted;
 
-/// How many errors a denial lists before it counts the rest. An Event holds about that many.
+/// The maximum number of errors listed in a denial; the rest are only counted. About this many fit into a Kubernetes Event.
 const LISTED: usize = 4;
 
-/// Decides on the creation of a Pod. Everything else passes unchanged, and so does a Pod without the label.
+/// Injects variables into a new Pod, or denies the Pod if that fails. Other requests, and Pods without the injection label,
+/// are allowed unchanged.
 pub fn inject(review: &Review, _: &Installation, view: &View) -> Decision {
     let is_new_pod =
         review.is_of_pod() && review.operation == Operation::Create && review.sub_resource.is_empty();
@@ -59,7 +61,8 @@ fn describe(errors: &[Error]) -> String {
     sentences.chain(rest).collect::<Vec<_>>().join(" ")
 }
 
-/// Only adds: a patch that replaced `env` would repeat its literal values, and API servers write patches to the audit log.
+/// Builds the JSON patch from `add` operations only. Replacing `env` would copy its literal values into the patch, which the
+/// API server writes to the audit log.
 fn patch(pod: &Value, plan: &Plan<'_>) -> Patch {
     let mut operations = Vec::new();
     let mut add = |path, value| operations.push(PatchOperation::Add(AddOperation { path, value }));
@@ -85,7 +88,7 @@ fn entry(Variable { name, secret, key, optional }: &Variable) -> Value {
     } else {
         json!({"name": secret, "key": key})
     };
-    // `json!` would copy the reference.
+    // Build the value by hand, because `json!` would clone `reference`.
     let source = Value::from_iter([("secretKeyRef", reference)]);
     Value::from_iter([("name", Value::from(name.as_str())), ("valueFrom", source)])
 }

@@ -8,7 +8,7 @@ use prometheus_client::registry::Registry;
 
 use crate::process::metrics::{Labels, add};
 
-/// Increments a gauge, and decrements it when dropped.
+/// A guard that increments a gauge when created, and decrements it when dropped.
 #[derive(Debug)]
 pub(super) struct Counted(Gauge);
 
@@ -30,9 +30,9 @@ impl Drop for Counted {
 pub struct Metrics {
     /// Reviews answered, by `kind`, `operation`, `verdict` and `dry_run`.
     pub reviews: Family<Labels<4>, Counter>,
-    /// Seconds from the head of a request to its answer.
+    /// The time from receiving a request's headers to sending the response, in seconds.
     pub review_seconds: Histogram,
-    /// Bytes of a request body.
+    /// The size of request bodies, in bytes.
     pub body_bytes: Histogram,
     /// Reviews being evaluated.
     pub in_flight: Gauge,
@@ -40,7 +40,7 @@ pub struct Metrics {
     pub queued: Gauge,
     /// Reviews and connections rejected because of overload, by `reason`.
     pub shed: Family<Labels<1>, Counter>,
-    /// Panics caught while evaluating.
+    /// Panics caught while evaluating a review.
     pub panics: Counter,
     /// Open connections.
     pub connections: Gauge,
@@ -50,7 +50,8 @@ pub struct Metrics {
     pub certificate_expiry: Gauge,
     /// Reloads of the certificate, by `result`.
     pub certificate_reloads: Family<Labels<1>, Counter>,
-    /// Whether API servers trust the serving certificate: 1 for the current `state`, 0 for the others.
+    /// Whether API servers trust the serving certificate. The series for the current `state` label is 1, and the others are
+    /// 0.
     pub certificate_trust: Family<Labels<1>, Gauge>,
     /// Exported spans, by `result`: `ok` means that the collector accepted them.
     pub spans: Family<Labels<1>, Counter>,
@@ -106,7 +107,7 @@ impl Metrics {
         metrics
     }
 
-    /// Initializes the series to 0, so that their rates exist from the first scrape.
+    /// Creates the labelled counters with the value 0, so that `rate()` works from the first scrape.
     fn initialize(&self) {
         for reason in ["reviews", "bytes", "connections"] {
             drop(self.shed.get_or_create(&[("reason", reason)]));

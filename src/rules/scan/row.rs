@@ -1,4 +1,7 @@
-//! One row for each Secret that is used: its users, its makers, and how far the two could be compared.
+//! Builds the rows of the table that `covenant scan` prints, one for each referenced Secret.
+//!
+//! A row lists the Secret's *users* (objects that reference it) and *makers* (objects that create it or merge keys into it),
+//! and records whether the references could be checked.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::AddAssign;
@@ -9,73 +12,74 @@ use super::users::{Use, User, Way};
 use super::{Content, Estate, ObjectRef, SecretName};
 use crate::rules::facts::Lookup;
 
-/// All that is known of one Secret.
+/// Everything that the scan knows about one referenced Secret. It is shown as one row of the output table.
 #[derive(Debug)]
 pub struct Row<'a> {
-    /// The Secret.
+    /// The Secret's namespace and name.
     pub secret: &'a SecretName,
-    /// What uses it, and how.
+    /// The objects that use the Secret, each with its references to it.
     pub users: Vec<(&'a User, Vec<&'a Use>)>,
-    /// The objects that make it, or merge keys into it.
+    /// The objects that create this Secret or merge keys into it, such as an ExternalSecret.
     pub makers: Vec<&'a Maker>,
-    /// The object that probably makes it, if it has no maker.
+    /// A guess at the object that creates the Secret. Only set if `makers` is empty.
     pub presumed: Option<&'a ObjectRef>,
-    /// Whether `--made-elsewhere` covers it.
+    /// Whether the Secret is declared with `--made-elsewhere`, as created outside the scanned manifests.
     pub is_made_elsewhere: bool,
-    /// Whether it exists or will be made.
+    /// Whether the Secret exists or will be created.
     pub presence: Presence,
-    /// Its keys, if all of them are known.
+    /// The Secret's keys, or `None` if the complete list is unknown.
     pub keys: Option<BTreeSet<String>>,
-    /// The objects that name it as their Secret, and will not write it.
+    /// Objects that target this Secret but will not write it, such as a SecretProviderClass that no Pod mounts.
     pub(super) ineffective: Vec<&'a Maker>,
-    /// What was read of it.
+    /// The Secret's content, if it was read from the cluster or from a manifest.
     pub(super) content: Option<&'a Content>,
 }
 
-/// Whether a Secret exists or will be made.
+/// Whether a Secret exists or will be created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presence {
-    /// The input or a declaration makes it.
+    /// The scanned manifests create the Secret, or `--made-elsewhere` declares it.
     Made,
-    /// The cluster has it.
+    /// The Secret exists in the cluster.
     Stored,
-    /// The cluster does not have it, and the input does not make it.
+    /// The Secret is not in the cluster, and applying the scanned manifests will not create it.
     Absent,
-    /// The input does not make it, and no cluster was asked.
+    /// The scanned manifests do not create the Secret, and it was not looked up in a cluster.
     NoMaker,
-    /// The cluster's answer could not be had.
+    /// Looking up the Secret in the cluster failed or was forbidden.
     Unread,
 }
 
-/// Whether references were compared with their Secret, or why not.
+/// Whether the references to a Secret could be checked and, if not, why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Evaluation {
-    /// It is known whether the Secret and the keys will be there.
+    /// The references were checked: it is known whether the Secret and the referenced keys will exist.
     Compared,
-    /// The Secret is made, but its maker does not list every key that is taken.
+    /// The Secret will be created, but its keys are not all known, and a reference needs a key that is not listed.
     KeysUnknown,
-    /// An object probably makes the Secret.
+    /// No object is known to create the Secret, but there is a likely candidate.
     MakerPresumed,
-    /// Nothing in the input makes the Secret.
+    /// Nothing in the scanned manifests creates the Secret.
     NoMaker,
-    /// Nothing makes the Secret, and the references are optional.
+    /// Nothing creates the Secret, but all references to it are optional.
     Optional,
-    /// The caller may not read the Secret.
+    /// The Secret could not be read from the cluster.
     NotReadable,
 }
 
 impl Row<'_> {
-    /// Whether something does not work without the Secret.
+    /// Whether the Secret has at least one non-optional reference.
     pub fn is_required(&self) -> bool {
         self.uses().any(|used| !used.optional)
     }
 
-    /// The keys without which something does not work.
+    /// The keys that non-optional references name.
     pub fn required_keys(&self) -> BTreeSet<&str> {
         self.uses().filter(|used| !used.optional).filter_map(|used| used.key.as_deref()).collect()
     }
 
-    /// The objects that make it. Without any, the owner of the stored Secret, or the presumed maker.
+    /// The objects that create or write the Secret. If none is known, falls back to the Secret's owner in the cluster, and
+    /// then to the guess in `presumed`.
     pub fn made_by(&self) -> Vec<&ObjectRef> {
         let other = self.content.and_then(|content| content.owner.as_ref()).or(self.presumed);
         self.makers
@@ -85,7 +89,7 @@ impl Row<'_> {
             .collect()
     }
 
-    /// The reference that suffers most without the Secret; none if all are optional.
+    /// The reference that is most severely affected if the Secret is missing. `None` if all references are optional.
     pub fn neediest(&self) -> Option<(&User, &Use)> {
         let uses = self.users.iter().flat_map(|(user, uses)| uses.iter().map(move |used| (*user, *used)));
         uses.filter(|(_, used)| !used.optional).min_by_key(|(user, used)| {
@@ -93,7 +97,7 @@ impl Row<'_> {
         })
     }
 
-    /// How far all its references were compared with it.
+    /// Whether all references to the Secret could be checked and, if not, why.
     pub fn evaluation(&self) -> Evaluation {
         self.evaluation_of(self.uses())
     }
@@ -121,7 +125,7 @@ impl Row<'_> {
         self.users.iter().flat_map(|(_, references)| references.iter().copied())
     }
 
-    /// Its type, if all that create it agree.
+    /// The Secret's type. For a Secret that does not exist yet, it is only known if all objects that create it agree.
     pub(super) fn type_(&self) -> Option<&str> {
         if self.presence == Presence::Stored {
             return self.content.map(|content| content.type_.as_str());
@@ -133,27 +137,28 @@ impl Row<'_> {
     }
 }
 
-/// How many references were evaluated, and why the others were not. A reference is one object's use of one Secret.
+/// Counts the references that were checked and, by reason, those that were not. All uses of one Secret by one object count
+/// as one reference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, schemars::JsonSchema, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(deny_unknown_fields)]
 pub struct Tally {
-    /// Compared with the Secret or its makers.
+    /// References that were checked against the Secret, or against the objects that create it.
     pub evaluated: usize,
-    /// They take a key that the maker does not list.
+    /// References to a key that the object creating the Secret does not list, but may still provide.
     pub keys_unknown: usize,
-    /// Their Secret has only a presumed maker.
+    /// References to a Secret whose source could only be guessed.
     pub maker_presumed: usize,
-    /// Nothing in the input makes their Secret.
+    /// References to a Secret that nothing in the input creates.
     pub no_maker: usize,
-    /// They are optional, and nothing makes their Secret.
+    /// Optional references to a Secret that nothing creates.
     pub optional: usize,
-    /// You may not read their Secret.
+    /// References to a Secret that could not be read from the cluster.
     pub not_readable: usize,
 }
 
 impl Tally {
-    /// Counts the references of these rows.
+    /// Counts the references in `rows` by whether they could be checked.
     pub fn of(rows: &[Row<'_>]) -> Self {
         let mut tally = Self::default();
         for row in rows {
@@ -183,11 +188,12 @@ impl AddAssign for Tally {
     }
 }
 
-/// For each name that a reference looks for in any namespace, the Secrets that have it.
+/// Maps a Secret name to the known Secrets with that name in all namespaces. Used to resolve references that may point to
+/// any namespace.
 pub(super) type Namesakes<'a> = HashMap<&'a str, BTreeSet<&'a SecretName>>;
 
 impl Estate {
-    /// One row for each Secret that is used, by namespace and name.
+    /// Returns one row for each referenced Secret, sorted by namespace and name.
     pub fn rows(&self) -> Vec<Row<'_>> {
         let namesakes = self.namesakes();
         let mut users: BTreeMap<&SecretName, Vec<(&User, Vec<&Use>)>> = BTreeMap::new();
@@ -222,7 +228,8 @@ impl Estate {
         namesakes
     }
 
-    /// The Secret that a reference means. If it may be in any namespace, that is the one that suits the user best.
+    /// Resolves a reference to a Secret. If the reference may point to any namespace, prefers a Secret that has all the keys
+    /// that `user` needs, and then one in the namespace of `user`.
     fn resolve<'a>(&self, user: &User, wanted: &'a SecretName, namesakes: &Namesakes<'a>) -> &'a SecretName {
         let Some(secrets) = namesakes.get(wanted.name.as_str()).filter(|_| wanted.is_anywhere()) else {
             return wanted;
@@ -241,13 +248,14 @@ impl Estate {
         secrets.iter().copied().min_by_key(rank).unwrap_or(wanted)
     }
 
-    /// Whether a match is a reference. A weak one is only if the Secret is made or stored: its text may be a password.
+    /// Whether a field that looks like a Secret reference is treated as one. An ambiguous field only counts if a Secret with
+    /// that name is known, because the field may hold a password, which must not be printed.
     pub(super) fn counts(&self, used: &Use, secret: &SecretName) -> bool {
         match used.origin.grade {
             Grade::Sure | Grade::MaybeIdle => true,
             Grade::SecretOrConfigMap if self.config_maps.contains(secret) => false,
             _ if self.listed.contains(secret) => true,
-            // A pattern would accept text that no object has as a name.
+            // Require an exact name match. A name pattern could also match text that is not a Secret's name.
             _ => {
                 let (makers, _) = self.makers_of(secret);
                 !self.settings.is_cluster && makers.iter().any(|maker| maker.secret == secret.name)

@@ -1,4 +1,5 @@
-//! Finds the Secret that a wrong name was meant to be, without comparing every name with every other.
+//! Suggests which existing Secret was intended when a reference names a missing one. Candidates are indexed by features of
+//! their names and keys, to avoid comparing every pair of names.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -7,65 +8,65 @@ use strsim::{levenshtein, osa_distance};
 use super::SecretName;
 use crate::rules::suggestion::nearest;
 
-/// How many names are compared that differ in the same word. Beyond that, a similarity says nothing.
+/// The maximum number of candidates kept per index entry. A feature that more Secrets share is too common to be a hint.
 const COMPARED: usize = 32;
 
-/// Names with more words are not compared.
+/// Names with more words than this are not compared word by word.
 const WORDS: usize = 12;
 
-/// Keys that so many Secrets have that they do not point to one.
+/// Key names that are too common to identify a particular Secret.
 #[rustfmt::skip]
 const COMMON_KEYS: [&str; 12] = [
     "tls.crt", "tls.key", "ca.crt", "token", "password", "username", "user", "key", "api-key", "api-token", "credentials",
     "values.yaml",
 ];
 
-/// A Secret that exists or is made.
+/// A Secret that exists or will be created, and so can be suggested in place of a missing one.
 #[derive(Default)]
 pub(super) struct Candidate<'a> {
-    /// The keys that its users take; none if nothing uses it.
+    /// The keys that other objects reference in this Secret, or `None` if the Secret is unused.
     pub(super) taken: Option<BTreeSet<&'a str>>,
-    /// Its keys, as far as its makers list them.
+    /// The keys that the Secret is known to have. The set may be incomplete.
     pub(super) keys: BTreeSet<String>,
-    /// Whether an operator makes it unasked. Only a single typing error points to such a Secret, because people name their own
-    /// Secrets for that operator after the same pattern.
+    /// Whether an operator creates this Secret as a side effect. Such a Secret is only suggested for a one-letter typo,
+    /// because people often give their own Secrets names that resemble the operator's.
     pub(super) is_byproduct: bool,
-    /// Whether its namespace is written, and not just the default.
+    /// Whether the Secret's namespace is set explicitly rather than defaulted.
     pub(super) has_namespace: bool,
 }
 
-/// What a missing Secret and a candidate in its namespace may have in common.
+/// An index key: a property that a missing Secret may share with a candidate in the same namespace.
 #[derive(Hash, PartialEq, Eq)]
 enum Feature<'a> {
-    /// One of the [`variants`] of its name.
+    /// The Secret's name without separators, and with at most one word removed. See [`variants`].
     Variant(String),
-    /// The first or the last words of its name.
+    /// A prefix or suffix of the Secret's name, cut at a hyphen.
     Part(&'a str),
-    /// Its name without the hash that kustomize has appended.
+    /// The Secret's name without kustomize's hash suffix.
     Unhashed(&'a str),
     Key(String),
 }
 
-/// The Secrets that a missing one may have been meant to be.
+/// An index of the Secrets that can be suggested in place of missing ones.
 #[derive(Default)]
 pub(super) struct Candidates<'a> {
-    /// The namespaces and the names of the missing Secrets.
+    /// The namespaces of the missing Secrets. `names` has their names.
     namespaces: HashSet<&'a str>,
     names: HashSet<&'a str>,
     all: HashMap<&'a SecretName, Candidate<'a>>,
     by_feature: HashMap<(&'a str, Feature<'a>), Vec<&'a SecretName>>,
-    /// Those that nothing uses and whose namespace is written, by name.
+    /// The unused candidates that have an explicit namespace, by name. Used to detect a reference to the wrong namespace.
     by_name: HashMap<&'a str, &'a SecretName>,
 }
 
 impl<'a> Candidates<'a> {
-    /// No candidates yet, for these missing Secrets.
+    /// Creates an empty index for finding replacements for the `missing` Secrets.
     pub(super) fn for_secrets(missing: impl Iterator<Item = &'a SecretName>) -> Self {
         let (namespaces, names) = missing.map(|it| (it.namespace.as_str(), it.name.as_str())).unzip();
         Self { namespaces, names, ..Self::default() }
     }
 
-    /// Whether a Secret can be a candidate for one of the missing ones.
+    /// Whether `secret` is worth indexing, because it shares its namespace or name with a missing Secret.
     pub(super) fn concerns(&self, secret: &SecretName) -> bool {
         self.namespaces.contains(secret.namespace.as_str()) || self.names.contains(secret.name.as_str())
     }
@@ -92,7 +93,7 @@ impl<'a> Candidates<'a> {
         self.all.insert(secret, candidate);
     }
 
-    /// The candidates for a Secret of which `keys` are taken, the strongest evidence first.
+    /// Returns the Secrets to suggest for the missing `secret`, best match first. `keys` are the keys referenced in it.
     pub(super) fn similar(
         &self,
         secret: &SecretName,
@@ -113,8 +114,8 @@ impl<'a> Candidates<'a> {
         found
     }
 
-    /// Those whose name has a typing error, or shares two words and differs in one. One that is used needs more evidence:
-    /// three shared words, and users that take the same `keys`.
+    /// Returns the candidates with a similar name. An unused candidate matches if the names differ by a typo, or share two
+    /// words and differ in one. A candidate in use must share three words, and be referenced with the same `keys`.
     fn alike(&self, secret: &SecretName, keys: &BTreeSet<&str>) -> impl Iterator<Item = SecretName> + use<> {
         let mut found = Vec::new();
         for (variant, shared) in variants(&secret.name) {
@@ -133,7 +134,7 @@ impl<'a> Candidates<'a> {
         found.into_iter().map(|(.., other)| other)
     }
 
-    /// Those in the namespace of `secret` that have a feature.
+    /// Returns the candidates in the namespace of `secret` that are indexed under `feature`.
     fn with(&self, secret: &SecretName, feature: Feature<'_>) -> std::vec::IntoIter<SecretName> {
         let others = self.by_feature.get(&(secret.namespace.as_str(), feature));
         others.into_iter().flatten().map(|other| (*other).clone()).collect::<Vec<_>>().into_iter()
@@ -144,7 +145,7 @@ impl<'a> Candidates<'a> {
     }
 }
 
-/// Whether each name has a word of its own, and they share only one besides "secret".
+/// Whether the two names share at most one word, and each has a word that the other lacks. The word "secret" is ignored.
 fn share_one_word(name: &str, other: &str) -> bool {
     let [words, others] = [name, other].map(|name| {
         name.split(['-', '.', '_'])
@@ -154,19 +155,20 @@ fn share_one_word(name: &str, other: &str) -> bool {
     words.intersection(&others).count() < 2 && !words.is_subset(&others) && !others.is_subset(&words)
 }
 
-/// The first words and the last words of a name.
+/// Splits a name at each hyphen, and returns the prefixes and suffixes: `a-b-c` gives `a`, `b-c`, `a-b` and `c`.
 fn parts(name: &str) -> impl Iterator<Item = &str> {
     let cuts = name.match_indices('-').take(WORDS);
     cuts.flat_map(|(at, _)| [name.get(..at), name.get(at + 1..)]).flatten()
 }
 
-/// The name that kustomize has made this one from, by appending a hash of the content.
+/// Strips the content hash that kustomize appends to generated names. Returns `None` if the name has no such suffix.
 pub(crate) fn without_hash(name: &str) -> Option<&str> {
     let (stem, hash) = name.rsplit_once('-')?;
     (hash.len() == 10 && hash.chars().all(|letter| "2456789bcdfghkmt".contains(letter))).then_some(stem)
 }
 
-/// Short names are all near each other, so among them only two swapped letters count.
+/// Whether `name` looks like a typo of `meant`. For names of up to four bytes, only two swapped letters count, because any
+/// two short names are within a small edit distance.
 fn is_mistyped(name: &str, meant: &str) -> bool {
     if name.len() > 4 {
         nearest(name, std::iter::once(meant)).is_some()
@@ -175,7 +177,8 @@ fn is_mistyped(name: &str, meant: &str) -> bool {
     }
 }
 
-/// The name without its separators, whole and without each one of its words; each with the number of words left.
+/// Returns the name in lower case without separators, once in full and once with each word removed. Each variant is paired
+/// with its number of words: `a-b` gives `("b", 1)`, `("a", 1)` and `("ab", 2)`.
 fn variants(name: &str) -> Vec<(String, usize)> {
     let words: Vec<&str> = name.split(['-', '.', '_']).collect();
     let without = |left_out: usize| {

@@ -1,4 +1,5 @@
-//! Running Pods whose variables are older than their Secret. The kubelet reads variables only when it starts a container.
+//! Finds running Pods that may have outdated environment variables, because a Secret changed after they started. The kubelet
+//! only sets variables when it starts a container.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -12,29 +13,29 @@ use crate::format::shell;
 use crate::rules::finding::Severity;
 use crate::rules::text::counted;
 
-/// The running containers that take Secrets as variables.
+/// Tracks the running containers that get environment variables from Secrets.
 #[derive(Debug, Default)]
 pub(super) struct RunningPods {
-    /// The topmost known owner of each workload, by the workload's UID.
+    /// Maps a workload's UID to its topmost known owner, such as the Deployment of a ReplicaSet.
     workloads: HashMap<String, Arc<ObjectRef>>,
     readers: BTreeMap<SecretName, Vec<Reader>>,
 }
 
-/// One reference of a running container.
+/// A running container's `env` or `envFrom` reference to a Secret.
 #[derive(Debug)]
 struct Reader {
     workload: Arc<ObjectRef>,
-    /// The id of the Pod.
+    /// The Pod's `ObjectRef::id`.
     pod: usize,
-    /// None for `envFrom`.
+    /// The referenced key, or `None` for `envFrom`, which imports all keys.
     key: Option<String>,
     started: Timestamp,
-    /// The last write to the key, if it came after the start.
+    /// When the key was last written, if that was after the container started.
     outdated_by: Option<Timestamp>,
 }
 
 impl RunningPods {
-    /// Adds a workload or a Pod. Owners must come first.
+    /// Records a workload, or the Secret references of a Pod's running containers. Owners must be added before their Pods.
     pub(super) fn add(&mut self, object: &Value, user: &User) {
         let Some(uid) = word_at(object, "/metadata/uid") else { return };
         if !user.uses.iter().any(|used| used.way == Way::Variable) && user.object.kind == "Pod" {
@@ -57,7 +58,7 @@ impl RunningPods {
     }
 }
 
-/// When a container of a Pod was started, if it is running.
+/// When the named container of `pod` started, or `None` if it is not running.
 fn started_at(pod: &Value, container: &str) -> Option<Timestamp> {
     let mut statuses =
         items_at(pod, "/status/containerStatuses").chain(items_at(pod, "/status/initContainerStatuses"));
@@ -65,8 +66,8 @@ fn started_at(pod: &Value, container: &str) -> Option<Timestamp> {
     word_at(status, "/state/running/startedAt")?.parse().ok()
 }
 
-/// When a manager of this key, or of any key, last wrote the Secret. The API server keeps one time for each manager, so
-/// that write may have changed something else.
+/// Estimates from `managedFields` when `key` (or any key, if `None`) was last written. The API server keeps only one
+/// timestamp per field manager, so that write may have changed a different field.
 fn last_write(managed_fields: &[Value], key: Option<&str>) -> Option<Timestamp> {
     let manages_key = |entry: &&Value| {
         let fields = keys_at(entry, "/fieldsV1/f:data").chain(keys_at(entry, "/fieldsV1/f:stringData"));
@@ -76,7 +77,8 @@ fn last_write(managed_fields: &[Value], key: Option<&str>) -> Option<Timestamp> 
 }
 
 impl Estate {
-    /// Adds `metadata.managedFields` of a Secret of the cluster. Its Pods must have been added before.
+    /// Uses a Secret's `metadata.managedFields` to mark the containers that started before it was last written. Add the Pods
+    /// before calling this.
     pub fn add_managed_fields(&mut self, secret: &SecretName, managed_fields: &[Value]) {
         for reader in self.running.readers.get_mut(secret).into_iter().flatten() {
             let written = last_write(managed_fields, reader.key.as_deref());
@@ -84,7 +86,7 @@ impl Estate {
         }
     }
 
-    /// One note for each Secret and workload with stale Pods.
+    /// Reports the Pods that started before their Secret was last written, as one note per Secret and workload.
     pub(super) fn stale_pods(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         for (secret, readers) in &self.running.readers {

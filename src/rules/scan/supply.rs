@@ -1,4 +1,7 @@
-//! Which makers of an estate take effect, and which keys they promise together.
+//! Determines which objects will actually write a Secret, and which keys it will then have.
+//!
+//! A *maker* is an object that creates a Secret or merges keys into it, such as an ExternalSecret. An `Estate` is the set of
+//! objects being scanned. It can *borrow* makers from other parts of the repository (see `roots`).
 
 use std::collections::{BTreeSet, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -9,16 +12,17 @@ use super::makers::{Maker, Role, any_creates, overrule};
 use super::users::has_condition;
 use super::{Declaration, Estate, ObjectRef, SecretName};
 
-/// What other roots of a repository make, for a Secret that its own root does not.
+/// The objects in other parts of the repository that create a Secret or merge keys into it.
 #[derive(Debug)]
 pub(super) struct Borrowed {
     pub(super) makers: Vec<Maker>,
-    /// The union of their keys, if all are known.
+    /// All keys that `makers` provide, or `None` if the keys of any of them are unknown.
     pub(super) keys: Option<BTreeSet<String>>,
 }
 
 impl Estate {
-    /// The makers that write a Secret, borrowed ones included, and those that name it and will not write it.
+    /// Returns two lists: the objects that write `secret`, including those from other parts of the repository, and the
+    /// objects that target it but will have no effect.
     pub(super) fn makers_of(&self, secret: &SecretName) -> (Vec<&Maker>, Vec<&Maker>) {
         let (mut makers, ineffective) = self.split_makers(secret);
         makers.extend(self.borrowed.get(secret).into_iter().flat_map(|borrowed| &borrowed.makers));
@@ -32,31 +36,32 @@ impl Estate {
         };
         let (active, mut ineffective): (Vec<_>, Vec<_>) =
             self.makers.of_secret(&secret.namespace, &secret.name).into_iter().partition(is_active);
-        // Secrets of several namespaces do not compete.
+        // If the reference may point to any namespace, the matches can be different Secrets, so none overrides another.
         let (makers, overruled) = if secret.is_anywhere() { (active, Vec::new()) } else { overrule(active) };
         ineffective.extend(overruled);
         (makers, ineffective)
     }
 
-    /// The makers of a Secret in this estate; none unless one of them creates it.
+    /// The objects that write `secret`, ignoring other parts of the repository. Empty if they only merge keys into it.
     pub(super) fn own_makers(&self, secret: &SecretName) -> Vec<&Maker> {
         let (makers, _) = self.split_makers(secret);
         if any_creates(&makers) { makers } else { Vec::new() }
     }
 
-    /// The keys that the makers in this estate give a Secret, if all are known.
+    /// The keys that the objects from `own_makers` put into `secret`. `None` if there are no such objects, or their keys are
+    /// unknown.
     pub(super) fn own_keys(&self, secret: &SecretName) -> Option<BTreeSet<String>> {
         let sets: Vec<_> =
             self.own_makers(secret).into_iter().map(|it| self.keys_of(it)).collect::<Option<_>>()?;
         (!sets.is_empty()).then(|| sets.into_iter().flatten().collect())
     }
 
-    /// Whether an object of this estate probably makes a Secret.
+    /// Whether the scan has a guess at which object creates `secret`.
     pub(super) fn is_presumed(&self, secret: &SecretName) -> bool {
         self.presumptions.of_secret(secret).is_some()
     }
 
-    /// Every key of one maker, if all are known.
+    /// The keys that `maker` writes to its Secret, or `None` if the complete list is unknown.
     pub(super) fn keys_of(&self, maker: &Maker) -> Option<BTreeSet<String>> {
         let mut keys = maker.keys.clone()?;
         if self.has_acme_issuer(maker) {
@@ -65,12 +70,13 @@ impl Estate {
         Some(keys)
     }
 
-    /// Whether a maker is a Certificate from an ACME issuer, which does not return its CA.
+    /// Whether `maker` is a cert-manager Certificate with an ACME issuer. Such a Secret has no `ca.crt`.
     pub(super) fn has_acme_issuer(&self, maker: &Maker) -> bool {
         maker.issuer.as_ref().is_some_and(|issuer| self.acme_issuers.contains(issuer))
     }
 
-    /// The keys that makers and declarations give a Secret together; none if nothing creates it, or one does not list its keys.
+    /// The keys that `secret` will have, from all objects that write it and from `--made-elsewhere`. `None` if nothing
+    /// creates the Secret, or if any source does not list its keys.
     pub(super) fn promised_keys(&self, secret: &SecretName) -> Option<BTreeSet<String>> {
         let (own, _) = self.split_makers(secret);
         let (all, _) = self.makers_of(secret);
@@ -83,8 +89,8 @@ impl Estate {
         Some(sets.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
     }
 
-    /// The declarations that apply to a Secret with these makers. One without keys yields to them: a wide pattern would
-    /// hide their errors.
+    /// The `--made-elsewhere` declarations that apply to `secret`. A declaration without keys is ignored if one of `makers`
+    /// creates the Secret. Otherwise a broad pattern would hide missing keys.
     pub(super) fn declarations(
         &self,
         secret: &SecretName,
@@ -94,13 +100,13 @@ impl Estate {
         self.settings.made_elsewhere.iter().filter(applies)
     }
 
-    /// Compares an object of the cluster with the input's version of it. If it has failed and the input does not change it,
-    /// applying the input will not make its Secret.
+    /// Checks the cluster's version of an object that should create a Secret. If its status reports a failure and the
+    /// scanned manifest has the same spec, marks it as failed: applying the manifest will not create the Secret either.
     pub(crate) fn add_stored_maker(&mut self, object: &Value, reference: &ObjectRef) {
         let has_failed = has_condition(object, &["Ready", "Synced"], "False");
         let given = self.makers.of_object(reference);
         let Some((first, spec)) = given.first().zip(self.specs.get(&reference.identity())) else { return };
-        // The API server adds defaults, so the stored spec may have more fields.
+        // Compare as a subset, because the API server adds default values to the stored spec.
         let is_same = || {
             let stored = Maker::of_object(object, reference);
             spec.is_subset(&fingerprints(object))
@@ -111,13 +117,14 @@ impl Estate {
         }
     }
 
-    /// Whether there are makers, and the cluster reports that all of them have failed.
+    /// Whether `makers` is not empty, and the cluster reports each of these objects as failed.
     pub(super) fn have_failed(&self, makers: &[&Maker]) -> bool {
         !makers.is_empty() && makers.iter().all(|maker| self.failed.contains(&maker.object.id))
     }
 }
 
-/// A hash of each scalar and of each list's length in the object's `spec`, with its path.
+/// Hashes each scalar and each list length in the object's `spec`, together with its field path. The resulting sets are used
+/// to test whether one spec is contained in another.
 pub(super) fn fingerprints(object: &Value) -> HashSet<u64> {
     let mut fingerprints = HashSet::new();
     let mut pending = Vec::from_iter(object.get("spec").map(|spec| (DefaultHasher::new(), spec)));

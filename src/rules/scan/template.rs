@@ -1,5 +1,5 @@
-//! The fields that the template of an ExternalSecret reads. This is no parser of Go templates: where `.` may mean something
-//! else than the fetched data, it reports nothing.
+//! Finds the fields that an ExternalSecret's Go template reads. This is not a full parser: it stops at the first action that
+//! may rebind `.` to something other than the fetched data.
 
 use std::collections::BTreeSet;
 
@@ -10,18 +10,20 @@ use crate::rules::facts::produced_keys;
 
 const TEMPLATE: &str = "/spec/target/template/data";
 
-/// The names that `spec.data` gives to the values that it fetches.
+/// The `secretKey` of each entry in the ExternalSecret's `spec.data`.
 pub(super) fn fetched(external_secret: &Value) -> BTreeSet<&str> {
     items_at(external_secret, "/spec/data").filter_map(|item| word_at(item, "/secretKey")).collect()
 }
 
-/// The fetched keys that do not reach the Secret, because the template replaces them.
+/// The keys in the ExternalSecret's `spec.data` that will not be in the Secret, because its template defines other keys
+/// instead.
 pub(super) fn replaced_keys(external_secret: &Value, secret: &str) -> BTreeSet<String> {
     let Some(made) = produced_keys(external_secret, secret) else { return BTreeSet::new() };
     fetched(external_secret).into_iter().filter(|key| !made.contains(*key)).map(str::to_owned).collect()
 }
 
-/// Each key of the template with a field that it reads and that `spec.data` does not fetch.
+/// Finds the fields that the ExternalSecret's template reads but `spec.data` does not fetch. Returns (template key, field)
+/// pairs.
 pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     if items_at(external_secret, "/spec/dataFrom").next().is_some() {
         return Vec::new();
@@ -36,7 +38,8 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     unknown
 }
 
-/// The fields of `.` that a template reads, up to the first action that rebinds `.`.
+/// Collects the top-level fields that a Go template reads, such as `user` in `{{ .user }}`. Stops at the first action that
+/// rebinds `.`.
 fn fields(template: &str) -> BTreeSet<&str> {
     let mut fields = BTreeSet::new();
     let mut rest = template;
@@ -51,8 +54,8 @@ fn fields(template: &str) -> BTreeSet<&str> {
     fields
 }
 
-/// The field of an action that begins with `index . "name"`. A missing one gives an empty text and no failure, so an action
-/// with a default expects that.
+/// Extracts `name` from a template action that starts with `index . "name"`. Returns `None` if the action uses `default`,
+/// because the author then expects that the field may be missing.
 fn indexed_field(text: &str) -> Option<&str> {
     let (action, _) = text.split_once("}}")?;
     let argument = action.strip_prefix("index")?.trim_start().strip_prefix(['.', '$'])?.trim_start();
@@ -60,7 +63,8 @@ fn indexed_field(text: &str) -> Option<&str> {
     (!name.contains('\\') && !rest.contains("default")).then_some(name)
 }
 
-/// Collects the fields of the action with which `text` begins, and returns the text after it.
+/// Scans one template action, starting after its `{{`, and adds the fields that it reads to `fields`. Returns the remaining
+/// text.
 fn read_action<'a>(text: &'a str, fields: &mut BTreeSet<&'a str>) -> &'a str {
     let is_name = |letter: char| letter.is_alphanumeric() || letter == '_';
     let after = |text: &'a str, end| text.split_once::<&str>(end).map_or("", |(_, rest)| rest);
@@ -81,7 +85,7 @@ fn read_action<'a>(text: &'a str, fields: &mut BTreeSet<&'a str>) -> &'a str {
                 }
                 rest = letters.as_str();
             }
-            // After a name or a bracket, it is a field of that value.
+            // A dot after a name or `)` selects a nested field, as in `.a.b`. Only top-level fields are collected.
             '.' if !is_name(previous) && previous != ')' => {
                 let name = rest.split(|letter| !is_name(letter)).next().unwrap_or_default();
                 if name.starts_with(|first: char| !first.is_ascii_digit()) {

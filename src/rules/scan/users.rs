@@ -1,4 +1,5 @@
-//! What uses Secrets. Pod templates and TLS sections are read as Kubernetes reads them; `references` finds all other uses.
+//! Collects the *users* of Secrets: the objects that reference them. Pod templates and TLS sections are interpreted here, as
+//! Kubernetes does. The `references` module finds references in all other fields.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -11,61 +12,63 @@ use crate::format::dns_subdomain;
 use crate::rules::facts::{InjectionRequest, Part, PodTemplate, Taken, Via, WorkloadFacts};
 use crate::rules::finding::Severity;
 
-/// An object that uses Secrets.
+/// A Kubernetes object that references Secrets, such as a Deployment or an Ingress.
 #[derive(Clone, Debug)]
 pub struct User {
-    /// The object.
+    /// The object's kind, namespace and name.
     pub object: ObjectRef,
-    /// Its references to Secrets.
+    /// The object's references to Secrets.
     pub uses: Vec<Use>,
-    /// Whether its status reports running Pods or, without a pod template, that it is ready.
+    /// Whether the object's status reports running Pods. For a custom resource without a pod template, whether it is Ready.
     pub is_running: bool,
-    /// Its pod template, if it has one.
+    /// The object's pod template, if it has one.
     pub workload: Option<WorkloadFacts>,
-    /// What its pod template asks of injection.
+    /// The label and annotation with which the pod template opts in to variable injection.
     pub injection: InjectionRequest,
-    /// Whether its namespace is written, and not just the default.
+    /// Whether the object sets `metadata.namespace` explicitly.
     pub(super) has_namespace: bool,
 }
 
-/// One reference to a Secret.
+/// One reference to a Secret, or to one of its keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Use {
-    /// The Secret.
+    /// The referenced Secret's namespace and name.
     pub secret: SecretName,
-    /// The key; none where the whole Secret is taken.
+    /// The referenced key, or `None` if the reference is to the whole Secret.
     pub key: Option<String>,
-    /// How it is taken.
+    /// How the Secret is consumed, for example as a variable or a volume.
     pub way: Way,
-    /// Whether the user works without it.
+    /// Whether the referencing object still works if the Secret or key is missing.
     pub optional: bool,
-    /// The container that receives it, if one does.
+    /// The name of the container that receives the value, if any.
     pub container: Option<String>,
     pub(super) origin: Origin,
 }
 
-/// The field in which a reference was found.
+/// Where in an object a Secret reference was found, and how certain it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Origin {
     pub(super) grade: Grade,
     pub(super) assumes_namespace: bool,
-    /// JSON pointers to the name and to the key; empty for what is not written, such as an injected variable.
+    /// JSON pointers to the fields with the Secret's name and, below, its key. Empty if the manifest has no such field, as
+    /// for an injected variable.
     name: Box<str>,
     key: Box<str>,
 }
 
 impl Use {
-    /// The severity of a finding about it: a warning, unless the object is known to need what the field names.
+    /// The severity to report if this reference is broken: an error if the object certainly needs the Secret, otherwise a
+    /// warning.
     pub fn severity(&self) -> Severity {
         if self.origin.grade == Grade::Sure { Severity::Error } else { Severity::Warning }
     }
 
-    /// The path of the field that names the Secret, if one does.
+    /// The path segments of the manifest field that holds the Secret's name, if there is such a field.
     pub fn name_path(&self) -> Option<impl Iterator<Item = String>> {
         steps(&self.origin.name)
     }
 
-    /// The path of the field that names the key, if one does.
+    /// The path segments of the manifest field that holds the key's name, if there is such a field.
     pub fn key_path(&self) -> Option<impl Iterator<Item = String>> {
         steps(&self.origin.key)
     }
@@ -75,30 +78,31 @@ fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
     Some(pointer.strip_prefix('/')?.split('/').map(|step| step.replace("~1", "/").replace("~0", "~")))
 }
 
-/// How a Secret is taken.
+/// How an object consumes a Secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Way {
-    /// `env` or `envFrom`.
+    /// As environment variables, through `env` or `envFrom`.
     Variable,
-    /// A volume.
+    /// As files in a volume.
     Volume,
-    /// A `subPath` of a volume without `items`. The Pod starts without the key, with a folder in place of the file.
+    /// Through a `subPath` mount of a volume without `items`. If the key is missing, the Pod still starts, but finds a
+    /// directory in place of the file.
     SubPath,
-    /// `imagePullSecrets`.
+    /// As registry credentials, such as in `imagePullSecrets`.
     ImagePull,
-    /// The certificate of an Ingress or a Gateway.
+    /// As the TLS certificate of an Ingress or a Gateway.
     Tls,
-    /// Any other field, of a custom resource or of Helm values.
+    /// Through any other field, such as in a custom resource or in Helm values.
     Field,
 }
 
 impl User {
-    /// The object as a user; none for an object without a pod template or a TLS section.
+    /// Collects the Secret references of a workload, Ingress, Gateway or ListenerSet. Returns `None` for other objects.
     pub fn of_object(object: &Value, reference: &ObjectRef) -> Option<Self> {
         Self::with_injection(object, reference, |_| ())
     }
 
-    /// The same, with the variables that `inject` adds to its pod template.
+    /// Like [`Self::of_object`], but first lets `inject` add environment variables to the pod template.
     pub(super) fn with_injection(
         object: &Value,
         reference: &ObjectRef,
@@ -126,7 +130,7 @@ impl User {
         Some(Self { uses, is_running, workload, injection, ..Self::without_uses(object, reference) })
     }
 
-    /// An object that has no pod template and no TLS section.
+    /// Creates a `User` that has no Secret references yet.
     pub(super) fn without_uses(object: &Value, reference: &ObjectRef) -> Self {
         Self {
             object: reference.clone(),
@@ -138,7 +142,8 @@ impl User {
         }
     }
 
-    /// Adds what the grammar has found. A match in the pod template or the TLS section only locates a use that is known.
+    /// Adds the references that the generic field search found. If a reference is already known from the pod template or TLS
+    /// section, only its field path is recorded.
     pub(super) fn add_references(&mut self, references: Vec<Reference>) {
         let section = match self.workload {
             Some(_) => format!("/{}/", WorkloadFacts::pod_spec_path(&self.object.kind).join("/")),
@@ -149,7 +154,8 @@ impl User {
             .into_iter()
             .partition(|it| it.path.starts_with(&section) && known.contains(&it.secret));
         let mut paths: HashMap<(&SecretName, Option<&str>), &str> = HashMap::new();
-        // An optional reference is not what a finding is about.
+        // If a Secret is referenced several times, record the path of a non-optional reference, so that findings point
+        // there.
         for it in known.iter().filter(|it| !it.is_optional).chain(&known) {
             paths.entry((&it.secret, None)).or_insert(&it.path);
             for (key, path) in &it.keys {
@@ -186,9 +192,10 @@ impl User {
     }
 }
 
-/// Whether an object will never start a container again: it has finished, is being deleted, or is a retired ReplicaSet.
+/// Whether an object will never start a container again: it has finished, is being deleted, or is an old ReplicaSet scaled
+/// to zero.
 pub(super) fn is_finished(object: &Value, kind: &str) -> bool {
-    // Runs of Tekton, Argo Workflows and Velero.
+    // The status fields in which Tekton, Argo Workflows and Velero record the end of a run.
     const ENDED: [&str; 3] = ["/status/completionTime", "/status/finishedAt", "/status/completionTimestamp"];
     word_at(object, "/metadata/deletionTimestamp").is_some()
         || match kind {
@@ -201,7 +208,7 @@ pub(super) fn is_finished(object: &Value, kind: &str) -> bool {
         }
 }
 
-/// Whether the object has a condition of one of these types with this status.
+/// Whether the object has a condition whose type is in `types` and whose status is `status`.
 pub(super) fn has_condition(object: &Value, types: &[&str], status: &str) -> bool {
     items_at(object, "/status/conditions").any(|condition| {
         word_at(condition, "/type").is_some_and(|it| types.contains(&it))
@@ -209,23 +216,24 @@ pub(super) fn has_condition(object: &Value, types: &[&str], status: &str) -> boo
     })
 }
 
-/// The UID of the object's controller.
+/// The UID in the object's owner reference that has `controller: true`.
 pub(super) fn controller(object: &Value) -> Option<&str> {
     let mut owners = items_at(object, "/metadata/ownerReferences");
     word_at(owners.find(|owner| owner.get("controller") == Some(&Value::Bool(true)))?, "/uid")
 }
 
-/// Keeps a workload's ReplicaSets, Jobs and Pods from repeating its references. What only they have, because they are older
-/// or a webhook has added it, stays with the first of them. Owners must come first.
+/// Deduplicates Secret references between a workload and its ReplicaSets, Jobs and Pods. A reference that the workload
+/// itself lacks, such as one added by a webhook, is kept on the first owned object that has it. Owners must be added first.
 #[derive(Debug, Default)]
 pub(super) struct Owners {
-    /// The UID of the topmost owner, by the UID of an owned object.
+    /// Maps the UID of an owned object to the UID of its topmost owner.
     roots: HashMap<String, String>,
     seen: HashMap<String, BTreeSet<(String, Option<String>)>>,
 }
 
 impl Owners {
-    /// Removes the references that the user's owner or siblings have. Returns whether the user still needs to be checked.
+    /// Removes from `user` the references already seen on its owner or its siblings. Returns whether `user` still needs to
+    /// be checked.
     pub(super) fn deduplicate(&mut self, object: &Value, user: &mut User) -> bool {
         let Some(uid) = word_at(object, "/metadata/uid").filter(|_| user.workload.is_some()) else {
             return true;
@@ -240,7 +248,7 @@ impl Owners {
         if user.object.kind != "Pod" {
             self.roots.insert(uid.to_owned(), root.clone());
         }
-        // An operator's workloads are siblings, but no copies of each other.
+        // Only these kinds are copies of a template. Two Deployments owned by one custom resource are checked separately.
         let is_copy = matches!(user.object.kind.as_str(), "Pod" | "ReplicaSet" | "Job");
         let is_first = !self.seen.contains_key(&root);
         let seen = self.seen.entry(root).or_default();
@@ -289,7 +297,7 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
             uses.push(Use { key, container, ..whole(secret, way, optional) });
         }
     }
-    // The kubelet does not make a volume that no container mounts.
+    // The kubelet skips a volume that no container mounts, so its Secrets are recorded as optional.
     for volume in pod.volumes.iter().filter(|volume| !mounted.contains(volume.name.as_str())) {
         uses.extend(volume.source.secrets().map(|source| whole(&source.name, Way::Volume, true)));
     }

@@ -1,4 +1,4 @@
-//! Warnings about the values of Secrets, which need no contract.
+//! Warns about Secret values that look wrong, such as placeholders or expired certificates. No SecretContract is needed.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -11,26 +11,27 @@ use crate::rules::facts::SecretFacts;
 use crate::rules::finding::Severity;
 use crate::rules::plausibility::{self, Implausible, tls};
 
-/// The prefix of the annotations with which argocd-vault-plugin fills in a Secret's placeholders.
+/// The annotation prefix of argocd-vault-plugin, which replaces a Secret's placeholders at deploy time.
 const VAULT_PLUGIN: &str = "avp.kubernetes.io/";
 
-/// What may be wrong with one value. Whether it is can depend on the users and on the time.
+/// A possible problem with a Secret value. Whether it is reported can depend on how the Secret is used, and on the current
+/// time.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Suspicion {
     Implausible(Implausible),
-    /// The value is `${NAME}`, which Flux may still substitute.
+    /// The value has the form `${NAME}`, which Flux may substitute before applying it.
     Variable,
-    /// The value has certificates, and the last of them expires then.
+    /// The value contains certificates; this is the latest of their expiry times.
     Expires(Timestamp),
 }
 
-/// The suspicions about the values of a Secret, by key.
+/// Inspects each value of a Secret, and returns the possible problems with their keys.
 pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     let is_filled_in_later = secret.annotations.keys().any(|name| name.starts_with(VAULT_PLUGIN));
     let of_value = |key: &str, value: &[u8]| match plausibility::inspect(key, value) {
         Some(Implausible::Placeholder) if is_filled_in_later => None,
         Some(Implausible::Placeholder) if value.starts_with(b"${") => Some(Suspicion::Variable),
-        // In a repository, ciphertext is what a value should be.
+        // Encrypted values are expected in a repository, so they are not reported.
         Some(Implausible::Encrypted) => None,
         _ if plausibility::is_encoded_twice(key, value) => {
             Some(Suspicion::Implausible(Implausible::EncodedTwice))
@@ -47,7 +48,7 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     values.chain(tls::has_mismatched_key(secret).then_some(mismatch)).collect()
 }
 
-/// Whether the value is meant to be a chain of certificates. An empty `tls.crt` waits for an operator to fill it in.
+/// Whether the value is supposed to be a certificate chain. An empty `tls.crt` is not: an operator will fill it in later.
 fn is_certificate(key: &str, value: &[u8]) -> bool {
     let value = value.trim_ascii();
     let is_pem = value.starts_with(b"-----BEGIN CERTIFICATE-----") && value.contains(&b'\n');
@@ -55,7 +56,7 @@ fn is_certificate(key: &str, value: &[u8]) -> bool {
 }
 
 impl Estate {
-    /// Warns about all Secrets of the input, and about those of the cluster that are used.
+    /// Reports suspicious values in all Secrets of the scanned manifests, and in the cluster's Secrets that are referenced.
     pub(super) fn value_findings(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let used: HashMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
         let stored = rows.iter().filter(|row| row.presence == Presence::Stored);
@@ -77,7 +78,8 @@ impl Estate {
         findings
     }
 
-    /// The Secret itself if its values come from the input, else its first user.
+    /// The object to attach a finding to: the Secret's manifest or, for a Secret read from the cluster, the first object
+    /// that uses it.
     fn object_to_edit<'a>(&'a self, secret: &SecretName, row: Option<&Row<'a>>) -> Option<&'a ObjectRef> {
         if let Some(row) = row.filter(|row| row.presence == Presence::Stored) {
             return row.users.first().map(|(user, _)| &user.object);
@@ -86,7 +88,8 @@ impl Estate {
         makers.map(|maker| &maker.object).find(|it| it.kind == "Secret" && it.namespace == secret.namespace)
     }
 
-    /// What is wrong with the value, if the suspicion holds, and who is affected where that is part of the finding.
+    /// Decides whether to report a suspicious value. Returns the problem and a suffix for the message, which is empty or
+    /// names the affected object.
     fn confirm(
         &self,
         suspicion: Suspicion,
@@ -94,7 +97,8 @@ impl Estate {
         row: Option<&Row<'_>>,
     ) -> Option<(Implausible, String)> {
         let implausible = match suspicion {
-            // Programs that read a file usually trim it.
+            // Only report a trailing line break if the value is used as a variable. Programs that read a file usually trim
+            // it.
             Suspicion::Implausible(Implausible::LineBreak) => {
                 let user = variable_user(row?, key)?;
                 return Some((
@@ -112,7 +116,7 @@ impl Estate {
     }
 }
 
-/// The first user that takes the key as an environment variable.
+/// The first object that uses `key` of the Secret as an environment variable.
 fn variable_user<'a>(row: &Row<'a>, key: &str) -> Option<&'a User> {
     let found = row.users.iter().find(|(_, uses)| {
         uses.iter().any(|used| used.way == Way::Variable && used.key.as_ref().is_none_or(|it| it == key))

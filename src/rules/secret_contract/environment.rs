@@ -1,4 +1,5 @@
-//! SHAPE of the environment variables that keys map to.
+//! Validates the environment variable names that a SecretContract gives to its keys. A name is *portable* if a shell accepts
+//! it: letters, digits and `_`, not starting with a digit.
 
 use std::collections::HashSet;
 
@@ -12,7 +13,7 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
-/// Validates every `envName`, and warns about keys that are not portable variable names.
+/// Validates every `envName`, and warns about keys whose own name would not be a valid shell variable name.
 pub(super) fn check(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     portable(contract, findings);
     unique(object, contract, findings);
@@ -29,8 +30,8 @@ fn portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     }
 }
 
-/// Checks that no two keys map to one variable. A key without `envName` uses its own name, if portable. A clash with
-/// such a name is reported on the explicit `envName`, regardless of order.
+/// Checks that no two keys map to the same environment variable. A key without `envName` maps to its own name. If that
+/// clashes with another key's `envName`, the error is reported on the `envName`, whichever key comes first.
 fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let written = written(object, &["requiredKeys"]).and_then(Value::as_array);
     let has_own = |key: &EffectiveKey<'_>| {
@@ -52,9 +53,10 @@ fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
     }
 }
 
-/// Warns about keys that would become non-portable variable names. Applies only with `consumption: EnvVars`.
+/// Warns about keys without `envName` whose name is not a valid shell variable name. Applies only with `consumption:
+/// EnvVars`.
 fn not_portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
-    // With injection it is an error.
+    // With injection enabled, `injection::validate` reports such keys as errors instead.
     if contract.injects()
         || !contract.workloads.iter().any(|workload| workload.consumption == Consumption::EnvVars)
     {

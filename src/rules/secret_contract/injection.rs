@@ -1,4 +1,4 @@
-//! SHAPE of `injection`: the mode, and what EnvVars needs of the rest of the spec.
+//! Validates a SecretContract's `spec.injection`, and the other fields that the mode `EnvVars` requires.
 
 use serde_json::Value;
 
@@ -12,7 +12,8 @@ use crate::rules::id::RuleId;
 
 const RULE: RuleId = RuleId::ContractInjection;
 
-/// Validates the mode. A field that is written but broken has its own error, so only absent ones are reported here.
+/// Validates `injection.mode`, and checks that the fields needed by `EnvVars` are set. A field that is set but malformed is
+/// reported by other checks.
 pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     if !contract.injection_mode.is_known() {
         let (field, shown) =

@@ -1,4 +1,4 @@
-//! SHAPE of one entry of `requiredKeys`: its name, bounds, patterns and validity.
+//! Validates one entry of a SecretContract's `requiredKeys`: its name, length bounds, patterns and `minValidity`.
 
 use crate::api::Message;
 use crate::api::secret_contract::effective::{EffectiveKey, Format};
@@ -10,7 +10,8 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::{grammar, limits};
 
-/// The entry's field path, keyed by its name.
+/// The field path of an entry in `spec.requiredKeys`. It includes the key's name, to identify the entry if the list is
+/// reordered.
 pub(super) fn path(key: &EffectiveKey<'_>) -> FieldPath {
     let keys = FieldPath::dotted("spec.requiredKeys");
     match key.name {
@@ -19,7 +20,7 @@ pub(super) fn path(key: &EffectiveKey<'_>) -> FieldPath {
     }
 }
 
-/// Validates one entry.
+/// Validates one entry of `spec.requiredKeys`.
 pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
     if let Some(name) = key.name {
         for detail in grammar(name, limits::NAME_CHARACTERS, secret_key) {
@@ -44,7 +45,7 @@ pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
     }
 }
 
-/// Reports contradictory bounds. The schema checks each bound alone.
+/// Reports a `maxLength` that contradicts `minLength` or `nonEmpty`. The schema only checks each field separately.
 fn bounds(key: &EffectiveKey<'_>, findings: &mut Findings) {
     let Some(maximum) = key.max_length else { return };
     let field = || path(key).child("maxLength");
@@ -64,7 +65,7 @@ fn bounds(key: &EffectiveKey<'_>, findings: &mut Findings) {
 
 fn check_pattern(pattern: &str, field: impl Fn() -> FieldPath, findings: &mut Findings) {
     if pattern.len() > limits::PATTERN_BYTES {
-        // The schema counts code points; the limit of the API version is in bytes.
+        // The limit is in bytes, but the schema counts code points. Only report the patterns that the schema accepts.
         if pattern.chars().count() <= limits::PATTERN_BYTES {
             let limit = limits::PATTERN_BYTES as u64;
             findings.push(Finding::too_long(RuleId::ContractPattern, field(), pattern.len(), limit, "byte"));

@@ -1,4 +1,5 @@
-//! The rules of SecretContract. SHAPE needs the object alone.
+//! The rules for SecretContracts. `shape` validates the spec without looking at other objects. `state` evaluates a valid
+//! contract against its Secret, ExternalSecret and workloads.
 
 use serde_json::Value;
 
@@ -13,8 +14,8 @@ mod tests;
 
 pub use shape::{ORDER, shape};
 
-/// The value at this path under `spec`, of any type. A value of the wrong type has its own error, and must not also be
-/// reported as missing.
+/// Returns the raw value at `path` under `spec`, even if it has the wrong type. Callers use it to avoid reporting a
+/// malformed field as missing too.
 fn written<'a>(object: &'a Value, path: &[&str]) -> Option<&'a Value> {
     path.iter().try_fold(object.get("spec")?, Value::get).filter(|value| !value.is_null())
 }

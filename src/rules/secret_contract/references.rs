@@ -1,4 +1,5 @@
-//! SHAPE of what a contract refers to: Secret, ExternalSecret, workloads, rotation.
+//! Validates a SecretContract's `secretRef`, `externalSecretRef`, `workloadRefs` and `rotation`, without looking up any
+//! object.
 
 use serde_json::Value;
 
@@ -13,7 +14,7 @@ use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::{Installation, grammar, limits};
 
-/// Validates every reference.
+/// Validates the contract's references to its Secret, ExternalSecret and workloads, and its rotation settings.
 pub(super) fn check(
     object: &Value,
     contract: &EffectiveContract<'_>,
@@ -50,7 +51,8 @@ fn external_secret_version(version: &str, installation: &Installation, findings:
     }
 }
 
-/// The reference's field path, keyed by version, kind and name.
+/// The field path of an entry in `spec.workloadRefs`. It includes the apiVersion, kind and name, to identify the entry if
+/// the list is reordered.
 pub(super) fn path(workload: &EffectiveWorkload<'_>) -> FieldPath {
     let refs = FieldPath::dotted("spec.workloadRefs");
     match (workload.api_version, workload.kind, workload.name) {
@@ -62,7 +64,7 @@ pub(super) fn path(workload: &EffectiveWorkload<'_>) -> FieldPath {
 }
 
 fn check_workload(workload: &EffectiveWorkload<'_>, findings: &mut Findings) {
-    // The schema refuses an unknown version or kind, but cannot pair the known ones.
+    // The schema checks `apiVersion` and `kind` separately. Check here that they belong together.
     if let Some(version) = workload.api_version.filter(|version| WORKLOAD_API_VERSIONS.contains(version))
         && let Some(kind) = workload.kind.filter(|kind| kind.is_known() && kind.api_version() != version)
     {
@@ -101,7 +103,7 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
     }
 }
 
-/// Validates the key in `rotatedAtAnnotation`.
+/// Validates the annotation name that `rotatedAtAnnotation` specifies, and returns the error messages.
 fn annotation_errors(annotation: &str) -> Vec<String> {
     let mut faults = qualified_name(annotation);
     match annotation.split_once('/') {

@@ -1,4 +1,4 @@
-//! SHAPE: validates a contract on its own, and reports all errors at once.
+//! Validates a SecretContract without looking at other objects, and reports all errors at once.
 
 use serde_json::Value;
 
@@ -10,7 +10,7 @@ use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
 
-/// The kind's fields, in the order in which findings are reported.
+/// The fields of a SecretContract, in the order in which their findings are reported.
 pub const ORDER: &[&str] = &[
     "metadata",
     "spec",
@@ -52,7 +52,7 @@ pub const ORDER: &[&str] = &[
     "status",
 ];
 
-/// Every rule beyond the schema.
+/// Runs all validation rules for a SecretContract that the CRD schema does not cover.
 pub fn shape(object: &Value, installation: &Installation) -> Findings {
     let contract = EffectiveContract::of_object(object);
     let mut findings = Findings::new();
@@ -82,8 +82,8 @@ fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mu
     }
 }
 
-/// Checks that each check that the policy requires is configured, and that restarts have workloads. A malformed block has
-/// its own error, so only absent ones are reported here.
+/// Checks that the fields needed by `spec.policy` and `restartOnChange` are set. For example, `requireRotationPolicy` needs
+/// `rotation.maxAge`. Malformed fields are reported by other checks.
 fn policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let workloads = written(object, &["workloadRefs"]);
     let has_workloads = workloads.is_some_and(|refs| refs.as_array().is_none_or(|refs| !refs.is_empty()));

@@ -1,4 +1,4 @@
-//! Table tests of SHAPE for SecretContract: a spec, and the expected errors.
+//! Table tests of SecretContract validation. Each case has a spec and the expected errors.
 
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ fn lines(findings: &Findings) -> Vec<String> {
     findings.errors().map(crate::rules::finding::Finding::line).collect()
 }
 
-/// A contract with one key of these fields.
+/// Builds a contract spec whose only entry in `requiredKeys` is named `a` and has the given `fields`.
 fn key(fields: Value) -> Value {
     let mut key = json!({"name": "a"});
     key.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
@@ -104,7 +104,7 @@ fn a_wrong_type_does_not_hide_sibling_errors() {
 
 #[test]
 fn each_rule_refuses_and_accepts() {
-    // (spec, prefixes of the expected errors)
+    // Each case has a spec, and the prefixes of the expected error messages.
     let table: Vec<(Value, &[&str])> = vec![
         (json!({}), &["spec.secretRef: Required value"]),
         (
@@ -233,7 +233,7 @@ fn a_non_portable_key_warns_if_consumed_as_a_variable() {
 fn existing_errors_are_ratcheted_and_new_ones_are_not() {
     let stored = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "a", "envName": "9BAD"}, {"name": "b", "minLength": 5, "maxLength": 1}]}));
-    // The invalid items were reordered, and the values of one have changed.
+    // The update reorders both invalid keys and changes `minLength` of `b`. Only the changed key must remain an error.
     let edited = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "new"}, {"name": "b", "minLength": 6, "maxLength": 1}, {"name": "a", "envName": "9BAD"}]}));
     let ratcheted = edited.ratcheted(&stored);
@@ -242,7 +242,7 @@ fn existing_errors_are_ratcheted_and_new_ones_are_not() {
     assert_eq!(ratcheted.warnings().count(), 1);
 }
 
-/// Schema errors include the field path, and so the item's index.
+/// Existing errors must still become warnings after a list is reordered, although their messages contain the item's index.
 #[test]
 fn schema_errors_are_ratcheted_after_reordering() {
     let bad = json!({"name": "a", "minLength": -1, "maxLength": "x", "pattern": ""});

@@ -1,4 +1,4 @@
-//! The index keys for looking up objects other than by name.
+//! Secondary index keys, for looking up the PostgreSQL objects by something other than their name.
 
 use serde_json::Value;
 
@@ -6,29 +6,30 @@ use crate::api::postgresql_database::effective::EffectiveDatabase;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::{Kind, raw};
 
-/// An index key. Names have their defaults applied.
+/// A secondary index key of an Instance, Database or Tenant. Database and role names are indexed with their defaults
+/// applied.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Key {
-    /// The object's own UID.
+    /// Finds the object with this `metadata.uid`.
     Uid(String),
-    /// A Database or a dynamic Tenant on the Instance of this name.
+    /// Finds the Databases, and the Tenants with `spec.provision`, that reference the Instance with this name.
     Instance(String),
-    /// A database on a server: the names of Instance and database.
+    /// Finds the Databases and Tenants for a PostgreSQL database, by (Instance name, database name).
     Database(String, String),
-    /// A role on a server: the names of Instance and role.
+    /// Finds the Databases and Tenants for a PostgreSQL login role, by (Instance name, role name).
     LoginRole(String, String),
-    /// A Database with this credential mount and path.
+    /// Finds the Databases whose `credentialRef` has this (mount, path).
     Credential(String, String),
-    /// A Database whose `spec.tenantRef` has this UID.
+    /// Finds the Databases whose `spec.tenantRef` has this UID.
     BoundTenant(String),
-    /// A Tenant whose status names the Database with this UID.
+    /// Finds the Tenants whose `status.databaseRef` has this UID.
     RecordedDatabase(String),
-    /// A Tenant with an explicit `secretName`: namespace and Secret name.
+    /// Finds the Tenants that set `secretName` explicitly, by (namespace, Secret name).
     Secret(String, String),
 }
 
 impl Key {
-    /// Every key of an object of `kind`.
+    /// Returns all keys under which `object` is indexed.
     pub(super) fn all(kind: Kind, object: &Value) -> Vec<Self> {
         let metadata = raw::object(Some(object), "metadata");
         let mut keys = Vec::new();

@@ -1,4 +1,6 @@
-//! Which roots are alternatives: those that hold the same object, such as two overlays of one base.
+//! Detects roots that cannot be applied to the same cluster. A root is a set of manifests that is applied as one unit.
+//!
+//! Two roots are *alternatives* if they define the same object, as the staging and production overlays of one base do.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -7,16 +9,16 @@ use serde_json::Value;
 
 use crate::rules::scan::ObjectRef;
 
-/// The objects of a root, each as a hash of its group, kind, namespace and name.
+/// The set of objects that a root defines. Each object is stored as a hash of its group, kind, namespace and name.
 #[derive(Clone, Debug, Default)]
 pub struct Holdings(HashSet<u64>);
 
 impl Holdings {
-    /// Adds an object, which is in `namespace` unless it names another. `hashed_names` has the names of generated objects
-    /// without their hash, which differs between overlays.
+    /// Adds an object, with `namespace` as its default namespace. `hashed_names` is used to strip kustomize's hash suffix
+    /// from generated names, because the suffix differs between overlays.
     pub fn insert(&mut self, object: &Value, namespace: &str, hashed_names: &BTreeMap<String, String>) {
         let reference = ObjectRef::new(object, namespace, 0);
-        // The roots of one cluster often each bring their Namespace.
+        // Skip Namespace objects: roots that are applied to the same cluster often define the same Namespace.
         if object.pointer("/metadata/name").is_some() && !matches!(reference.kind.as_str(), "" | "Namespace")
         {
             let name = hashed_names.get(&reference.name).unwrap_or(&reference.name);
@@ -26,17 +28,17 @@ impl Holdings {
         }
     }
 
-    /// Whether both roots hold one object, so that no cluster has both.
+    /// Whether the two roots define a common object. If they do, they are assumed to target different clusters.
     pub fn is_alternative_to(&self, other: &Self) -> bool {
         !self.0.is_disjoint(&other.0)
     }
 
-    /// How many objects both hold.
+    /// The number of objects that both roots define.
     pub(super) fn shared_with(&self, other: &Self) -> usize {
         self.0.intersection(&other.0).count()
     }
 
-    /// For each of the roots, whether it is an alternative to another.
+    /// Returns one flag per root, which is true if another root defines any of the same objects.
     pub fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
         let mut holders: HashMap<u64, usize> = HashMap::new();
         for object in roots.clone().flat_map(|root| &root.0) {

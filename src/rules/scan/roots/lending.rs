@@ -1,4 +1,8 @@
-//! What a root borrows from the others: the makers of Secrets that it does not make, and the contracts that inject.
+//! Resolves references across roots (sets of manifests that are applied as one unit).
+//!
+//! A root may use a Secret whose *maker*, such as an ExternalSecret, is defined in another root. If both roots can be
+//! applied to the same cluster, the first root *borrows* that maker, and the second is the *lender*. SecretContracts that
+//! inject variables are borrowed in the same way.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -7,22 +11,23 @@ use crate::rules::scan::makers::Role;
 use crate::rules::scan::supply::Borrowed;
 use crate::rules::scan::{ObjectRef, SecretName};
 
-/// A maker in another root.
+/// An object that creates a Secret, but is defined in a different root than the Secret's user.
 #[derive(Clone, Debug)]
 pub(super) struct Foreign {
-    /// The index of that root.
+    /// The index of the root that defines the object.
     pub root: usize,
     pub object: ObjectRef,
 }
 
-/// The roots that have a maker in each slot, so that no root is compared with all others.
+/// Maps a Secret's namespace and name to the indices of the roots that may create it or add keys to it. This avoids
+/// comparing every pair of roots. An empty namespace or name is a wildcard.
 type Index = HashMap<SecretName, BTreeSet<usize>>;
 
-/// The makers of all roots.
+/// Indexes all roots by the Secrets that they create or add keys to.
 pub(super) struct Lenders<'a> {
     roots: &'a [Root],
     creating: Index,
-    /// The makers that add keys to a Secret which something else creates.
+    /// The roots that only merge keys into a Secret, without creating it.
     merging: Index,
 }
 
@@ -40,8 +45,10 @@ impl<'a> Lenders<'a> {
         Self { roots, creating, merging }
     }
 
-    /// What `root` borrows, and one foreign maker for each Secret that it does not make: a borrowed one if there is any, else
-    /// one that is out of reach.
+    /// Searches the other roots for the makers (such as ExternalSecrets) of the Secrets that `root` references.
+    ///
+    /// The first map has the makers that `root` can borrow. The second has one maker for each Secret that `root` does not
+    /// create itself, preferably from a root that can be in the same cluster.
     pub fn lend_to(&self, root: &Root) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, Foreign>) {
         let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
         for secret in root.estate.referenced() {
@@ -66,7 +73,8 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Adds the makers of the roots that create the Secret and lend to `root`.
+    /// Finds the objects in other roots that create `secret`, and adds to `borrowed` those that can be in the same cluster
+    /// as `root`. Returns the first one added, or else one from a root that cannot.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         for (number, holder) in self.holders(&self.creating, secret) {
@@ -86,7 +94,7 @@ impl<'a> Lenders<'a> {
         in_reach.or(out_of_reach)
     }
 
-    /// The roots that may have a maker of the Secret.
+    /// Looks up `secret` in `index`, including the wildcard entries, and returns the matching roots with their indices.
     fn holders(
         &self,
         index: &Index,
@@ -100,12 +108,14 @@ impl<'a> Lenders<'a> {
     }
 }
 
-/// It is not known which of the lenders is in the cluster, so a key of any of them counts.
+/// Adds `keys` to the borrowed Secret's keys; if either set is unknown, so is the result. The union is used because we
+/// cannot tell which of the other roots is actually applied.
 fn add_keys(borrowed: &mut Borrowed, keys: Option<BTreeSet<String>>) {
     borrowed.keys = borrowed.keys.take().zip(keys).map(|(all, keys)| all.into_iter().chain(keys).collect());
 }
 
-/// Gives the workloads of each root their variables, also from the contracts of other roots.
+/// Injects environment variables into each root's workloads, using its own SecretContracts and those of the roots that can
+/// be in the same cluster.
 pub(super) fn lend_contracts(roots: &mut [Root]) {
     let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
     for root in roots.iter() {

@@ -1,9 +1,10 @@
-//! The rules across the roots of a repository. A root is what is applied as one unit: an overlay, a Flux Kustomization,
-//! an Argo CD Application or a folder of plain manifests.
+//! Scans a repository that has several roots. A *root* is a set of manifests that is applied as one unit: an overlay, a Flux
+//! Kustomization, an Argo CD Application or a folder of plain manifests. A *maker* is an object that creates a Secret or
+//! merges keys into it, such as an ExternalSecret.
 //!
-//! Each root is evaluated by itself. For a Secret that it does not make, it borrows the makers of the other roots that can
-//! be in the same cluster: all but its alternatives (see `holdings`) and stray roots. `baseline` compares the result with
-//! that of an earlier revision.
+//! Each root is evaluated separately. If it uses a Secret that it does not create, it *borrows* the makers from the other
+//! roots that can be in the same cluster. That excludes roots that define the same objects (see `holdings`) and *stray*
+//! roots, which do not seem to be applied anywhere. `baseline` compares the findings with those of an earlier revision.
 
 mod baseline;
 mod holdings;
@@ -21,50 +22,52 @@ use super::missing::needed;
 use super::{Estate, Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
 use crate::rules::finding::Severity;
 
-/// One root, with all its objects added.
+/// A set of manifests that is applied as one unit, such as an overlay or an Argo CD Application.
 #[derive(Debug, Default)]
 pub struct Root {
-    /// What identifies it across revisions.
+    /// A stable identifier, used to find the same root in another revision of the repository.
     pub id: String,
-    /// Its name in messages.
+    /// The root's name, as shown in messages.
     pub name: String,
-    /// Which roots it shares makers with.
+    /// Whether the root is known to be applied. This decides which other roots may rely on its Secrets.
     pub role: Role,
-    /// What its build has skipped, so that its objects may differ from those that are applied.
+    /// The build steps that Covenant skipped for this root. If there are any, the applied objects may differ from ours.
     pub skipped: Skipped,
-    /// Its users and makers.
+    /// The root's objects that use or create Secrets.
     pub estate: Estate,
-    /// Its objects.
+    /// The identities of all objects in the root, used to detect roots that define the same object.
     pub holdings: Holdings,
-    /// The names to which kustomize has added a hash, each with the name without it.
+    /// Maps each name that kustomize generated to the same name without the hash suffix.
     pub hashed_names: BTreeMap<String, String>,
-    /// The makers in files that lie beside its own and that nothing includes, each with its file.
+    /// Objects that would create a Secret, but are in a neighbouring file that no kustomization includes. Each is paired
+    /// with the file's path.
     pub unlisted: Vec<(Maker, String)>,
 }
 
-/// How sure it is that a root is applied.
+/// How certain it is that a root's manifests are applied to a cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
-    /// It is taken to be applied.
+    /// The root is assumed to be applied.
     #[default]
     Applied,
-    /// Nothing says that it is applied; it may be an example. Only other stray roots borrow from it.
+    /// Nothing in the repository applies the root; it may be just an example. `Applied` roots cannot rely on its Secrets.
     Stray,
-    /// The files that were named on the command line. They share makers with stray roots too.
+    /// The root consists of files named on the command line. It may also rely on Secrets from `Stray` roots.
     Named,
 }
 
-/// What the build of a root has skipped. Each has the effects of those before it, unless `--complete` is given.
+/// What Covenant skipped when it built a root's manifests. Each variant relaxes the checks further, and includes the effects
+/// of the variants above it. `--complete` disables all these effects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Skipped {
-    /// The build is complete.
+    /// No build step was skipped.
     #[default]
     Nothing,
-    /// Some step. Errors are only warnings.
+    /// A build step was skipped, so errors are downgraded to warnings.
     Step,
-    /// Manifests that cannot be seen. They may make a Secret, so no maker counts as left out.
+    /// Some manifests could not be loaded. They may create any Secret, so `MakerLeftOut` is not reported.
     Manifests,
-    /// Replacements. They may change any name, so similar names mean nothing.
+    /// Kustomize replacements were skipped. They may change any name, so `SimilarSecret` is not reported.
     Replacements,
 }
 
@@ -79,37 +82,38 @@ impl Root {
             && !self.holdings.is_alternative_to(&lender.holdings)
     }
 
-    /// The name of a Secret without kustomize's hash, which changes with every value.
+    /// Strips kustomize's hash suffix from a Secret's name. The suffix changes whenever a value changes.
     fn unhashed(&self, secret: &SecretName) -> SecretName {
         SecretName::new(&secret.namespace, self.hashed_names.get(&secret.name).unwrap_or(&secret.name))
     }
 }
 
-/// All roots, after they have borrowed from each other.
+/// All roots of a repository, with the Secret references between them resolved.
 #[derive(Debug, Default)]
 pub struct Roots {
     all: Vec<Root>,
-    /// For each root, one maker in another root for each Secret that it does not make.
+    /// One map per root, in the order of `all`. For each Secret that the root uses but does not create, the map has an
+    /// object in another root that creates it.
     foreign: Vec<BTreeMap<SecretName, Foreign>>,
-    /// The makers that other roots borrow: the id of the object, and the name of the Secret.
+    /// The Secrets that one root provides and another uses, as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
 }
 
-/// The result for one root.
+/// The scan result for one root.
 #[derive(Debug)]
 pub struct Evaluated<'a> {
-    /// Every Secret that it uses.
+    /// One entry for each Secret that the root uses.
     pub rows: Vec<Row<'a>>,
-    /// What to report.
+    /// The findings to report.
     pub findings: Vec<Finding>,
-    /// The findings that the base revision has too.
+    /// Findings that already exist in the base revision (`--base`), and so are not new.
     pub older: Vec<Finding>,
-    /// The Secrets about which there is nothing new since the base revision.
+    /// The Secrets for which the scan has nothing new to report compared with the base revision.
     pub unchanged: BTreeSet<&'a SecretName>,
 }
 
 impl Roots {
-    /// Lets each root borrow the contracts and makers that it lacks.
+    /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster.
     pub fn new(mut roots: Vec<Root>) -> Self {
         lend_contracts(&mut roots);
         let lenders = Lenders::new(&roots);
@@ -123,17 +127,17 @@ impl Roots {
         Self { all: roots, foreign, lent }
     }
 
-    /// One input, which is evaluated as it is.
+    /// Wraps a single root, which is evaluated without looking at any other root.
     pub fn single(root: Root) -> Self {
         Self { all: vec![root], foreign: vec![BTreeMap::new()], lent: HashSet::new() }
     }
 
-    /// The roots, in the order in which they were given.
+    /// Iterates over the roots in their original order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = &Root> {
         self.all.iter()
     }
 
-    /// Evaluates one root after the other. With a `baseline`, what it has too is set apart.
+    /// Evaluates each root in turn. Findings that also exist in `baseline` are moved to `Evaluated::older`.
     pub fn evaluate<'a>(&'a self, baseline: Option<&'a Baseline>) -> impl Iterator<Item = Evaluated<'a>> {
         let changes = baseline.map(|baseline| baseline.changes(self));
         self.all.iter().zip(&self.foreign).map(move |(root, foreign)| {
@@ -151,7 +155,7 @@ impl Roots {
     fn evaluate_root<'a>(&self, root: &'a Root, foreign: &BTreeMap<SecretName, Foreign>) -> Evaluated<'a> {
         let rows = root.estate.rows();
         let mut findings = root.estate.findings(&rows);
-        // A maker that another root borrows is in use, so it is not the one that a wrong name means.
+        // Do not suggest a Secret as the fix for a mistyped name if another root already uses that Secret.
         let lent: HashSet<usize> =
             root.estate.makers.iter().filter(|it| self.is_lent(it)).map(|it| it.object.id).collect();
         findings.retain(|finding| {
@@ -182,10 +186,11 @@ fn lacks_maker(row: &Row<'_>) -> bool {
     row.presence == Presence::NoMaker && row.is_required()
 }
 
-/// A finding at the reference that needs the Secret most. Its text goes on from `start` with the Secret.
+/// Builds a finding for a Secret that nothing creates, located at the most severely affected reference. The summary is
+/// `start`, followed by the Secret's name and the object that needs it.
 fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Option<Finding> {
     let (user, reference) = row.neediest()?;
-    // A warning does not claim that the Secret will be missing.
+    // Only describe the consequence for the workload if the Secret is certain to be missing.
     let is_certain = reason == ScanReason::MakerRemoved || reason == ScanReason::SecretNotMade;
     let (severity, effect) = if is_certain {
         (reference.severity(), consequence(user, reference, false))
@@ -197,14 +202,15 @@ fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Optio
     Some(finding.about(row.secret, None).with_severity(severity))
 }
 
-/// Flux needs its own Secrets before it can apply anything, so a script applies them, from files that nothing includes.
+/// Whether only Flux's own objects use the Secret. Flux needs such Secrets before it can apply anything, so they are usually
+/// applied by a script, and it is normal that no kustomization includes them.
 fn is_only_for_flux(row: &Row<'_>) -> bool {
     let is_of_flux =
         |user: &ObjectRef| user.group().ends_with(".toolkit.fluxcd.io") && user.kind != "HelmRelease";
     row.users.iter().all(|(user, _)| is_of_flux(&user.object))
 }
 
-/// The finding for a Secret whose maker is in a file that no kustomization lists.
+/// Reports a missing Secret whose defining manifest exists, but is not listed in any kustomization.
 fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
     let is_complete = root.estate.is_complete();
     let (maker, file) = root.unlisted.iter().find(|(maker, _)| {
@@ -225,7 +231,7 @@ fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
     Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(&maker.object)))
 }
 
-/// The finding for a Secret that only `holder` makes, a root that is not applied together with its user.
+/// Reports a Secret that is only created in the root `holder`, which is not applied to the cluster that needs the Secret.
 fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
     if holder.role == Role::Stray && !is_complete && is_only_for_flux(row) {
         return None;
@@ -242,19 +248,19 @@ fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) 
     Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(maker)))
 }
 
-/// Whether a finding says that its Secret has no maker. A root has at most one such finding for each Secret.
+/// Whether the finding reports that nothing creates its Secret. A root has at most one such finding per Secret.
 fn is_about_maker(finding: &Finding) -> bool {
     use ScanReason::{MakerLeftOut, MakerRemoved, SecretNotMade, SimilarSecret};
     matches!(finding.reason, SecretNotMade | SimilarSecret | MakerLeftOut | MakerRemoved)
 }
 
-/// Adds a finding about a missing maker in place of a less specific one.
+/// Adds `finding`, and removes any less specific finding that nothing creates the same Secret.
 fn replace(findings: &mut Vec<Finding>, finding: Finding) {
     findings.retain(|other| !is_about_maker(other) || other.secret != finding.secret);
     findings.push(finding);
 }
 
-/// Makes a warning of an error that a skipped step of the build may have caused.
+/// Downgrades an error to a warning, because a build step that Covenant skipped may have caused it.
 fn lower(finding: &mut Finding) {
     if finding.severity == Severity::Error {
         finding.severity = Severity::Warning;

@@ -1,4 +1,5 @@
-//! Secrets that one root makes and that nothing uses: a wrong name in another root may mean one of them.
+//! Finds unused Secrets in other roots (sets of manifests that are applied as one unit). They are suggested as the intended
+//! target when a root references a Secret that nothing creates.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -6,8 +7,8 @@ use super::{Role, Root, Skipped};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::makers::{Maker, Reach};
 
-/// For each Secret that a root lacks, offers it the unused Secrets of that namespace and of that name. `lent` has the makers
-/// that other roots borrow.
+/// Fills each root's `estate.spare` with the unused Secrets of other roots that share a namespace or a name with one of its
+/// missing Secrets. The Secrets in `lent` are used across roots, so they are not candidates.
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
     for root in roots.iter().filter(|root| root.role != Role::Stray) {
@@ -24,7 +25,7 @@ pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     }
     let spare = |root: &Root| -> BTreeMap<_, _> {
         if root.has_skipped(Skipped::Manifests) {
-            // The manifests that are not seen probably make the Secret.
+            // Suggest nothing: the missing Secret is probably created by the manifests that could not be loaded.
             return BTreeMap::new();
         }
         let estate = &root.estate;
@@ -40,7 +41,7 @@ pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     }
 }
 
-/// The namespace alone, and the name alone.
+/// The two index keys of a Secret: one with only its namespace, and one with only its name.
 fn keys(secret: &SecretName) -> [SecretName; 2] {
     [SecretName::new(&secret.namespace, ""), SecretName::new("", &secret.name)]
 }

@@ -8,7 +8,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::rules::facts::ContractFacts;
 
 impl Evaluator {
-    /// The report of [`Self::judge`] if the patterns cost fewer than `steps`, else `None`.
+    /// Like [`Self::judge`], but returns `None` if matching the contract's patterns takes `steps` or more regex steps.
     #[deprecated(note = "use `judge`, and limit its cost with `Settings::evaluation_steps`")]
     pub fn judge_cheaply(
         &self,
@@ -27,7 +27,7 @@ impl Evaluator {
 }
 
 impl Report {
-    /// The report on a contract that has not been evaluated yet, and why.
+    /// A report for a contract that has not been evaluated yet. All conditions are Unknown, with the given `message`.
     #[deprecated(note = "a contract that was not evaluated has no conditions; use `Report::default`")]
     pub fn pending(message: &str) -> Self {
         let verdict = Verdict::unknown(ContractReason::Pending, message.to_owned()).advising("");

@@ -1,6 +1,7 @@
-//! `ExternalSecretReady`: whether the declared ExternalSecret is ready and produces the contract's Secret.
+//! Computes the `ExternalSecretReady` condition: whether the contract's ExternalSecret is ready and produces its Secret.
 //!
-//! The operator's status is trusted only while it is up to date. Its free-text messages are never read or repeated.
+//! The ExternalSecret's status is only trusted while it is up to date. The free-text messages in it are never read or
+//! copied.
 
 mod freshness;
 #[cfg(test)]
@@ -14,7 +15,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::format::name::dns_subdomain;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, SecretFacts};
 
-/// Evaluates the declared ExternalSecret.
+/// Computes the `ExternalSecretReady` condition for the contract's `externalSecretRef`.
 pub(super) fn evaluate(contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Timed {
     let Some(reference) = contract.external_secret else {
         return Verdict::yes(ContractReason::NotConfigured, "The contract declares no ExternalSecret").into();
@@ -29,7 +30,8 @@ pub(super) fn evaluate(contract: &EffectiveContract<'_>, facts: &ContractFacts, 
     }
 }
 
-/// Returns the problem to fix first, or else the time when the status will become stale.
+/// Checks the ExternalSecret `name`. `Err` is the first problem found. `Ok` has the time when its status will become stale,
+/// if ever.
 fn check(
     name: &str,
     secret_name: &str,
@@ -76,7 +78,7 @@ fn not_read(name: &str, lookup: &Lookup<ExternalSecretFacts>) -> Verdict {
     }
 }
 
-/// Reports an ExternalSecret that targets another object, or none.
+/// Reports an ExternalSecret that does not write the contract's Secret, but a different object or nothing at all.
 fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
     let message = if producer.creation_policy.as_deref() == Some("None") {
         format!(
@@ -86,14 +88,14 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
     } else if producer.target_manifest {
         format!("ExternalSecret \"{name}\" produces an object by its spec.target.manifest and no Secret")
     } else {
-        // status.binding is from the last successful sync, so it may be outdated.
+        // `status.binding` names the Secret from the last successful sync. Only trust it if that sync is current.
         let is_current = reports(producer, "True") && freshness::is_synced(producer);
         let bound = producer.bound_name.as_deref().filter(|_| is_current);
         let target = bound.or(producer.target_name.as_deref()).unwrap_or(name);
         if target == secret_name {
             return None;
         }
-        // A status can contain anything, so print the target only if it is a valid name.
+        // `status.binding` can contain arbitrary text, so only print the target if it is a valid Secret name.
         let other = if dns_subdomain(target).is_empty() {
             format!("Secret \"{target}\"")
         } else {
@@ -104,7 +106,7 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
     Some(Verdict::no(ContractReason::TargetMismatch, message))
 }
 
-/// Whether its condition Ready has this status.
+/// Whether the ExternalSecret's Ready condition has the given status.
 fn reports(producer: &ExternalSecretFacts, status: &str) -> bool {
     producer.ready.as_ref().and_then(|ready| ready.status.as_deref()) == Some(status)
 }
@@ -173,7 +175,7 @@ fn not_owned(
     secret: &Lookup<SecretFacts>,
 ) -> Option<Verdict> {
     let Lookup::Found(secret) = secret else {
-        // The result depends on the Secret, which could not be read.
+        // Ownership cannot be checked, because the Secret could not be read.
         let unknown = Verdict::unread(&format!("Secret \"{secret_name}\""), secret);
         let message = format!(
             "ExternalSecret \"{name}\" reports that it is ready, but whether its Secret is there is not known: {}",
@@ -187,7 +189,7 @@ fn not_owned(
     let mut owners = secret.owner_references.iter();
     let owned = match producer.uid.as_deref() {
         Some(uid) => owners.any(|owner| owner.uid == uid),
-        // Without a UID, as in a manifest, the name can disprove ownership but not prove it.
+        // A manifest has no UID, so compare names. A mismatch rules out ownership, but a match leaves it unknown.
         None => owners.any(|owner| owner.kind == "ExternalSecret" && owner.name == name),
     };
     match (owned, &producer.uid) {

@@ -1,4 +1,4 @@
-//! `KeysValid`: every rule of every key against the decoded bytes.
+//! Computes the `KeysValid` condition, by checking the Secret's decoded values against the contract's key rules.
 
 use std::collections::BTreeMap;
 
@@ -21,33 +21,33 @@ use crate::rules::plausibility::{
 };
 use crate::rules::text::{counted, first_of, listed};
 
-/// How many names a message lists before it counts the rest; `status` lists more.
+/// The maximum number of keys named in the condition's message. The rest are counted; other status fields list more.
 const NAMES_IN_MESSAGE: usize = 5;
 
-/// The most common fix for an invalid URI. It is given for every invalid URI, so it reveals nothing about the value.
+/// The remedy for an invalid URI. It is the same for every invalid value, so it reveals nothing about the Secret.
 const ENCODE: &str =
     "percent-encode / ? # % @ and spaces in its user name and password (%2F, %3F), or correct this rule";
 
-/// The longest variable that Linux passes on to a program, with its name, `=` and a zero byte (`MAX_ARG_STRLEN`).
+/// Linux's size limit for one environment variable (`MAX_ARG_STRLEN`), including its name, the `=` and the final NUL.
 const VARIABLE_BYTES: usize = 128 << 10;
 
-/// The evaluation of one Secret's keys, and what it found.
+/// Checks the keys of one Secret, and accumulates the results.
 pub(super) struct Keys<'a> {
     evaluator: &'a Evaluator,
     pub(super) budget: Budget,
     now: Timestamp,
     pub(super) missing: Vec<String>,
     pub(super) violations: Vec<Violation>,
-    /// Notes on values that break no rule.
+    /// Notes about values that look suspicious, but violate no rule.
     pub(super) notes: Vec<String>,
-    /// Keys with a rule that exceeded the evaluation limits.
+    /// Keys that could not be fully checked, because the value is too large or a pattern is too expensive to match.
     exceeded: Vec<String>,
-    /// When a certificate changes the result although the Secret stays the same.
+    /// The next time at which the result changes without a change to the Secret, such as when a certificate expires.
     pub(super) next_change: Option<Timestamp>,
 }
 
-/// Evaluates the Secret's type and keys. `variables` maps each key that a declared workload receives as an environment variable to its
-/// longest variable name.
+/// Checks the Secret's type and keys against the contract. `variables` has the keys that workloads receive as environment
+/// variables, each with the longest variable name used for it.
 pub(super) fn evaluate<'a>(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
@@ -87,7 +87,7 @@ pub(super) fn evaluate<'a>(
     (Verdict::no(ContractReason::TypeMismatch, message), keys)
 }
 
-/// Says that the Secret has another type than `secretRef.type`, if that is known.
+/// Returns an error message if the Secret's type is known and differs from `secretRef.type`.
 pub(super) fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<String> {
     let (required, actual) = (contract.secret_type?, secret::type_(facts)?);
     let name = contract.secret_name.unwrap_or_default();
@@ -96,7 +96,7 @@ pub(super) fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFa
     })
 }
 
-/// Why Linux would not pass this variable on to a program, if it would not.
+/// Returns an error message if Linux cannot pass `value` to a process in the environment variable named `variable`.
 pub fn variable_error(variable: &str, value: &[u8]) -> Option<&'static str> {
     if value.contains(&0) {
         Some("holds a zero byte, so it cannot be an environment variable")
@@ -108,7 +108,8 @@ pub fn variable_error(variable: &str, value: &[u8]) -> Option<&'static str> {
 }
 
 impl Keys<'_> {
-    /// Evaluates a Secret that does not exist yet. Only its keys are known, so only missing keys can be reported.
+    /// Checks a Secret whose keys are known but whose values are not, such as a sealed one. Only missing keys can be
+    /// reported.
     fn of_future(&mut self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<Verdict> {
         let (keys, maker) = future_keys(facts)?;
         self.missing = missing_from(contract, keys);
@@ -132,7 +133,8 @@ impl Keys<'_> {
         self.content(name, key, value);
     }
 
-    /// Implausible values are violations under `policy.requirePlausibleValues`, and notes otherwise.
+    /// Looks for values that are probably mistakes, such as placeholders. They are violations if
+    /// `policy.requirePlausibleValues` is set, and notes otherwise.
     fn plausibility(&mut self, contract: &EffectiveContract<'_>, secret: &SecretFacts) {
         let certificate = tls::evaluate(secret, self.now);
         self.changes_at(certificate.next_change);
@@ -159,7 +161,8 @@ impl Keys<'_> {
         }
     }
 
-    /// Whether the key's own rules already demand or refuse the line break at the end of the value.
+    /// Whether the key's `format` or `pattern` already decides if a trailing line break is valid. If so, no separate warning
+    /// is needed.
     fn rules_on_line_break(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
         let line = without_line_break(value).unwrap_or(value);
         key.format != Format::None
@@ -170,7 +173,7 @@ impl Keys<'_> {
         self.next_change = self.next_change.into_iter().chain(time).min();
     }
 
-    /// Reports a value that cannot be an environment variable, which keeps the container from starting.
+    /// Reports a value that cannot be passed as an environment variable, and so would keep the container from starting.
     fn representation(&mut self, name: &str, variable: &str, secret: &SecretFacts) {
         let Some(value) = secret.value(name) else { return };
         if let Some(wrong) = variable_error(variable, value) {
@@ -192,7 +195,7 @@ impl Keys<'_> {
         }
     }
 
-    /// The rules that have to read the value.
+    /// Checks the rules that parse or match the value: `pattern`, `forbiddenPattern`, `format` and `minValidity`.
     fn content(&mut self, name: &str, key: &EffectiveKey<'_>, value: &[u8]) {
         if key.pattern.or(key.forbidden_pattern).or(key.min_validity).is_none() && key.format == Format::None
         {
@@ -259,9 +262,10 @@ impl Keys<'_> {
         }
     }
 
-    /// The message gives the rule's duration and never the certificate's date, which is part of the value.
+    /// Checks that the certificates in `value` stay valid for at least `validity`. The message omits the expiry date,
+    /// because that is part of the Secret's value.
     fn min_validity(&mut self, name: &str, validity: &str, value: &[u8]) {
-        // Validation has refused a duration that does not parse.
+        // No need to report a parse error: spec validation has already rejected such durations.
         let Ok(required) = duration::parse(validity) else { return };
         let required = SignedDuration::from_nanos(required.nanoseconds());
         let Some(expiry) = tls::earliest_expiry(value) else {
@@ -272,12 +276,12 @@ impl Keys<'_> {
             let wrong = format!("has a certificate that is not valid for another {validity}");
             self.violation(name, ViolationRule::MinValidity, &wrong);
         } else {
-            // Exactly minValidity is still enough.
+            // The rule starts to fail one nanosecond after the remaining validity equals `minValidity`.
             self.changes_at(expiry.checked_sub(required - SignedDuration::from_nanos(1)).ok());
         }
     }
 
-    /// Whether the pattern matches; `None` when that could not be found out within the budget.
+    /// Whether `pattern` matches `value`. Returns `None` if the step budget for regex matching runs out.
     fn matches(&mut self, pattern: &str, value: &[u8]) -> Option<bool> {
         self.evaluator.program(pattern)?.is_match(value, &mut self.budget).ok()
     }
@@ -319,7 +323,8 @@ impl Keys<'_> {
         Verdict::yes(ContractReason::RulesSatisfied, "All declared key rules are satisfied")
     }
 
-    /// Summarises missing keys and violations, with counts and the first names; `None` if there are none.
+    /// Summarises the missing keys and violations in one message, with counts and the first few names. `None` if there are
+    /// none.
     fn faults(&self) -> Option<String> {
         let mut missing: Vec<&String> = self.missing.iter().collect();
         missing.sort_unstable();
@@ -336,7 +341,7 @@ fn names(keys: &[String]) -> String {
     listed(keys.iter().map(String::as_str), NAMES_IN_MESSAGE)
 }
 
-/// `2 required keys are missing: "a", "b"`; none without items.
+/// Builds a sentence such as `2 required keys are missing: "a", "b"`. Returns `None` if `items` is empty.
 fn sentence(noun: &str, state: &str, items: impl ExactSizeIterator<Item = String>) -> Option<String> {
     let verb = match items.len() {
         0 => return None,

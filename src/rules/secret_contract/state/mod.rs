@@ -1,7 +1,8 @@
-//! STATE: evaluates a contract against facts. Pure: the facts and `now` are arguments.
+//! Evaluates a SecretContract against its Secret, ExternalSecret and workloads, and returns a *verdict* (status, reason and
+//! message) for each condition. There is no I/O: the caller passes in these objects (the *facts*) and the current time.
 //!
-//! Each check has its own file. Messages contain only fixed text, the names of keys, rules and objects, and the
-//! contract's bounds; never a value from a Secret.
+//! Each condition has its own file. Messages never contain a value from a Secret. They contain only fixed text, the names of
+//! keys, rules and objects, and the contract's bounds.
 
 mod deprecated;
 mod external_secret;
@@ -39,24 +40,26 @@ use crate::rules::id::RuleId;
 pub use crate::rules::plausibility::is_sops_ciphertext;
 use crate::rules::text;
 
-/// The most keys that one finding lists.
+/// The maximum number of keys named in the message of one workload finding.
 const KEYS: usize = 20;
 
-/// What an installation sets for the evaluation of contracts.
+/// Installation-wide settings for evaluating contracts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// How far in the future a declared rotation time may lie, for clocks that differ.
+    /// How far in the future a Secret's rotation timestamp may be, to allow for clock skew.
     pub clock_skew: SignedDuration,
-    /// The steps that the patterns of one Secret may cost together; at most [`STEPS_PER_SECRET`](crate::go::regexp::STEPS_PER_SECRET).
+    /// The budget of regex matching steps for all patterns of one Secret. At most
+    /// [`STEPS_PER_SECRET`](crate::go::regexp::STEPS_PER_SECRET).
     pub evaluation_steps: u64,
-    /// Types of Secrets whose content is not evaluated.
+    /// The Secret types whose keys and values Covenant refuses to evaluate.
     pub denied_types: Vec<String>,
 }
 
 impl Settings {
-    /// The default step budget: about ten steps per byte of the largest Secret, or a tenth of a second.
+    /// The default for `evaluation_steps`. It allows about ten regex steps per byte of the largest Secret, or a tenth of a
+    /// second.
     pub const EVALUATION_STEPS: u64 = 10_000_000;
-    /// The types that are not evaluated by default: the cluster's own credentials, and Helm's release records.
+    /// The default for `denied_types`: the cluster's own tokens, and Helm's release Secrets.
     pub const DENIED_TYPES: [&'static str; 3] =
         ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token", "helm.sh/release.v1"];
 }
@@ -79,27 +82,28 @@ pub struct Evaluator {
 }
 
 impl Evaluator {
-    /// An evaluator that holds up to [`CACHE_BYTES`] of programs.
+    /// Creates an evaluator that caches up to [`CACHE_BYTES`] of compiled patterns.
     pub fn new(settings: Settings) -> Self {
         Self { settings, programs: Mutex::new(Cache::new(CACHE_BYTES)) }
     }
 
-    /// The compiled pattern; `None` if it is invalid, which SHAPE has already reported.
+    /// Compiles `pattern`, or takes it from the cache. Returns `None` for an invalid pattern, which spec validation has
+    /// already reported.
     fn program(&self, pattern: &str) -> Option<Arc<Program>> {
         self.programs.lock().unwrap_or_else(PoisonError::into_inner).program(pattern).ok()
     }
 
-    /// Whether the installation does not evaluate Secrets of this type.
+    /// Whether the Secret's type is in [`Settings::denied_types`], so that its content must not be evaluated.
     pub fn is_denied(&self, secret: &SecretFacts) -> bool {
         self.settings.denied_types.contains(&secret.type_)
     }
 
-    /// Evaluates a contract that has passed SHAPE.
+    /// Evaluates a contract against the objects in `facts`. The contract's spec must already have passed validation.
     pub fn judge(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts, now: Timestamp) -> Report {
         self.evaluate(contract, facts, now).0
     }
 
-    /// Returns the report and the unused step budget.
+    /// Evaluates a contract. Returns the report, and the number of regex steps left in the budget.
     fn evaluate(
         &self,
         contract: &EffectiveContract<'_>,
@@ -154,16 +158,16 @@ impl Evaluator {
 /// The status, reason and message of one condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// True, False or Unknown.
+    /// The condition's status: True, False or Unknown.
     pub status: ConditionStatus,
-    /// One word from the closed list.
+    /// The condition's machine-readable reason.
     pub reason: ContractReason,
-    /// The summary and the remedy.
+    /// The two parts of the condition's message: what was found, and how to fix it.
     pub text: Message,
 }
 
 impl Verdict {
-    /// Uses the reason's default remedy.
+    /// Creates a verdict whose remedy is the default one for `reason`.
     fn new(status: ConditionStatus, reason: ContractReason, summary: impl Into<Cow<'static, str>>) -> Self {
         let text = Message { summary: summary.into(), remedy: reason.next_step().into() };
         Self { status, reason, text }
@@ -181,7 +185,7 @@ impl Verdict {
         Self::new(ConditionStatus::Unknown, reason, summary)
     }
 
-    /// The Unknown verdict for an `object`, such as `Secret "web"`, that could not be looked up.
+    /// Builds the Unknown verdict for a failed lookup. `object` is the name for the message, such as `Secret "web"`.
     fn unread<T>(object: &str, lookup: &Lookup<T>) -> Self {
         use ContractReason as R;
         let (reason, summary) = match lookup {
@@ -192,13 +196,13 @@ impl Verdict {
         Self::unknown(reason, summary)
     }
 
-    /// Replaces the reason's default remedy.
+    /// Replaces the default remedy (the message's advice on how to fix the problem).
     fn advising(mut self, remedy: impl Into<Cow<'static, str>>) -> Self {
         self.text.remedy = remedy.into();
         self
     }
 
-    /// Appends notes, unless the verdict has a remedy.
+    /// Appends `notes` to the message, unless the message already ends with advice on how to fix a problem.
     fn noting(mut self, notes: &[String]) -> Self {
         if self.text.remedy.is_empty() && !notes.is_empty() {
             let notes = notes.iter().map(|note| workloads::message::note(note)).collect::<Vec<_>>().join(" ");
@@ -207,13 +211,13 @@ impl Verdict {
         self
     }
 
-    /// The message of the condition: never empty, at most 1 KiB.
+    /// The condition's full message. It is never empty, and is truncated to 1 KiB.
     pub fn message(&self) -> String {
         text::cut(self.text.sentence(), MAX_MESSAGE_BYTES)
     }
 }
 
-/// A verdict, and when it will change through the passage of time alone.
+/// A verdict, with the time at which it will change even if no object changes.
 struct Timed {
     verdict: Verdict,
     next_change: Option<Timestamp>,
@@ -225,14 +229,14 @@ impl From<Verdict> for Timed {
     }
 }
 
-/// A present key that breaks one rule.
+/// A key that exists in the Secret, but whose value violates one of the contract's rules.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Violation {
-    /// The key.
+    /// The key's name.
     pub key: String,
-    /// The rule that it breaks.
+    /// The rule that the value violates.
     pub rule: ViolationRule,
-    /// The problem, and the remedy if it is not obvious.
+    /// A description of the problem, with advice if the fix is not obvious.
     pub text: Message,
 }
 
@@ -243,20 +247,21 @@ pub struct WorkloadFinding {
     pub kind: String,
     /// The workload's name.
     pub name: String,
-    /// The container.
+    /// The container's name. Empty if the finding is about the whole workload.
     pub container: String,
-    /// The key; `None` if the finding is about the container itself.
+    /// The affected key of the Secret, or `None` if the finding is not about one key.
     pub key: Option<String>,
-    /// Why.
+    /// The finding's machine-readable reason.
     pub reason: WorkloadFindingReason,
-    /// The problem, worded to follow the key or else the workload: `is in no file that it mounts`.
+    /// The problem as a sentence without its subject, such as `is in no file that it mounts`. The subject is the key or, if
+    /// there is none, the workload.
     pub fault: String,
-    /// What to do: usually the next step of the reason.
+    /// Advice on how to fix the problem. Usually the default advice for `reason`.
     pub remedy: &'static str,
 }
 
 impl WorkloadFinding {
-    /// The problem as one sentence for all of `keys`.
+    /// Describes the problem in one sentence that names all of `keys`, so that callers can group findings.
     pub fn summary(&self, keys: &[&str]) -> String {
         let Self { kind, name, container, fault, .. } = self;
         let keys = match keys {
@@ -267,7 +272,7 @@ impl WorkloadFinding {
         format!("{kind} \"{name}\", container {}: {keys} {fault}", quote_bounded(container))
     }
 
-    /// The full message, at most 1 KiB.
+    /// The finding's full message, including the remedy, truncated to 1 KiB.
     pub fn message(&self) -> String {
         let summary = self.summary(self.key.as_deref().as_slice()).into();
         let text = Message { summary, remedy: self.remedy.into() };
@@ -275,43 +280,44 @@ impl WorkloadFinding {
     }
 }
 
-/// The result of one evaluation.
+/// The result of evaluating one SecretContract.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// The five checks and Ready, in the order of [`ContractCondition`].
+    /// The verdict for each of the six conditions, in the order of [`ContractCondition`].
     pub conditions: Vec<(ContractCondition, Verdict)>,
-    /// The Secret that was read, if one was.
+    /// The name, UID and resourceVersion of the evaluated Secret, if it could be read.
     pub observed_secret: Option<ObservedSecret>,
-    /// Says that the Secret has another type than the contract requires, if it has.
+    /// An error message, if the Secret's type differs from the type that the contract requires.
     pub type_mismatch: Option<String>,
-    /// Required keys that the Secret lacks, in no order.
+    /// The required keys that the Secret lacks, unsorted.
     pub missing_keys: Vec<String>,
-    /// Rules that present keys break, in no order.
+    /// The rule violations of the keys that the Secret has, unsorted.
     pub violations: Vec<Violation>,
-    /// Findings on the declared workloads, sorted, and truncated if there are very many.
+    /// The findings about the contract's workloads, sorted. The list is truncated if there are very many.
     pub workload_findings: Vec<WorkloadFinding>,
-    /// How many findings about workloads there are, also beyond those listed.
+    /// The total number of workload findings, including those truncated from `workload_findings`.
     pub workload_finding_count: usize,
     /// Informational notes, each with the condition that it belongs to.
     pub notes: Vec<(ContractCondition, String)>,
-    /// When a verdict will next change through the passage of time alone.
+    /// The next time at which a condition will change even if no object changes, such as when a certificate expires.
     pub next_change: Option<Timestamp>,
 }
 
 impl Report {
-    /// The verdict on one condition.
+    /// Returns the verdict for `condition`, if the report has one.
     pub fn verdict(&self, condition: ContractCondition) -> Option<&Verdict> {
         self.conditions.iter().find(|(known, _)| *known == condition).map(|(_, verdict)| verdict)
     }
 
-    /// The reason, if a verdict is Unknown because a read failed. The caller should then retry soon.
+    /// Returns `APIError` or `AccessDenied` if a condition is Unknown because a read failed. The caller should then retry
+    /// soon.
     pub fn unreadable(&self) -> Option<ContractReason> {
         [ContractReason::APIError, ContractReason::AccessDenied]
             .into_iter()
             .find(|reason| self.conditions.iter().any(|(_, verdict)| verdict.reason == *reason))
     }
 
-    /// The report for a spec with SHAPE errors; `None` if `findings` has no errors. Nothing is evaluated.
+    /// Builds the report for a contract whose spec failed validation. Returns `None` if `findings` has no errors.
     ///
     /// If the only errors are unknown enum values, the reason is NotSupported instead of InvalidSpec.
     pub fn of_invalid_spec(findings: &Findings) -> Option<Self> {
@@ -331,12 +337,12 @@ impl Report {
         let rest = Verdict::unknown(ready.reason, rest).advising("see Ready");
         let mut conditions: Vec<_> =
             ContractCondition::CHECKS.iter().map(|check| (*check, rest.clone())).collect();
-        // The errors already include their remedies.
+        // Drop the default remedy, because each validation error already says how to fix it.
         conditions.push((ContractCondition::Ready, ready.advising("")));
         Some(Self { conditions, ..Self::default() })
     }
 
-    /// Evaluates one contract that has passed SHAPE. To evaluate many, reuse an [`Evaluator`].
+    /// Evaluates one contract whose spec has passed validation. To evaluate many, reuse an [`Evaluator`].
     pub fn judge(
         contract: &EffectiveContract<'_>,
         facts: &ContractFacts,
@@ -347,7 +353,8 @@ impl Report {
     }
 }
 
-/// An unknown enum value may be valid in a later version, so it is not treated as the author's mistake.
+/// Whether the finding is about an unknown enum value. A newer Covenant may support that value, so the spec is not called
+/// invalid.
 fn is_of_a_later_version(finding: &Finding) -> bool {
     let word = finding.rule == RuleId::FieldEnum && finding.fault == Fault::NotSupported;
     word || finding.rule == RuleId::ContractInjectionMode

@@ -1,11 +1,12 @@
-//! `Ready`: aggregates the conditions that count under the contract's policy.
+//! Computes the `Ready` condition from the other conditions. The contract's `spec.policy` decides which of them are
+//! required.
 
 use super::Verdict;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason, MAX_MESSAGE_BYTES};
 use crate::api::secret_contract::effective::EffectivePolicy;
 use crate::rules::text::{counted, cut};
 
-/// Whether a check counts in Ready under a contract's policy.
+/// Whether the condition `check` affects Ready, given the contract's `spec.policy`.
 pub fn counts(check: ContractCondition, policy: EffectivePolicy) -> bool {
     match check {
         ContractCondition::SecretExists | ContractCondition::KeysValid => true,
@@ -16,8 +17,8 @@ pub fn counts(check: ContractCondition, policy: EffectivePolicy) -> bool {
     }
 }
 
-/// False when a check that counts is False, else Unknown when one is Unknown, else True. The reason is that of the
-/// first such check in the order of `checks`; the message names all of them.
+/// Computes Ready: False if any required condition is False, otherwise Unknown if any is Unknown, otherwise True. The first
+/// condition with that status supplies the reason, and the message names all of them.
 pub(super) fn evaluate(policy: EffectivePolicy, checks: &[(ContractCondition, Verdict)]) -> Verdict {
     let counted_checks = || checks.iter().filter(|(check, _)| counts(*check, policy));
     let with = |status| counted_checks().filter(move |(_, verdict)| verdict.status == status);
@@ -39,8 +40,8 @@ pub(super) fn evaluate(policy: EffectivePolicy, checks: &[(ContractCondition, Ve
     Verdict::yes(ContractReason::ContractSatisfied, format!("The contract is satisfied: {all} passed.{rest}"))
 }
 
-/// Joins the messages of `failing`, leaving `rest` bytes free. Each is truncated so that a long one cannot hide the
-/// others.
+/// Joins the messages of the `failing` conditions, leaving `rest` bytes of the size limit unused. Each message is truncated
+/// separately, so that a long one cannot push out the others.
 fn summarize(failing: &[&(ContractCondition, Verdict)], rest: usize) -> String {
     let heads: Vec<String> = failing
         .iter()
@@ -57,7 +58,7 @@ fn summarize(failing: &[&(ContractCondition, Verdict)], rest: usize) -> String {
     sentences.collect::<Vec<_>>().join(" ")
 }
 
-/// The largest per-message limit at which messages of these `lengths` fit into `room` together.
+/// Returns the largest length to which each message can be truncated so that all of them fit into `room` bytes.
 fn share(lengths: impl Iterator<Item = usize>, mut room: usize) -> usize {
     let mut lengths: Vec<usize> = lengths.collect();
     lengths.sort_unstable();

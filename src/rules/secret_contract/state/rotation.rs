@@ -1,4 +1,4 @@
-//! `RotationPolicySatisfied`: checks the Secret's age, going only by its rotation annotation.
+//! Computes the `RotationPolicySatisfied` condition. The Secret's age is taken only from its rotation timestamp annotation.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -10,7 +10,7 @@ use crate::format::rfc3339;
 use crate::go::duration;
 use crate::rules::facts::ContractFacts;
 
-/// Evaluates the declared rotation time.
+/// Checks that the time in the Secret's rotation annotation is no older than `spec.rotation.maxAge`.
 pub(super) fn evaluate(
     contract: &EffectiveContract<'_>,
     facts: &ContractFacts,
@@ -22,7 +22,7 @@ pub(super) fn evaluate(
             .into();
     };
     let Ok(max_age) = duration::parse(text) else {
-        // SHAPE has already validated it.
+        // Not expected: spec validation has already rejected a `maxAge` that does not parse.
         return Verdict::unknown(ContractReason::InvalidSpec, "spec.rotation.maxAge is no duration").into();
     };
     let secret = match content(contract, facts) {
@@ -62,7 +62,7 @@ pub(super) fn evaluate(
     let message = format!(
         "The rotation time declared in the annotation {annotation} is within spec.rotation.maxAge ({text})"
     );
-    // An age of exactly maxAge is still within it.
+    // The Secret may be exactly `maxAge` old, so the condition changes one nanosecond later.
     let too_old = max_age.saturating_add(SignedDuration::from_nanos(1));
     let verdict = Verdict::yes(ContractReason::WithinMaxAge, message);
     Timed { verdict, next_change: rotated.checked_add(too_old).ok() }

@@ -1,4 +1,5 @@
-//! `SecretExists`, and the verdict of the content checks when the Secret is unavailable.
+//! Computes the `SecretExists` condition. Also supplies the verdict for other conditions when the Secret is missing or
+//! unreadable.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +9,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 
-/// Whether the Secret of the contract exists.
+/// Computes the `SecretExists` condition.
 pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Verdict {
     let name = contract.secret_name.unwrap_or_default();
     match &facts.secret {
@@ -25,7 +26,7 @@ pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) ->
     }
 }
 
-/// The remedy for a missing Secret. If something else should create it, do not suggest creating it by hand.
+/// The advice for a missing Secret. If another object should create the Secret, the advice points to that object.
 fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> String {
     if let Some(name) = &facts.generated_name {
         format!("kustomize has named it {}, and the contract must follow that name", quote_bounded(name))
@@ -38,7 +39,8 @@ fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     }
 }
 
-/// The Secret, or else the verdict for checks that need its content.
+/// Returns the contract's Secret. If it is missing or unreadable, returns the Unknown verdict for the conditions that need
+/// it.
 pub(super) fn content<'a>(
     contract: &EffectiveContract<'_>,
     facts: &'a ContractFacts,
@@ -55,13 +57,14 @@ pub(super) fn content<'a>(
     }
 }
 
-/// The keys of a Secret that the input has only in sealed form or as its producer, and a description for messages.
+/// Returns the keys of a Secret whose values are unavailable, because the manifests only have it in encrypted form, or only
+/// have the object that creates it. The second item describes the Secret for messages.
 pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &'static str)> {
     let sealed = facts.sealed_keys.as_ref().map(|keys| (keys, "sealed Secret"));
     sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that will be made")))
 }
 
-/// The type that the Secret has or will have, where that is known.
+/// The Secret's type, or the type that it will be created with. `None` if unknown.
 pub(super) fn type_(facts: &ContractFacts) -> Option<&str> {
     match &facts.secret {
         Lookup::Found(secret) => Some(&secret.type_),
@@ -70,13 +73,13 @@ pub(super) fn type_(facts: &ContractFacts) -> Option<&str> {
     }
 }
 
-/// The required keys that are not among the `keys` of a Secret.
+/// Returns the contract's required keys that are not in `keys`.
 pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<String>) -> Vec<String> {
     let required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
     required.filter(|name| !keys.contains(*name)).map(str::to_owned).collect()
 }
 
-/// The verdict if the Secret's existence is unknown. Its keys may still be known from its producer in the input.
+/// Builds the Unknown verdict for a Secret that could not be read. The message says whether the manifests reveal its keys.
 fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts: &ContractFacts) -> Verdict {
     let name = contract.secret_name.unwrap_or_default();
     let made = format!("made by {} of the input", facts.made_by.as_deref().unwrap_or("an ExternalSecret"));

@@ -1,4 +1,4 @@
-//! Table tests of contracts and facts, with the expected verdicts.
+//! Table tests of the conditions that result from evaluating a contract against a Secret.
 
 use std::collections::BTreeMap;
 

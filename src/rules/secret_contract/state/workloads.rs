@@ -1,7 +1,7 @@
-//! `WorkloadsConfigured`: whether the declared workloads consume the Secret, as the kubelet would build their Pods.
+//! Computes the `WorkloadsConfigured` condition: whether the Secret's keys reach the containers of the contract's workloads.
 //!
-//! Only pod templates are evaluated, not running Pods. Objects that the contract does not name are never read; if one
-//! could change the result, that gives a note instead of a finding.
+//! Only pod templates are evaluated, not running Pods. Other Secrets and ConfigMaps are never read. If one of them could
+//! change the result, that is reported as a note instead of a finding.
 
 mod container;
 mod cost;
@@ -34,66 +34,66 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, InjectionFacts, Lookup, PodTemplate, SecretFacts, WorkloadFacts};
 use crate::rules::text::counted;
 
-/// Limit on kept findings: more than anyone reads, but few enough to bound memory with concurrent evaluations.
+/// The maximum number of findings kept per contract. It bounds memory when many contracts are evaluated at once.
 const KEPT: usize = 1 << 12;
 
-/// The verdict, with its findings and notes.
+/// The result of evaluating a contract's workloads: the condition's verdict, and the details behind it.
 pub(super) struct Workloads {
     pub(super) verdict: Verdict,
     /// The first [`KEPT`] findings in sort order.
     pub(super) findings: Vec<WorkloadFinding>,
-    /// How many findings there are.
+    /// The total number of findings, including those dropped from `findings`.
     pub(super) finding_count: usize,
-    /// Informational notes.
+    /// Notes about likely mistakes that do not affect the condition's status.
     pub(super) notes: Vec<String>,
-    /// The Secret's keys that a container receives as environment variables, each with its longest variable name.
+    /// Maps each key that a container receives as an environment variable to the longest variable name used for it.
     pub(super) variables: BTreeMap<String, String>,
 }
 
-/// A container's finding: the key, if any, the reason and the problem.
+/// A problem found in a container: the affected key (if any), the reason, and the message text.
 type Finding = (Option<String>, WorkloadFindingReason, String);
 
 /// How a required key reaches a container, ordered from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Arrival {
-    /// Nothing references it.
+    /// The container does not reference the key.
     Never,
-    /// It is referenced, but a later entry overwrites it.
+    /// A variable is set from the key, but a later entry overwrites that variable.
     Overwritten,
-    /// It is referenced as optional, so the container also starts without the Secret.
+    /// The key's reference is optional, so the container would also start without the Secret.
     Optional,
-    /// It is referenced, and the container does not start without the Secret. Only `secretKeyRef` and `items` also
-    /// require the key itself; `KeysValid` checks that the Secret has it.
+    /// The key's reference is not optional, so the container cannot start without the Secret. With `envFrom` or a whole
+    /// volume it could still start without the key, but `KeysValid` reports that case.
     Demanded,
 }
 
-/// What is known of the Secret's keys.
+/// What is known about the contract's Secret: the keys that the contract declares, and the keys that it really has.
 struct Declared<'a> {
     secret: &'a str,
-    /// The declared keys, and whether each is required.
+    /// Maps each key in the contract's `requiredKeys` to its `required` flag.
     keys: HashMap<&'a str, bool>,
     /// The keys that the Secret has, if known.
     present: Option<BTreeSet<&'a str>>,
-    /// The Secret, where it was read.
+    /// The Secret itself, if it could be read.
     content: Option<&'a SecretFacts>,
-    /// Its type, where that is known.
+    /// The Secret's type, if known.
     type_: Option<&'a str>,
 }
 
 impl Declared<'_> {
-    /// Whether the Secret is known to lack a key.
+    /// Whether the Secret is known to lack `key`. False if its keys are unknown.
     fn lacks(&self, key: &str) -> bool {
         self.present.as_ref().is_some_and(|keys| !keys.contains(key))
     }
 
-    /// Whether a key is required; none for a key that no rule names.
+    /// Whether the contract requires `key`, or `None` if the contract does not list it.
     fn required(&self, key: &str) -> Option<bool> {
         self.keys.get(key).copied()
     }
 }
 
-/// Evaluates the declared workloads. `workloads` has one lookup per reference, in the same order. `content` is the Secret if
-/// it was read; `future` is the keys it will have, if the input has only its producer.
+/// Computes `WorkloadsConfigured`. `workloads` has one lookup per entry of `workloadRefs`, in the same order. `content` is
+/// the Secret, if it could be read. Otherwise `future` may list the keys that the Secret will be created with.
 pub(super) fn evaluate(
     contract: &EffectiveContract<'_>,
     content: Option<&SecretFacts>,
@@ -132,13 +132,13 @@ pub(super) fn evaluate(
     outcome.with(verdict)
 }
 
-/// Whether the workload is a Job that is gone or being deleted. That is how Jobs end, so it is not an error.
+/// Whether the workload is a Job that is missing or being deleted. That is normal for Jobs, so it is not an error.
 pub fn is_deleted_job(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> bool {
     reference.kind == Some(WorkloadKind::Job)
         && matches!(lookup, Lookup::Absent | Lookup::Found(WorkloadFacts { terminating: true, .. }))
 }
 
-/// Reasons that apply to a whole workload, in order of precedence, each with its status and its noun for messages.
+/// The reasons that apply to a whole workload, by precedence. Each has the condition's status and a noun for messages.
 const REASONS: [(ContractReason, ConditionStatus, &str); 6] = [
     (ContractReason::WorkloadNotFound, False, "missing workload"),
     (ContractReason::WorkloadTerminating, False, "terminating workload"),
@@ -148,17 +148,17 @@ const REASONS: [(ContractReason, ConditionStatus, &str); 6] = [
     (ContractReason::NotInInput, Unknown, "unknown workload"),
 ];
 
-/// The accumulated results of all workloads. Sorted, so that the order of the references does not matter.
+/// Accumulates the results of all workloads. They are kept sorted, so the order of `workloadRefs` does not matter.
 #[derive(Default)]
 struct Outcome {
     findings: BTreeSet<WorkloadFinding>,
-    /// Findings that are counted but not kept.
+    /// The number of findings dropped from `findings` because of the limit [`KEPT`].
     more_findings: usize,
     /// Messages about whole workloads, keyed by the reasons in [`REASONS`].
     sentences: BTreeMap<ContractReason, BTreeSet<String>>,
     notes: BTreeSet<String>,
     variables: BTreeMap<String, String>,
-    /// The Jobs that could not be checked, by their index in `workloadRefs`.
+    /// The indices in `workloadRefs` of the Jobs that were skipped because they are missing or being deleted.
     deleted_jobs: Vec<usize>,
 }
 
@@ -172,7 +172,7 @@ impl Outcome {
         self.sentences.entry(verdict.reason).or_default().insert(verdict.text.sentence());
     }
 
-    /// Reports what is wrong with injection, and returns whether the Pods' variables are known well enough to go on.
+    /// Records a workload's injection errors. Returns false if its variables are too uncertain to check its containers.
     fn injection(
         &mut self,
         contract: &EffectiveContract<'_>,
@@ -188,7 +188,7 @@ impl Outcome {
             );
         }
         if !injected.errors.is_empty() && !injected.pod.injection.is_labelled() {
-            // With the label, its Pods would be refused for these.
+            // Also report wrong container names now. After the injection label is added, they would get the Pods rejected.
             for (container, finding) in selection::faults(reference, &injected.pod) {
                 self.finding(reference, container, finding);
             }
@@ -238,8 +238,8 @@ impl Outcome {
             }
         }
         if terminating {
-            // A terminating workload needs no findings. Its variables still count, because its containers may still
-            // start.
+            // Skip the remaining checks for a terminating workload. Its variables were still collected above, because its
+            // containers may start again.
             let summary = format!("{workload} is being deleted");
             return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
@@ -277,7 +277,7 @@ impl Outcome {
         self.advise(reference, container, finding, remedy);
     }
 
-    /// Records one finding and enforces the limit at once: all findings of one workload might not fit in memory.
+    /// Records a finding, and applies the limit [`KEPT`] immediately: one workload's findings might not fit in memory.
     fn advise(
         &mut self,
         reference: &EffectiveWorkload<'_>,
@@ -303,7 +303,7 @@ impl Outcome {
     fn verdict(&self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
         let findings = self.findings.iter().map(WorkloadFinding::message);
         let mut text = message::of_findings(findings, self.findings.len() + self.more_findings);
-        // The first category with any entries gives the reason.
+        // Container findings decide the condition's reason. Without any, the first matching entry of `REASONS` does.
         let mut first = self.findings.first().map(|_| (False, ContractReason::ReferenceMissing));
         for (reason, status, noun) in REASONS {
             if let Some(sentences) = self.sentences.get(&reason) {
@@ -323,7 +323,7 @@ impl Outcome {
             self.notes.len(),
         );
         let (status, reason) = first.unwrap_or((True, ContractReason::WorkloadsReferenceSecret));
-        // Each sentence includes its own remedy.
+        // Drop the default remedy, because each sentence of the message already has its own.
         Verdict::new(status, reason, text).advising("")
     }
 
@@ -338,7 +338,7 @@ impl Outcome {
     }
 }
 
-/// Why a workload could not be read; `None` if it was read or does not exist.
+/// Explains why a workload's lookup failed. Returns `None` if the workload was found, or is known not to exist.
 pub fn doubt(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> Option<Message> {
     (!matches!(lookup, Lookup::Found(_) | Lookup::Absent)).then(|| not_found(reference, lookup).text)
 }
@@ -355,7 +355,7 @@ fn not_found(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) 
     }
 }
 
-/// The message for a True condition.
+/// Builds the message for `WorkloadsConfigured=True`.
 fn configured(checked: &[&EffectiveWorkload<'_>], declared: &Declared<'_>) -> String {
     let secret = declared.secret;
     let pulling = checked.iter().filter(|workload| workload.consumption == Consumption::ImagePull).count();
@@ -380,7 +380,7 @@ fn configured(checked: &[&EffectiveWorkload<'_>], declared: &Declared<'_>) -> St
     }
 }
 
-/// `Deployment "web"`.
+/// Formats a workload for messages, such as `Deployment "web"`.
 fn name(reference: &EffectiveWorkload<'_>) -> String {
     let kind = reference.kind.map_or("workload", WorkloadKind::as_str);
     format!("{kind} \"{}\"", reference.name.unwrap_or_default())

@@ -1,4 +1,4 @@
-//! Checks that an ExternalSecret's status is for its current generation and is not overdue.
+//! Checks that an ExternalSecret's status is up to date: it describes the current generation, and no refresh is overdue.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -8,12 +8,12 @@ use crate::format::rfc3339;
 use crate::go::duration;
 use crate::rules::facts::ExternalSecretFacts;
 
-/// The operator's default refresh interval.
+/// The External Secrets Operator's default for `spec.refreshInterval`.
 const DEFAULT_INTERVAL: SignedDuration = SignedDuration::from_hours(1);
-/// The minimum grace period for a late refresh. A tenth of the interval is used if that is longer.
+/// A refresh counts as overdue when it is late by this much or by a tenth of the refresh interval, whichever is longer.
 const LEAST_GRACE: SignedDuration = SignedDuration::from_mins(5);
 
-/// Returns why the status is stale, or else when it will become stale, if ever.
+/// Returns `Err` if the ExternalSecret's status is stale. Otherwise returns the time when it will become stale, if ever.
 pub(super) fn evaluate(
     name: &str,
     facts: &ExternalSecretFacts,
@@ -21,10 +21,10 @@ pub(super) fn evaluate(
 ) -> Result<Option<Timestamp>, Verdict> {
     let stale = |summary: String| Verdict::unknown(ContractReason::ExternalSecretStale, summary);
     let report = |fault: &str| stale(format!("The report of ExternalSecret \"{name}\" {fault}"));
-    // Treat an unknown policy as Periodic, the strictest.
+    // Treat an unknown `refreshPolicy` as Periodic, which has the strictest checks.
     let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
     let interval = interval(facts);
-    // The operator syncs these once, and ignores later generations.
+    // With CreatedOnce or a zero interval, the operator syncs only once, so an old synced generation is expected.
     let is_made_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
         || is_periodic && interval.is_some_and(|interval| !interval.is_positive());
     if !is_made_once && !is_synced(facts) {
@@ -35,7 +35,7 @@ pub(super) fn evaluate(
              status.syncedResourceVersion is missing or malformed"
         }));
     }
-    // Required under every policy: the operator sets it on each sync, so without it no sync has happened.
+    // `refreshTime` is required under every refresh policy, because the operator sets it on each sync.
     let Some(refreshed) = facts.refresh_time.as_deref().and_then(rfc3339::parse) else {
         return Err(report("does not say when it was refreshed: status.refreshTime is missing or malformed"));
     };
@@ -49,7 +49,7 @@ pub(super) fn evaluate(
         );
         return Err(stale(summary).advising("correct it"));
     };
-    // Sync windows can delay a refresh for days, so skip the overdue check.
+    // Skip the overdue check if there is no periodic refresh, or if sync windows may delay it for days.
     if is_made_once || facts.sync_windows {
         return Ok(None);
     }
@@ -58,9 +58,9 @@ pub(super) fn evaluate(
         Ok(latest) if now > latest => Err(stale(format!(
             "The last refresh of ExternalSecret \"{name}\" is longer ago than its refreshInterval allows"
         ))),
-        // The deadline itself is still on time.
+        // The status is still fresh at the deadline, and becomes stale one nanosecond later.
         Ok(latest) => Ok(latest.checked_add(SignedDuration::from_nanos(1)).ok()),
-        // The deadline overflows the timestamp, so it is never reached.
+        // The deadline is too far in the future to represent, so the status never becomes stale.
         Err(_) => Ok(None),
     }
 }
@@ -75,7 +75,7 @@ pub(super) fn is_synced(facts: &ExternalSecretFacts) -> bool {
     facts.generation.is_some() && facts.generation == synced_generation(facts)
 }
 
-/// The number before the first dash of `status.syncedResourceVersion`.
+/// The generation that was last synced. It is the number before the first dash in `status.syncedResourceVersion`.
 fn synced_generation(facts: &ExternalSecretFacts) -> Option<i64> {
     let (number, _) = facts.synced_resource_version.as_deref()?.split_once('-')?;
     let digits = number.bytes().all(|byte| byte.is_ascii_digit());

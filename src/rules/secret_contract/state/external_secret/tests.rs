@@ -1,4 +1,4 @@
-//! Table tests of ExternalSecrets and Secrets, with the expected verdicts.
+//! Table tests of the `ExternalSecretReady` condition.
 
 mod freshness;
 
@@ -14,7 +14,7 @@ use crate::rules::facts::{OwnerReference, ReadFailure};
 const NOW: &str = "2026-10-10T08:30:00Z";
 const UID: &str = "8a823f49-9531-4c7b-83ef-d4016ce6a7e2";
 
-/// An ExternalSecret as a running operator leaves it, refreshed at [`NOW`].
+/// A healthy ExternalSecret that the operator last synced at [`NOW`].
 fn synced() -> Value {
     json!({
         "metadata": {"name": "web", "uid": UID, "generation": 1},
@@ -28,7 +28,7 @@ fn synced() -> Value {
     })
 }
 
-/// `change` merged into `value`: a map into a map, `null` removes, everything else replaces.
+/// Applies `change` to `value` as a JSON merge patch: maps are merged, `null` removes a field, and other values replace it.
 fn merged(value: &mut Value, change: Value) {
     match (value, change) {
         (Value::Object(fields), Value::Object(changes)) => {

@@ -1,4 +1,4 @@
-//! Evaluates which keys reach one selected container.
+//! Checks that the contract's keys reach a container, as environment variables or as files.
 
 use super::environment::{Environment, Variable};
 use super::files::{File, Files};
@@ -13,11 +13,11 @@ use crate::rules::text::listed;
 #[derive(Default)]
 pub(super) struct Evaluated {
     pub(super) findings: Vec<Finding>,
-    /// Informational notes.
+    /// Notes about likely mistakes that do not affect the condition's status.
     pub(super) notes: Vec<String>,
 }
 
-/// Evaluates one container against every declared key.
+/// Checks how each key of the contract reaches `container`.
 pub(super) fn evaluate(
     container: &Container,
     pod: &PodTemplate,
@@ -39,7 +39,7 @@ pub(super) fn evaluate(
             }
             ways.fault()
         } else if declared.lacks(name) {
-            // `start` reports missing keys that keep the container from starting.
+            // If this missing key keeps the container from starting, the `start` module reports it.
             None
         } else {
             mandatory(&environment, &files, name)
@@ -61,7 +61,7 @@ pub(super) fn evaluate(
     evaluated
 }
 
-/// An optional key that the pod cannot start without.
+/// Reports a key that is optional in the contract, but that the Pod needs in order to start.
 fn mandatory(
     environment: &Environment<'_>,
     files: &Files<'_>,
@@ -78,15 +78,15 @@ fn mandatory(
     Some((WorkloadFindingReason::MandatoryReference, fault))
 }
 
-/// The ways by which a required key may reach a container.
+/// The environment variables and the file through which one required key may reach a container.
 pub(super) struct Ways<'a> {
-    /// The variable that it must arrive in.
+    /// The variable name that the contract requires for the key (`envName`), if any.
     pub(super) env_name: Option<&'a str>,
     pub(super) consumption: Consumption<'a>,
     pub(super) variables: Vec<Variable>,
     pub(super) file: File<'a>,
-    /// Whether a non-optional variable references the key. The kubelet reads the Secret once for all variables, so the
-    /// optional references then get it too.
+    /// Whether any `secretKeyRef` to this key is non-optional. If so, the container cannot start without the key, so the
+    /// optional references are certain to get it too.
     indispensable: bool,
 }
 
@@ -103,7 +103,7 @@ impl<'a> Ways<'a> {
         Self { env_name: key.env_name, consumption, variables, file, indispensable }
     }
 
-    /// The variable that delivers the key most reliably, if variables count for this consumption mode.
+    /// The environment variable that delivers the key most reliably. Always `None` with `consumption: Volume`.
     fn variable(&self) -> Option<&Variable> {
         if self.consumption == Consumption::Volume {
             return None;
@@ -115,7 +115,7 @@ impl<'a> Ways<'a> {
         fitting.max_by_key(|variable| (variable.arrival, !variable.uncertain))
     }
 
-    /// The best way in which the key arrives, and whether that is certain.
+    /// The most reliable way in which the key reaches the container. The flag is false if another source might overwrite it.
     fn best(&self) -> (Arrival, bool) {
         let mut variable =
             self.variable().map_or((Arrival::Never, true), |found| (found.arrival, !found.uncertain));

@@ -1,16 +1,17 @@
-//! Estimates the cost of evaluating a workload in advance, so that a hostile template cannot delay other contracts.
+//! Estimates in advance how expensive a workload is to evaluate, so that a huge pod template cannot delay other contracts.
+//! Costs are measured in *steps*; a step is about one name comparison.
 
 use std::collections::HashMap;
 
 use super::environment::SOURCES;
 use crate::rules::facts::{Container, PodTemplate, ProjectedSource, SecretSource, VolumeSource};
 
-/// The step budget per workload; a step is about one name comparison. Large real workloads stay far below it.
+/// The maximum cost of evaluating one workload, in steps of about one name comparison. Real workloads stay far below it.
 pub(super) const STEPS: usize = 20_000_000;
-/// The cost of formatting a finding, in steps.
+/// The cost of formatting one finding's message, in steps.
 const SENTENCE: usize = 64;
 
-/// An upper bound of the steps that the selected containers cost.
+/// Estimates the worst-case cost of checking that each of `keys` keys reaches each of the `containers`.
 pub(super) fn of_workload(containers: &[&Container], pod: &PodTemplate, keys: usize) -> usize {
     let volumes: HashMap<&str, usize> =
         pod.volumes.iter().map(|volume| (volume.name.as_str(), files(&volume.source))).collect();
@@ -18,20 +19,20 @@ pub(super) fn of_workload(containers: &[&Container], pod: &PodTemplate, keys: us
         let sources = container.env_from.len().min(SOURCES);
         let environment = (keys.saturating_mul(sources).saturating_add(container.env.len()))
             .saturating_mul(sources.saturating_add(1));
-        // Each container scans all volumes.
+        // Checking a container scans all of the Pod's volumes, so the sum starts at their number.
         let mounts = container.volume_mounts.iter().map(|mount| volumes.get(mount.name.as_str()));
         let files = mounts.fold(pod.volumes.len(), |sum, files| {
             let files = files.copied().unwrap_or(1);
             let mount = keys.saturating_add(files).saturating_mul(files).saturating_add(pod.volumes.len());
             sum.saturating_add(mount)
         });
-        // Every key may be a finding.
+        // In the worst case, every key produces a finding that must be formatted.
         environment.saturating_add(files).saturating_add(keys.saturating_mul(SENTENCE))
     };
     containers.iter().map(of_container).fold(0, usize::saturating_add)
 }
 
-/// An upper bound of the steps for the start checks, if the Secret has `keys` keys.
+/// Estimates the worst-case cost of checking that all containers can start, for a Secret with `keys` keys.
 pub(super) fn of_start(pod: &PodTemplate, keys: usize) -> usize {
     let paths = pod.volumes.iter().map(|volume| files(&volume.source)).sum::<usize>();
     let of_container = |container: &Container| {
@@ -43,7 +44,7 @@ pub(super) fn of_start(pod: &PodTemplate, keys: usize) -> usize {
     pod.init_containers.iter().chain(&pod.containers).map(of_container).fold(0, usize::saturating_add)
 }
 
-/// How many entries of a volume have to be compared.
+/// The number of entries to compare for a volume: its listed items, plus one per source.
 fn files(source: &VolumeSource) -> usize {
     let of = |source: &SecretSource| source.items.len() + 1;
     match source {

@@ -1,35 +1,35 @@
-//! Models a container's environment in the kubelet's order: first `envFrom`, then `env`, and later entries win. `$(VAR)`
-//! references in literals are not expanded.
+//! Tracks which environment variables of a container hold keys of the contract's Secret. It follows the kubelet's order:
+//! first `envFrom`, then `env`, and later entries win. `$(VAR)` references in literal values are not expanded.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::{Arrival, Declared};
 use crate::rules::facts::{Container, EnvFrom, EnvFromSource, EnvSource};
 
-/// Only the last this many distinct `envFrom` sources are evaluated. Far above real use; it bounds the cost of a
-/// hostile template.
+/// The maximum number of distinct `envFrom` entries evaluated per container; earlier entries are ignored. The limit is far
+/// above real use, and bounds the cost of a hostile template.
 pub(super) const SOURCES: usize = 256;
 
-/// The part of a container's environment that involves the Secret.
+/// A container's `env` and `envFrom`, indexed to find the variables that are set from the contract's Secret.
 pub(super) struct Environment<'a> {
     declared: &'a Declared<'a>,
-    /// `envFrom`, deduplicated by keeping the last occurrence.
+    /// The container's `envFrom` entries. Of identical entries, only the last is kept.
     sources: Vec<&'a EnvFrom>,
-    /// The entries of `env` by their variable.
+    /// The container's `env` entries, grouped by variable name.
     entries: HashMap<&'a str, Vec<&'a EnvSource>>,
-    /// The variables that `env` sets from a key of the Secret, by key.
+    /// Maps each key of the Secret to the names of the variables that `env` sets from it.
     references: HashMap<&'a str, BTreeSet<&'a str>>,
 }
 
-/// A variable that a key of the Secret was written to.
+/// An environment variable that is set from a key of the Secret, though a later entry may overwrite it.
 pub(super) struct Variable {
     pub(super) name: String,
     pub(super) arrival: Arrival,
-    /// Whether a later source that Covenant does not read may overwrite it.
+    /// Whether a later entry might overwrite the variable, such as `envFrom` of a ConfigMap that Covenant does not read.
     pub(super) uncertain: bool,
 }
 
-/// `envFrom`, deduplicated by keeping the last occurrence.
+/// Returns the container's last [`SOURCES`] distinct `envFrom` entries. Of identical entries, only the last is kept.
 pub(super) fn sources(container: &Container) -> Vec<&EnvFrom> {
     let mut seen = HashSet::new();
     let last = container.env_from.iter().rev().filter(|source| seen.insert(*source)).take(SOURCES);
@@ -53,7 +53,7 @@ impl<'a> Environment<'a> {
         environment
     }
 
-    /// Every variable that is set from the key, even if it is overwritten later.
+    /// Returns every environment variable that is set from `key`, including those that a later entry overwrites.
     pub(super) fn variables(&self, key: &str) -> Vec<Variable> {
         let mut names: BTreeSet<String> =
             self.references.get(key).into_iter().flatten().map(|name| (*name).to_owned()).collect();
@@ -62,7 +62,7 @@ impl<'a> Environment<'a> {
         names.into_iter().map(|name| self.replay(name, key)).collect()
     }
 
-    /// A variable that is set from the key and keeps the pod from starting while the key is absent.
+    /// Returns the name of a variable with a non-optional `secretKeyRef` to `key`. The Pod cannot start without that key.
     pub(super) fn mandatory(&self, key: &str) -> Option<&'a str> {
         let is_mandatory = |source: &&EnvSource| {
             matches!(source, EnvSource::SecretKey { name, key: from, optional: false }
@@ -76,7 +76,8 @@ impl<'a> Environment<'a> {
         matches!(&source.source, EnvFromSource::Secret(name) if name == self.declared.secret)
     }
 
-    /// Replays all writes to one variable, in order.
+    /// Applies all `envFrom` and `env` entries to the variable `name` in order, to find out whether it ends up holding
+    /// `key`.
     fn replay(&self, name: String, key: &str) -> Variable {
         let mut variable = Variable { name, arrival: Arrival::Never, uncertain: false };
         for source in &self.sources {
@@ -102,14 +103,15 @@ impl<'a> Environment<'a> {
         variable
     }
 
-    /// Classifies a write of the Secret's key `from` while tracking `key`.
+    /// Classifies an entry that sets a variable from the Secret's key `from`, when we are looking for `key`.
+    /// `through_source` is true for `envFrom`.
     fn own(&self, from: &str, key: &str, optional: bool, through_source: bool) -> Write {
         if from == key {
             return Write::Key { optional };
         }
         let required = self.declared.required(from);
         if through_source && required.is_none() {
-            // Only declared keys are assumed to be in the Secret.
+            // Assume that the Secret has no keys beyond those in the contract, so this `envFrom` does not set the variable.
             Write::Nothing
         } else if required != Some(true) && (optional || through_source) {
             Write::Unknown
@@ -119,15 +121,16 @@ impl<'a> Environment<'a> {
     }
 }
 
-/// One write to a variable.
+/// The effect of one `env` or `envFrom` entry on a variable.
 enum Write {
-    /// Sets it from the tracked key.
+    /// The entry sets the variable from the key that we are looking for.
     Key {
         optional: bool,
     },
-    /// Sets it to another value.
+    /// The entry sets the variable to a different value.
     Another,
-    /// May set it to another value, depending on a source that is not read or a key that may be absent.
+    /// The entry may set the variable to a different value. That depends on an object that Covenant does not read, or on an
+    /// optional key.
     Unknown,
     Nothing,
 }
@@ -135,7 +138,7 @@ enum Write {
 impl Variable {
     fn write(&mut self, write: Write) {
         match write {
-            // An optional reference rewrites the same value, so it does not weaken an earlier one.
+            // The variable already holds this key, so a second, optional reference does not make it optional.
             Write::Key { optional: true } if self.arrival >= Arrival::Optional => self.uncertain = false,
             Write::Key { optional } => {
                 self.arrival = if optional { Arrival::Optional } else { Arrival::Demanded };

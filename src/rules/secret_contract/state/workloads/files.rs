@@ -1,4 +1,4 @@
-//! Models the Secret's files in one container: which volumes hold its keys, and which of them the mounts expose.
+//! Determines which keys of the contract's Secret a container can read as files, given its volumes and mounts.
 
 use std::collections::HashSet;
 
@@ -7,12 +7,12 @@ use crate::rules::facts::{
     Container, PodTemplate, ProjectedSource, SecretSource, VolumeMount, VolumeSource, components, same_path,
 };
 
-/// The mounts of one container whose volume names the Secret.
+/// A container's mounts of the volumes that reference the contract's Secret.
 pub(super) struct Files<'a> {
     declared: &'a Declared<'a>,
     pod: &'a PodTemplate,
     mounts: Vec<(&'a VolumeMount, &'a VolumeSource)>,
-    /// The container's mount paths, as components.
+    /// The paths of all the container's mounts, each split into components.
     places: HashSet<Vec<&'a str>>,
 }
 
@@ -22,22 +22,24 @@ pub(super) struct File<'a> {
     pub(super) arrival: Arrival,
     /// False if a source that Covenant does not read might replace the file.
     pub(super) certain: bool,
-    /// Why the file is missing, and from which volume; `None` if no volume references the Secret.
+    /// Why the key is not available as a file, with the volume's name. `None` if it is available, or if no volume references
+    /// the Secret.
     pub(super) miss: Option<(Miss, &'a str)>,
 }
 
-/// Why a volume of the Secret does not deliver a key. Later variants are nearer misses.
+/// Why a key is not available as a file, although a volume references the Secret. Later variants are closer to working, and
+/// are preferred as hints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Miss {
-    /// The container does not mount it.
+    /// The container does not mount the volume.
     NotMounted,
-    /// `items` leave the key out.
+    /// The volume's `items` do not list the key.
     NotListed,
-    /// `subPath` selects another part of the volume.
+    /// The mount's `subPath` selects a part of the volume that does not contain the key's file.
     OtherPart,
-    /// `subPathExpr` has variables.
+    /// The mount's `subPathExpr` contains variables, so the mounted path is unknown.
     NotLiteral,
-    /// Another item or source of the volume writes the same path.
+    /// Another item or projected source in the volume overwrites the key's file.
     Replaced,
     /// Another mount hides the file.
     Covered,
@@ -49,7 +51,7 @@ impl<'a> File<'a> {
     }
 }
 
-/// Whether another file overwrites this one.
+/// Whether a later item or source of the same volume overwrites a key's file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Replaced {
     No,
@@ -71,7 +73,7 @@ impl<'a> Files<'a> {
         Self { declared, pod, mounts: mounts.collect(), places: places.collect() }
     }
 
-    /// The best result for the key across all mounts.
+    /// Checks whether `key` reaches the container as a file, and returns the best result among all mounts.
     pub(super) fn file(&self, key: &str) -> File<'a> {
         let found = self.mounts.iter().flat_map(|(mount, source)| self.of_mount(mount, source, key));
         found.max().unwrap_or_else(|| {
@@ -82,12 +84,14 @@ impl<'a> Files<'a> {
         })
     }
 
-    /// Whether any mount uses a sub-path. The kubelet does not update such files in a running container.
+    /// Whether any mount of the Secret uses `subPath` or `subPathExpr`. The kubelet does not update such files in a running
+    /// container.
     pub(super) fn has_sub_path(&self) -> bool {
         self.mounts.iter().any(|(mount, _)| mount.has_sub_path())
     }
 
-    /// A volume that lists the key and keeps the pod from starting while the key is absent.
+    /// Returns the name of a mounted, non-optional volume that lists `key` in its `items`. The Pod cannot start without that
+    /// key.
     pub(super) fn mandatory(&self, key: &str) -> Option<&'a str> {
         let lists =
             |source: &SecretSource| !source.optional && source.items.iter().any(|item| item.key == key);
@@ -120,7 +124,8 @@ impl<'a> Files<'a> {
         files
     }
 
-    /// Adds the files of one source. The `later` sources may overwrite them.
+    /// Adds to `files` each file that `source` creates for `key`. `later` has the following sources of a projected volume,
+    /// which may overwrite those files.
     fn of_source(
         &self,
         mount: &'a VolumeMount,
@@ -144,7 +149,7 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// Whether a later source of a projected volume writes another file to the path.
+    /// Whether `source`, a later entry of a projected volume, overwrites the file at `path` with something other than `key`.
     fn replaces(&self, source: &ProjectedSource, path: &str, key: &str) -> Replaced {
         let plain = !path.contains('/');
         match source {
@@ -171,7 +176,7 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// How a mount exposes one file of its volume.
+    /// Determines whether the volume's file at `path` is visible in the container through `mount`.
     fn shown(&self, mount: &'a VolumeMount, path: &str, optional: bool, replaced: Replaced) -> File<'a> {
         let none = |miss| File::none(miss, &mount.name);
         let Some(path) = components(path) else { return none(Miss::NotListed) };
@@ -191,7 +196,8 @@ impl<'a> Files<'a> {
         File { arrival, certain: replaced == Replaced::No, miss: None }
     }
 
-    /// Whether the kubelet replaced the file at `path` with a directory, to serve as the mount point of a nested mount.
+    /// Whether the kubelet replaces the volume's file at `path` with a directory, because a nested mount needs it as a mount
+    /// point.
     fn is_a_folder(&self, mount: &VolumeMount, path: &[&str]) -> bool {
         let same = self.mounts.iter().filter(|(other, _)| other.name == mount.name);
         let mut around = same.filter_map(|(other, _)| components(&other.mount_path));
@@ -202,7 +208,7 @@ impl<'a> Files<'a> {
         })
     }
 
-    /// Whether another mount hides the file at `rest` below this mount.
+    /// Whether a nested mount hides a file of `mount`. `rest` is the file's path relative to the mount point.
     fn is_covered(&self, mount: &VolumeMount, rest: &[&str]) -> bool {
         let Some(place) = components(&mount.mount_path) else { return false };
         let file: Vec<&str> = place.iter().chain(rest).copied().collect();
@@ -211,12 +217,12 @@ impl<'a> Files<'a> {
     }
 }
 
-/// The sources of a volume that name the Secret.
+/// Returns the volume's Secret sources that reference the Secret named `secret`.
 pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterator<Item = &'a SecretSource> {
     source.secrets().filter(move |source| source.name == secret)
 }
 
-/// The effect of a source that writes the same path, unless it is absent.
+/// Classifies an overwrite by another source. It is only certain if that source cannot be absent.
 const fn by(may_be_absent: bool) -> Replaced {
     if may_be_absent { Replaced::Perhaps } else { Replaced::Surely }
 }

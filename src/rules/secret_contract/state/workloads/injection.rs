@@ -1,4 +1,4 @@
-//! The pod templates of a contract's workloads as their Pods will be, with the variables that are injected.
+//! Simulates the webhook's injection of environment variables, so that pod templates are evaluated as their Pods will run.
 
 use std::borrow::Cow;
 
@@ -13,20 +13,20 @@ use crate::rules::injection::{self, Contract, Contracts, Error, Owner};
 /// The remedy if a container's own `env` overrides an injected variable.
 pub(super) const OVERRIDDEN: &str = "remove the variable from the container's env, which wins over injection";
 
-/// Applies injection for one contract.
+/// Simulates variable injection for the workloads of one contract.
 pub(super) struct Injector<'a> {
     contract: &'a EffectiveContract<'a>,
     facts: &'a InjectionFacts,
-    /// This contract and the workloads' other contracts, if they inject.
+    /// The contracts that inject variables: this one if it does, and the others that its workloads request.
     contracts: Contracts,
 }
 
-/// A pod template after injection.
+/// A pod template after simulated injection, with any problems that occurred.
 pub(super) struct Injected<'a> {
     pub(super) pod: Cow<'a, PodTemplate>,
-    /// Why its Pods are refused, or do not get the contract's variables.
+    /// The reasons why the webhook would reject the Pods, or would not inject the contract's variables.
     pub(super) errors: Vec<Error>,
-    /// What could not be read, and may change the result.
+    /// An Unknown verdict for each object that affects injection but could not be read, such as another contract.
     pub(super) unread: Vec<Verdict>,
 }
 
@@ -80,7 +80,7 @@ impl<'a> Injector<'a> {
 
     fn unread<T>(object: &str, lookup: &Lookup<T>) -> Verdict {
         let verdict = Verdict::unread(object, lookup);
-        // The usual remedy names the role for Secrets and workloads.
+        // Override the default remedy. It recommends the role for reading Secrets and workloads, which would not help here.
         if matches!(lookup, Lookup::Forbidden) {
             return verdict.advising("an administrator can apply manifests/rbac again");
         }
@@ -88,7 +88,8 @@ impl<'a> Injector<'a> {
     }
 }
 
-/// Adds the injected variables to the pod templates in `facts`, for code that asks which containers use the Secret.
+/// Adds the injected variables to the pod templates in `facts`, so that callers can see which containers will use the
+/// Secret.
 pub fn apply_injection(contract: &EffectiveContract<'_>, facts: &mut ContractFacts) {
     let injector = Injector::new(contract, &facts.injection);
     for (reference, workload) in contract.workloads.iter().zip(&mut facts.workloads) {

@@ -9,9 +9,10 @@ use crate::api::secret_contract::effective::Consumption;
 use crate::go::quote::quote_bounded;
 use crate::rules::text::{counted, cut};
 
-/// How many names a message lists before it counts the rest.
+/// The maximum number of names listed in a message. The rest are only counted.
 pub(super) const NAMES: usize = 5;
-/// How many sentences of each category a condition's message has before it counts the rest.
+/// The maximum number of sentences per category (findings, notes and so on) in a condition's message. The rest are only
+/// counted.
 const SENTENCES: usize = 3;
 
 /// The message for a required key that does not reach the container.
@@ -28,7 +29,7 @@ pub(super) fn missing(ways: &Ways<'_>) -> String {
     near(ways).map_or_else(|| fault.clone(), |near| format!("{fault} ({near})"))
 }
 
-/// Describes the nearest miss, as a hint.
+/// Builds a hint about how the key almost reaches the container, for example under a different variable name.
 fn near(ways: &Ways<'_>) -> Option<String> {
     let arrived = ways.variables.iter().find(|variable| variable.arrival >= Arrival::Optional);
     if let Some(variable) = arrived {
@@ -54,14 +55,15 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     })
 }
 
-/// The condition's message if there are only findings: the `first` ones, and a count of the rest of `total`.
+/// Builds a condition's message from workload findings. It quotes the first few of `first`, and counts the rest of the
+/// `total`.
 pub fn of_findings(first: impl IntoIterator<Item = String>, total: usize) -> String {
     let mut message = String::new();
     append(&mut message, "finding", first, total);
     message
 }
 
-/// The prefix of each note.
+/// The prefix that marks a note in a condition's message.
 const NOTE: &str = "Note: ";
 
 /// Formats a note for the end of a condition's message.
@@ -74,15 +76,15 @@ pub fn has_note(message: &str) -> bool {
     message.contains(NOTE)
 }
 
-/// Adds as many of the `first` of `total` sentences as fit, and the count of the rest, each of which is a `noun`. The very
-/// first sentence of a message is added in any case.
+/// Appends the first few sentences of `first` to `message`, as far as they fit, and counts the rest of the `total` as "And 3
+/// more findings", with `noun` as the noun. An empty message always gets the first sentence.
 pub(super) fn append(
     message: &mut String,
     noun: &str,
     first: impl IntoIterator<Item = String>,
     total: usize,
 ) {
-    // Room for the count of the rest.
+    // Reserve 40 bytes for the final "And 3 more findings."
     let room = MAX_MESSAGE_BYTES - 40;
     let mut rest = total;
     for sentence in first.into_iter().take(SENTENCES) {

@@ -1,4 +1,5 @@
-//! Notes on how a container uses the Secret: likely mistakes that are not findings.
+//! Detects likely mistakes in how a container uses the Secret. They are reported as notes, which do not affect the
+//! condition's status.
 
 use std::collections::HashMap;
 
@@ -10,10 +11,11 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, EnvFromSource, EnvSource, EnvVar, PodTemplate, SecretFacts};
 use crate::rules::text::listed;
 
-/// Read permissions of the group and of others, without which a file is for root alone.
+/// The file mode bits for read access by group and others. Without them, only root can read a mounted file.
 const READABLE: i64 = 0o044;
 
-/// Values that some releases of the kubelet cannot pass on.
+/// Warns about non-UTF-8 values that are used as environment variables. Some kubelet releases then fail to start the
+/// container.
 pub(super) fn not_utf_8(variables: &Variables<'_>, secret: &SecretFacts) -> Option<String> {
     let is_text = |key: &str| secret.value(key).is_none_or(|value| std::str::from_utf8(value).is_ok());
     let mut keys: Vec<&str> = variables.set.values().flatten().copied().filter(|key| !is_text(key)).collect();
@@ -28,7 +30,7 @@ pub(super) fn not_utf_8(variables: &Variables<'_>, secret: &SecretFacts) -> Opti
     })
 }
 
-/// Files that only root may read, in a container that is not root.
+/// Warns if a non-root container mounts Secret files that only root may read.
 pub(super) fn unreadable_files(
     container: &Container,
     pod: &PodTemplate,
@@ -51,7 +53,8 @@ pub(super) fn unreadable_files(
     })
 }
 
-/// Notes on `$(NAME)` references to the Secret's variables that will not expand as intended.
+/// Warns about two mistakes with `$(NAME)` in `env` values: using a Secret's variable before it is defined, and putting a
+/// value into a URI without percent-encoding.
 pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<String> {
     let mut first: HashMap<&str, usize> = HashMap::new();
     let mut of_secret: HashMap<&str, (usize, &str)> = HashMap::new();
@@ -94,7 +97,7 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
     container.env.iter().enumerate().flat_map(note).flatten().collect()
 }
 
-/// Whether `envFrom` sets the variable, or may do so.
+/// Whether one of the container's `envFrom` entries might set the variable `name`.
 fn may_be_in_a_source(container: &Container, declared: &Declared<'_>, name: &str) -> bool {
     container.env_from.iter().any(|source| {
         let is_own = matches!(&source.source, EnvFromSource::Secret(secret) if secret == declared.secret);

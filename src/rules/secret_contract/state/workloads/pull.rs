@@ -1,4 +1,4 @@
-//! `consumption: ImagePull`: the kubelet pulls the Pod's images with the Secret, and no container needs it.
+//! Checks workloads with `consumption: ImagePull`, where the Secret holds registry credentials and no container needs it.
 
 use super::{Declared, Finding};
 use crate::api::conditions::WorkloadFindingReason::{self, NotAPullSecret, ReferenceMissing};
@@ -9,7 +9,8 @@ const LIST_IT: &str = "add it there; if the Pods get it from their ServiceAccoun
      spec.workloadRefs";
 const DECLARE_IT: &str = "the Pod pulls its images with this Secret: if no container needs it, set spec.workloadRefs[].consumption to ImagePull";
 
-/// Why the kubelet would not pull images with the Secret, each finding with its remedy.
+/// Checks that the Pod lists the Secret in `imagePullSecrets`, and that its type is usable there. Returns each finding with
+/// its remedy.
 pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Finding, &'static str)> {
     let secret = declared.secret;
     let mut findings = Vec::new();
@@ -26,7 +27,8 @@ pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Findi
     findings
 }
 
-/// The remedy for a container's finding. It must not send a registry's login into the container.
+/// Chooses the remedy for a container's finding. For an image pull Secret, it must not advise exposing the credentials to
+/// the container.
 pub(super) fn remedy(
     reason: WorkloadFindingReason,
     pod: &PodTemplate,

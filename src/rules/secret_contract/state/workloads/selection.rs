@@ -1,4 +1,4 @@
-//! Which containers of a pod template the contract is about.
+//! Selects the containers of a pod template that a contract applies to.
 
 use super::Finding;
 use super::message::NAMES;
@@ -8,13 +8,14 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, PodTemplate};
 use crate::rules::text::first_of;
 
-/// The regular containers, and the init containers where the contract includes them.
+/// Returns the Pod's regular containers, plus its init containers if `includeInitContainers` is set.
 fn candidates<'a>(reference: &EffectiveWorkload<'_>, pod: &'a PodTemplate) -> Vec<&'a Container> {
     let init = pod.init_containers.iter().filter(|_| reference.include_init_containers);
     pod.containers.iter().chain(init).collect()
 }
 
-/// The containers of a pod template that a contract is about: the listed ones, or all where none is listed.
+/// Returns the containers that the contract applies to: those in `workloadRefs[].containers`, or all if that list is empty.
+/// Init containers need `includeInitContainers`.
 pub fn selected_containers<'a>(
     reference: &EffectiveWorkload<'_>,
     pod: &'a PodTemplate,
@@ -27,7 +28,8 @@ pub fn selected_containers<'a>(
     containers
 }
 
-/// A finding for each listed name that matches no container. A template without containers gets one with an empty name.
+/// Reports each name in `workloadRefs[].containers` that matches no container. A template without any containers is reported
+/// under an empty name.
 pub(super) fn faults<'a>(reference: &EffectiveWorkload<'a>, pod: &PodTemplate) -> Vec<(&'a str, Finding)> {
     let candidates = candidates(reference, pod);
     if candidates.is_empty() && reference.containers.is_empty() {

@@ -1,5 +1,5 @@
-//! Finds what keeps a container from starting, based on the pod template and the Secret. One such container keeps the
-//! whole Pod from becoming ready, so all containers are checked, not only the selected ones.
+//! Finds problems in the pod template or the Secret that keep a container from starting. One such container keeps the whole
+//! Pod from becoming ready, so all containers are checked, not only those that the contract selects.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -13,11 +13,11 @@ use crate::rules::facts::{
     VolumeSource, components, references,
 };
 
-/// The variables that the kubelet gives to one container, as far as they are known.
+/// The environment variables of one container, as far as they can be derived from the pod template and the Secret.
 pub(super) struct Variables<'a> {
-    /// Each variable with the Secret key that it holds; `None` if its value comes from elsewhere.
+    /// Maps each variable to the Secret key that it holds, or to `None` if its value comes from elsewhere.
     pub(super) set: BTreeMap<String, Option<&'a str>>,
-    /// The prefixes of the sources that are not read.
+    /// The prefixes of the `envFrom` entries whose keys are unknown. Any variable with such a prefix may be defined.
     unread: Vec<&'a str>,
 }
 
@@ -56,15 +56,15 @@ impl<'a> Variables<'a> {
 
     /// Whether the variable is known to be undefined.
     fn lack(&self, name: &str) -> bool {
-        // The kubelet adds variables about the Services of the namespace.
+        // The kubelet adds variables such as `WEB_SERVICE_HOST` for each Service, so such names may be defined.
         let is_of_a_service = name.contains("_SERVICE_") || name.contains("_PORT");
         let is_unread = self.unread.iter().any(|prefix| name.starts_with(prefix));
         !is_of_a_service && !is_unread && !self.set.contains_key(name)
     }
 }
 
-/// Mount errors that keep containers from starting regardless of any Secret, each worded to follow the workload's name, with
-/// its remedy. Empty if the template is too large to evaluate.
+/// Finds mount errors that keep a container from starting, whatever the Secrets contain. Returns (message, remedy) pairs;
+/// the caller prefixes each message with the workload's name. Empty if the template is too large to evaluate.
 pub fn mount_errors(pod: &PodTemplate) -> Vec<(String, &'static str)> {
     if cost::of_start(pod, 0) > cost::STEPS {
         return Vec::new();
@@ -77,7 +77,7 @@ pub fn mount_errors(pod: &PodTemplate) -> Vec<(String, &'static str)> {
     of_containers.chain(of_volumes).map(|(_, reason, error)| (error, reason.next_step())).collect()
 }
 
-/// Finds what keeps this container from starting. [`volumes`] reports errors of whole volumes.
+/// Finds the problems that keep `container` from starting. Errors in a volume itself are reported by [`volumes`].
 pub(super) fn evaluate(
     container: &Container,
     pod: &PodTemplate,
@@ -105,8 +105,8 @@ pub(super) fn evaluate(
     absent.chain(fault.map(|fault| cannot_start(container, &fault))).collect()
 }
 
-/// Volumes that the kubelet cannot set up, each with the first container that mounts it. They block the whole Pod. The
-/// kubelet skips volumes that are not mounted.
+/// Reports the volumes that the kubelet cannot set up, which blocks the whole Pod. Each finding is attributed to the first
+/// container that mounts the volume. Unmounted volumes are ignored, as the kubelet does.
 pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<(&'a Container, Finding)> {
     let mut users: HashMap<&str, &Container> = HashMap::new();
     for container in pod.containers.iter().chain(&pod.init_containers) {
@@ -133,7 +133,8 @@ pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<
 }
 
 impl Declared<'_> {
-    /// Reports a key that `place` needs but the Secret lacks. Skips required keys, which `KeysValid` already reports.
+    /// Reports `key` if the Secret lacks it. `place` describes the variable or volume that needs it. Keys that the contract
+    /// requires are skipped, because `KeysValid` already reports them.
     fn absent(&self, key: &str, place: &str) -> Option<Finding> {
         let is_skipped = !self.lacks(key) || self.required(key) == Some(true);
         let secret = self.secret;
@@ -148,7 +149,7 @@ fn cannot_start(container: &Container, fault: &str) -> Finding {
     (None, WorkloadFindingReason::MountFails, fault)
 }
 
-/// A `subPathExpr` with a variable that the container does not have.
+/// Reports a `subPathExpr` that uses an environment variable which the container does not define.
 fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option<String> {
     mounts.iter().find_map(|mount| {
         let used = references(mount.sub_path_expr.as_deref()?);
@@ -158,8 +159,9 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
     })
 }
 
-/// Finds a mount that fails because it is nested in a read-only Secret or projected volume. The kubelet creates a directory as
-/// the mount point, so a whole volume can be mounted there but a single file cannot. Inside a `subPath` mount it creates none.
+/// Finds a mount that fails because it is nested in a read-only Secret or projected volume. The kubelet creates the mount
+/// point there as a directory, so mounting a directory works, but mounting a single file fails. Inside a `subPath` mount,
+/// the kubelet creates no mount point at all.
 fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'_>) -> Option<String> {
     let places: Vec<Option<Vec<&str>>> =
         mounts.iter().map(|(mount, _)| components(&mount.mount_path)).collect();
@@ -169,12 +171,12 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
             let rest = place.strip_prefix(around.as_ref()?.as_slice()).filter(|rest| !rest.is_empty())?;
             Some((rest, *outer, *volume))
         });
-        // The innermost enclosing mount holds the mount point.
+        // The mount point is created in the innermost enclosing mount, so only check that one.
         let (rest, outer, volume) = around.min_by_key(|(rest, ..)| rest.len())?;
         let fails = if outer.has_sub_path() {
             lacks_place(volume, &part_of(outer), rest, declared)
         } else {
-            // The kubelet has replaced the file itself with the mount point's directory.
+            // If a file is mounted onto itself, the kubelet has already replaced it with a directory, so the mount succeeds.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
             !matches!(volume, VolumeSource::Other) && !is_folder && shows_a_file(inner, source, declared)
@@ -186,7 +188,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
     })
 }
 
-/// Whether a part of a volume has files, but nothing at `rest`.
+/// Whether a mount point is known to be missing: the volume's directory `part` has files, but none at or below the relative
+/// path `rest`.
 fn lacks_place(volume: &VolumeSource, part: &[String], rest: &[&str], declared: &Declared<'_>) -> bool {
     let paths = listed(volume, declared).into_iter().filter_map(components);
     let is_in_part = |path: &Vec<&str>| {
@@ -198,14 +201,15 @@ fn lacks_place(volume: &VolumeSource, part: &[String], rest: &[&str], declared: 
         && !inside.iter().any(|path| path.get(part.len()..).is_some_and(|path| path.starts_with(rest)))
 }
 
-/// The components of `subPath`; empty if it has variables or the whole volume is mounted.
+/// The path components of the mount's `subPath`. Empty if the path contains variables, or if the whole volume is mounted.
 fn part_of(mount: &VolumeMount) -> Vec<String> {
     let part = mount.literal_sub_path();
     let parts = part.as_deref().and_then(components).unwrap_or_default();
     parts.into_iter().map(str::to_owned).collect()
 }
 
-/// Whether `subPath` names a file of a Secret or projected volume. The kubelet creates a missing path as a directory.
+/// Whether the mount's `subPath` selects an existing file of a Secret or projected volume. For a missing path, the kubelet
+/// creates a directory.
 fn shows_a_file(mount: &VolumeMount, source: &VolumeSource, declared: &Declared<'_>) -> bool {
     let part = part_of(mount);
     let is_it = |path: &str| !part.is_empty() && components(path).is_some_and(|path| path == part);
@@ -239,7 +243,7 @@ fn file_and_folder(source: &VolumeSource, declared: &Declared<'_>) -> Option<Str
     both.map(|(file, _)| file.join("/"))
 }
 
-/// The paths that a volume lists explicitly, except those of keys that may be absent.
+/// Returns the file paths that a volume lists explicitly, as in `items`. Paths of keys that may be absent are left out.
 fn listed<'a>(source: &'a VolumeSource, declared: &Declared<'_>) -> Vec<&'a str> {
     let of_secret = |secret: &'a SecretSource| {
         let is_there = |key: &str| {

@@ -1,4 +1,4 @@
-//! Table tests of pod templates, with the expected findings.
+//! Shared helpers for the table tests of the `WorkloadsConfigured` condition. The contract's Secret is always named `web`.
 
 mod environment;
 mod files;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 
-/// A variable that is set from a key of the contract's Secret.
+/// An `env` entry that sets `variable` from `key` of the contract's Secret.
 fn from_key(variable: &str, key: &str) -> Value {
     json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": "web", "key": key}}})
 }
@@ -26,7 +26,7 @@ fn literal(variable: &str, value: &str) -> Value {
     json!({"name": variable, "value": value})
 }
 
-/// Every key of the contract's Secret.
+/// An `envFrom` entry that imports every key of the contract's Secret.
 fn all() -> Value {
     json!({"secretRef": {"name": "web"}})
 }
@@ -46,7 +46,8 @@ fn workload(pod: &Value) -> Lookup<WorkloadFacts> {
     Lookup::Found(WorkloadFacts::of_object(&object))
 }
 
-/// The spec of a contract with these keys and one reference with these fields beside its name.
+/// Builds a contract spec with the given `requiredKeys` and one workload, the Deployment `web`. `reference` has extra fields
+/// for its `workloadRefs` entry.
 fn spec(keys: &Value, mut reference: Value) -> Value {
     reference["apiVersion"] = json!("apps/v1");
     reference["kind"] = json!("Deployment");
@@ -77,12 +78,12 @@ fn evaluated_with(
     evaluated
 }
 
-/// The keys that the Secret has.
+/// Builds the set of keys that the test's Secret contains.
 fn present(keys: &[&str]) -> BTreeSet<String> {
     keys.iter().map(|key| (*key).to_owned()).collect()
 }
 
-/// Asserts the invariants of every outcome.
+/// Asserts what must be true of every result, such as that messages are well-formed and within the size limit.
 fn check(evaluated: &Workloads) {
     let message = &evaluated.verdict.message();
     assert!(!message.is_empty() && message.len() <= MAX_MESSAGE_BYTES, "{message}");
@@ -106,7 +107,7 @@ fn check(evaluated: &Workloads) {
     assert_eq!(!evaluated.findings.is_empty(), is_missing, "{message}");
 }
 
-/// Each finding as `container key Reason`, and `note` where the message has one.
+/// Formats each finding as `container key Reason`. Appends `note` if the condition's message contains a note.
 fn summarize(evaluated: &Workloads) -> Vec<String> {
     let words = evaluated.findings.iter().map(|finding| {
         let key = finding.key.as_deref().unwrap_or("-");

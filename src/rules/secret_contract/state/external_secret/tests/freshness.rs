@@ -100,7 +100,7 @@ fn the_time_of_the_last_refresh() {
     ]);
 }
 
-/// The status is fresh up to the deadline and overdue a nanosecond later, which is when it must be re-evaluated.
+/// The status is fresh until the deadline, and stale one nanosecond later. `next_change` must be that exact instant.
 #[test]
 fn the_instant_at_which_it_becomes_overdue() {
     for (interval, latest) in [

@@ -1,8 +1,9 @@
-//! Keys as environment variables.
+//! Tests of whether a Secret's keys reach a container as environment variables.
 
 use super::*;
 
-/// Keys, the container's `env` and `envFrom`, and the expected findings of container `app`, by key.
+/// A test case: its description, the contract's `requiredKeys`, the container's `env` and `envFrom`, and the expected
+/// findings.
 pub(super) type Row = (&'static str, Value, Value, Value, &'static [&'static str]);
 
 pub(super) fn run(consumption: &str, rows: Vec<Row>) {

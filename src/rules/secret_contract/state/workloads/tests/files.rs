@@ -1,8 +1,8 @@
-//! Keys as files of volumes.
+//! Tests of whether a Secret's keys reach a container as mounted files.
 
 use super::*;
 
-/// The pod's volume `v`, the container's mounts, and the expected findings of key `K`.
+/// A test case: its description, the Pod's volume `v`, the container's mounts, and the expected findings for the key `K`.
 type Row = (&'static str, Value, Value, &'static [&'static str]);
 
 fn run(keys: &Value, consumption: &str, rows: Vec<Row>) {
@@ -341,7 +341,7 @@ fn optional_volumes() {
             ],
         );
     }
-    // With consumption Any, a non-optional variable makes up for an optional volume.
+    // With `consumption: Any`, an optional volume is accepted if a non-optional variable also delivers the key.
     let pod = json!({
         "containers": [{"name": "app", "env": [from_key("V", "K")], "volumeMounts": mounted()}],
         "volumes": [{"name": "v", "secret": {"secretName": "web", "optional": true}}],

@@ -1,4 +1,4 @@
-//! Several writers of one environment variable.
+//! Tests of which entry wins when several `env` or `envFrom` entries set the same variable.
 
 use super::environment::{k, named, run};
 use super::*;

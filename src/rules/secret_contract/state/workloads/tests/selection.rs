@@ -1,4 +1,4 @@
-//! Tests of container selection.
+//! Tests of which containers a contract's `workloadRefs` entry selects.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! What keeps containers from starting. Each row was seen on a kubelet of Kubernetes 1.34.
+//! Tests of the problems that keep a container from starting. The expected results were observed on a Kubernetes 1.34
+//! kubelet.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Tests of the combined verdict on all workloads, and of its message.
+//! Tests of how the results for several workloads combine into the `WorkloadsConfigured` condition and its message.
 
 use proptest::prelude::*;
 
@@ -22,7 +22,7 @@ fn going(lookup: Lookup<WorkloadFacts>) -> Lookup<WorkloadFacts> {
     lookup.map(|facts| WorkloadFacts { terminating: true, ..facts })
 }
 
-/// A contract with one key and these workloads, named by their index.
+/// Evaluates a contract that requires the key `K` against `workloads`, which are named `w0`, `w1` and so on.
 fn together(workloads: Vec<Lookup<WorkloadFacts>>) -> Workloads {
     let names: Vec<String> = (0..workloads.len()).map(|index| format!("w{index}")).collect();
     named(&names, &workloads)
@@ -318,7 +318,8 @@ proptest! {
         prop_assert_eq!(before.variables, after.variables);
     }
 
-    /// If the last entry is a reference, the key always arrives; if it is a literal, never.
+    /// Whatever `envFrom` contains, the last `env` entry decides: a `secretKeyRef` delivers the key, and a literal value
+    /// does not.
     #[test]
     fn the_last_env_entry_wins(sources in proptest::collection::vec(any_source(), 0..6)) {
         let keys = json!([{"name": "K", "envName": "PK"}]);
