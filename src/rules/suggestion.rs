@@ -3,19 +3,19 @@
 use strsim::osa_distance;
 
 /// The largest edit distance that counts as a typo.
-const FARTHEST: usize = 2;
+const MAX_DISTANCE: usize = 2;
 
 /// Longer words get no suggestion. No field name is that long, and computing the edit distance takes quadratic time.
-const LONGEST: usize = 64;
+const MAX_WORD_BYTES: usize = 64;
 
 /// Returns the word in `known` that is closest to `word`, if it is at most two edits away. Case is ignored.
 pub fn nearest<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    if word.len() > LONGEST {
+    if word.len() > MAX_WORD_BYTES {
         return None;
     }
     known
         .map(|candidate| (osa_distance(&word.to_lowercase(), &candidate.to_lowercase()), candidate))
-        .filter(|(distance, candidate)| *distance <= FARTHEST && *distance < candidate.len())
+        .filter(|(distance, candidate)| *distance <= MAX_DISTANCE && *distance < candidate.len())
         .min_by_key(|(distance, _)| *distance)
         .map(|(_, candidate)| candidate)
 }

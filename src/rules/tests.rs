@@ -8,7 +8,7 @@ use super::*;
 const MANY: usize = 5_000;
 
 /// The maximum allowed size of one object's findings, measured as the length of their `Debug` output.
-const HELD: usize = 1 << 20;
+const MAX_FINDINGS_SIZE: usize = 1 << 20;
 
 fn validate(kind: Kind, spec: &Value) -> Findings {
     shape(kind, &json!({"metadata": {"name": "a", "namespace": "b"}, "spec": spec}), &Installation::default())
@@ -45,9 +45,9 @@ fn findings_use_bounded_memory() {
     let full = Kind::ALL.iter().map(|kind| (*kind, Value::Object(unknown(MANY))));
     for (kind, spec) in objects.into_iter().chain(full) {
         let findings = validate(kind, &spec);
-        let held = format!("{findings:?}").len();
+        let size = format!("{findings:?}").len();
         let what: String = spec.to_string().chars().take(100).collect();
-        assert!(findings.has_errors() && held < HELD, "{kind} {what}: {held} characters");
+        assert!(findings.has_errors() && size < MAX_FINDINGS_SIZE, "{kind} {what}: {size} characters");
     }
 }
 

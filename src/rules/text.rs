@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn is_longer_by_its_characters() {
+    fn is_longer_counts_characters_not_bytes() {
         for (text, characters) in [("", 0), ("a", 1), ("äö", 2), ("€€€", 3), ("𝄞𝄞", 2), ("abcdefghi", 9)]
         {
             for limit in 0..12 {

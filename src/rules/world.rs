@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_follow_their_objects() {
+    fn index_is_updated_on_insert_remove_and_replace() {
         let kind = Kind::PostgreSQLDatabase;
         let database = |name: &str, role: &str| {
             json!({"metadata": {"name": name, "uid": format!("uid-{name}")},

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn conditions_are_a_map_and_foreign_ones_stay() {
+    fn condition_order_is_ignored_and_foreign_conditions_are_kept() {
         let found = report(ConditionStatus::True, ContractReason::RulesSatisfied);
         let mut stored = of_report(&found, &SecretContractStatus::default(), 1, at(FIRST));
         stored.conditions.reverse();

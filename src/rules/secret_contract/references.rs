@@ -105,17 +105,17 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
 
 /// Validates the annotation name that `rotatedAtAnnotation` specifies, and returns the error messages.
 fn annotation_errors(annotation: &str) -> Vec<String> {
-    let mut faults = qualified_name(annotation);
+    let mut errors = qualified_name(annotation);
     match annotation.split_once('/') {
-        None => faults.push("must have a prefix (e.g. 'example.com/rotated-at')".to_owned()),
+        None => errors.push("must have a prefix (e.g. 'example.com/rotated-at')".to_owned()),
         Some((prefix, _)) => {
             let is_inside = |domain: &&str| {
                 prefix.strip_suffix(*domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
             };
             if let Some(domain) = ["kubernetes.io", "k8s.io"].into_iter().find(is_inside) {
-                faults.push(format!("must not be in the domain {domain}, which is Kubernetes' own"));
+                errors.push(format!("must not be in the domain {domain}, which is Kubernetes' own"));
             }
         }
     }
-    faults
+    errors
 }

@@ -146,7 +146,7 @@ impl Roots {
                 changes.apply(root, &mut evaluation);
             }
             if root.has_skipped(Skipped::Step) {
-                evaluation.findings.iter_mut().for_each(lower);
+                evaluation.findings.iter_mut().for_each(downgrade_to_warning);
             }
             evaluation
         })
@@ -261,7 +261,7 @@ fn replace(findings: &mut Vec<Finding>, finding: Finding) {
 }
 
 /// Downgrades an error to a warning, because a build step that Covenant skipped may have caused it.
-fn lower(finding: &mut Finding) {
+fn downgrade_to_warning(finding: &mut Finding) {
     if finding.severity == Severity::Error {
         finding.severity = Severity::Warning;
         finding.text.summary += " (unless a build step that is not followed changes this)";

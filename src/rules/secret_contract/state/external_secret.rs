@@ -46,11 +46,11 @@ fn check(
         let message = format!("ExternalSecret \"{name}\" is being deleted");
         return Err(Verdict::no(ContractReason::ExternalSecretTerminating, message));
     }
-    let fault = other_target(name, secret_name, producer)
+    let problem = other_target(name, secret_name, producer)
         .or_else(|| not_ready(name, producer))
         .or_else(|| no_secret(name, secret_name, producer, &facts.secret))
         .or_else(|| not_owned(name, secret_name, producer, &facts.secret));
-    fault.map_or_else(|| freshness::evaluate(name, producer, now), Err)
+    problem.map_or_else(|| freshness::evaluate(name, producer, now), Err)
 }
 
 /// The verdict for an ExternalSecret that is missing or could not be read.

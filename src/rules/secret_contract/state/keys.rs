@@ -83,7 +83,9 @@ pub(super) fn evaluate<'a>(
         }
     };
     let Some(mismatch) = type_mismatch(contract, facts) else { return (verdict, keys) };
-    let message = keys.faults().map_or_else(|| mismatch.clone(), |faults| format!("{mismatch}; {faults}"));
+    let message = keys
+        .error_summary()
+        .map_or_else(|| mismatch.clone(), |error_summary| format!("{mismatch}; {error_summary}"));
     (Verdict::no(ContractReason::TypeMismatch, message), keys)
 }
 
@@ -113,7 +115,7 @@ impl Keys<'_> {
     fn of_future(&mut self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<Verdict> {
         let (keys, maker) = future_keys(facts)?;
         self.missing = missing_from(contract, keys);
-        let message = format!("{}, in the {maker}", self.faults()?);
+        let message = format!("{}, in the {maker}", self.error_summary()?);
         Some(Verdict::no(ContractReason::KeysInvalid, message).advising(""))
     }
 
@@ -147,7 +149,7 @@ impl Keys<'_> {
             let value = value.expose();
             match plausibility::inspect(name, value) {
                 Some(Implausible::LineBreak)
-                    if rule.is_some_and(|rule| self.rules_on_line_break(rule, value)) => {}
+                    if rule.is_some_and(|rule| self.has_rule_for_line_break(rule, value)) => {}
                 Some(implausible) => drop(found.insert(name, implausible)),
                 None => {}
             }
@@ -163,7 +165,7 @@ impl Keys<'_> {
 
     /// Whether the key's `format` or `pattern` already decides if a trailing line break is valid. If so, no separate warning
     /// is needed.
-    fn rules_on_line_break(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
+    fn has_rule_for_line_break(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
         let line = without_line_break(value).unwrap_or(value);
         key.format != Format::None
             || key.pattern.is_some_and(|pattern| self.matches(pattern, value) != self.matches(pattern, line))
@@ -176,8 +178,8 @@ impl Keys<'_> {
     /// Reports a value that cannot be passed as an environment variable, and so would keep the container from starting.
     fn representation(&mut self, name: &str, variable: &str, secret: &SecretFacts) {
         let Some(value) = secret.value(name) else { return };
-        if let Some(wrong) = variable_error(variable, value) {
-            self.violation(name, ViolationRule::Representation, wrong);
+        if let Some(problem) = variable_error(variable, value) {
+            self.violation(name, ViolationRule::Representation, problem);
         }
     }
 
@@ -216,13 +218,13 @@ impl Keys<'_> {
         let line = without_line_break(value);
         let mut exceeded = false;
         if let Some(pattern) = key.pattern {
-            let wrong = "does not match the rule's pattern";
+            let problem = "does not match the rule's pattern";
             match self.matches(pattern, value) {
                 Some(true) => {}
                 Some(false) if line.is_some_and(|line| self.matches(pattern, line) == Some(true)) => {
-                    self.line_break(name, ViolationRule::Pattern, wrong);
+                    self.line_break(name, ViolationRule::Pattern, problem);
                 }
-                Some(false) => self.violation(name, ViolationRule::Pattern, wrong),
+                Some(false) => self.violation(name, ViolationRule::Pattern, problem),
                 None => exceeded = true,
             }
         }
@@ -243,7 +245,7 @@ impl Keys<'_> {
     }
 
     fn format(&mut self, name: &str, key: &EffectiveKey<'_>, value: &[u8]) {
-        let (is_valid, wrong, remedy): (fn(&[u8]) -> bool, _, _) = match key.format {
+        let (is_valid, problem, remedy): (fn(&[u8]) -> bool, _, _) = match key.format {
             Format::None | Format::Unknown(_) => return,
             Format::Json => (format::json::is_valid, "is not valid JSON", ""),
             Format::Uri => (format::uri::is_valid, "is not an absolute URI", ENCODE),
@@ -253,12 +255,12 @@ impl Keys<'_> {
             return;
         }
         if without_line_break(value).is_some_and(is_valid) {
-            self.line_break(name, ViolationRule::Format, wrong);
+            self.line_break(name, ViolationRule::Format, problem);
         } else if decode_base64(value).is_some_and(|decoded| is_valid(&decoded)) {
-            let wrong = format!("{wrong}: it would be valid after decoding base64 once more");
-            self.advise(name, ViolationRule::Format, &wrong, ENCODE_ONCE);
+            let problem = format!("{problem}: it would be valid after decoding base64 once more");
+            self.advise(name, ViolationRule::Format, &problem, ENCODE_ONCE);
         } else {
-            self.advise(name, ViolationRule::Format, wrong, remedy);
+            self.advise(name, ViolationRule::Format, problem, remedy);
         }
     }
 
@@ -269,12 +271,12 @@ impl Keys<'_> {
         let Ok(required) = duration::parse(validity) else { return };
         let required = SignedDuration::from_nanos(required.nanoseconds());
         let Some(expiry) = tls::earliest_expiry(value) else {
-            let wrong = "has no PEM certificate, or one that cannot be read";
-            return self.advise(name, ViolationRule::MinValidity, wrong, "");
+            let problem = "has no PEM certificate, or one that cannot be read";
+            return self.advise(name, ViolationRule::MinValidity, problem, "");
         };
         if expiry.duration_since(self.now) < required {
-            let wrong = format!("has a certificate that is not valid for another {validity}");
-            self.violation(name, ViolationRule::MinValidity, &wrong);
+            let problem = format!("has a certificate that is not valid for another {validity}");
+            self.violation(name, ViolationRule::MinValidity, &problem);
         } else {
             // The rule starts to fail one nanosecond after the remaining validity equals `minValidity`.
             self.changes_at(expiry.checked_sub(required - SignedDuration::from_nanos(1)).ok());
@@ -287,22 +289,22 @@ impl Keys<'_> {
     }
 
     /// Reports a value that would be valid without its trailing line break.
-    fn line_break(&mut self, key: &str, rule: ViolationRule, wrong: &str) {
-        self.advise(key, rule, &format!("{wrong}: it ends in a line break"), WITHOUT_LINE_BREAK);
+    fn line_break(&mut self, key: &str, rule: ViolationRule, problem: &str) {
+        self.advise(key, rule, &format!("{problem}: it ends in a line break"), WITHOUT_LINE_BREAK);
     }
 
-    fn violation(&mut self, key: &str, rule: ViolationRule, wrong: &str) {
-        self.advise(key, rule, wrong, rule.reason().next_step());
+    fn violation(&mut self, key: &str, rule: ViolationRule, problem: &str) {
+        self.advise(key, rule, problem, rule.reason().next_step());
     }
 
-    fn advise(&mut self, key: &str, rule: ViolationRule, wrong: &str, remedy: &'static str) {
-        let text = Message { summary: format!("\"{key}\" {wrong}").into(), remedy: remedy.into() };
+    fn advise(&mut self, key: &str, rule: ViolationRule, problem: &str, remedy: &'static str) {
+        let text = Message { summary: format!("\"{key}\" {problem}").into(), remedy: remedy.into() };
         self.violations.push(Violation { key: key.to_owned(), rule, text });
     }
 
     fn verdict(&self, contract: &EffectiveContract<'_>) -> Verdict {
-        if let Some(faults) = self.faults() {
-            return Verdict::no(ContractReason::KeysInvalid, faults).advising("");
+        if let Some(error_summary) = self.error_summary() {
+            return Verdict::no(ContractReason::KeysInvalid, error_summary).advising("");
         }
         if !self.exceeded.is_empty() {
             let keys = names(&self.exceeded);
@@ -325,7 +327,7 @@ impl Keys<'_> {
 
     /// Summarises the missing keys and violations in one message, with counts and the first few names. `None` if there are
     /// none.
-    fn faults(&self) -> Option<String> {
+    fn error_summary(&self) -> Option<String> {
         let mut missing: Vec<&String> = self.missing.iter().collect();
         missing.sort_unstable();
         let mut broken: Vec<&Violation> = self.violations.iter().collect();

@@ -325,14 +325,14 @@ impl Report {
             return None;
         }
         let errors: Vec<&Finding> = findings.errors().collect();
-        let faults = errors.iter().map(|finding| finding.line()).collect::<Vec<_>>().join("; ");
+        let summary = errors.iter().map(|finding| finding.line()).collect::<Vec<_>>().join("; ");
         let later = errors.iter().all(|finding| is_of_a_later_version(finding));
         let (ready, rest) = if later {
             let rest = "Not evaluated: this version does not support all of the spec";
-            (Verdict::unknown(ContractReason::NotSupported, faults), rest)
+            (Verdict::unknown(ContractReason::NotSupported, summary), rest)
         } else {
             let rest = "Not evaluated: the spec is invalid";
-            (Verdict::no(ContractReason::InvalidSpec, faults), rest)
+            (Verdict::no(ContractReason::InvalidSpec, summary), rest)
         };
         let rest = Verdict::unknown(ready.reason, rest).advising("see Ready");
         let mut conditions: Vec<_> =

@@ -118,7 +118,7 @@ fn absent_keys() {
 }
 
 #[test]
-fn secrets_that_are_not_there_or_cannot_be_read() {
+fn missing_unreadable_or_terminating_secret() {
     let spec = json!({"requiredKeys": [{"name": "K"}], "rotation": {"maxAge": "24h"}});
     for (lookup, exists, others, ready) in [
         (Lookup::Absent, (False, Why::SecretNotFound), (Unknown, Why::SecretNotFound), False),
@@ -133,9 +133,9 @@ fn secrets_that_are_not_there_or_cannot_be_read() {
         assert_eq!(reported(&report, Is::Ready), (ready, exists.1));
         assert_eq!((&report.observed_secret, report.missing_keys.len()), (&None, 0));
     }
-    let mut going = secret(&[("K", b"x")]);
-    going.terminating = true;
-    let report = evaluated(spec, Lookup::Found(going));
+    let mut terminating = secret(&[("K", b"x")]);
+    terminating.terminating = true;
+    let report = evaluated(spec, Lookup::Found(terminating));
     assert_eq!(reported(&report, Is::SecretExists), (True, Why::SecretTerminating));
     assert_eq!(reported(&report, Is::KeysValid), (True, Why::RulesSatisfied));
     assert_eq!(report.observed_secret.unwrap().resource_version, "7");
@@ -352,7 +352,7 @@ fn ready_names_every_failing_check_despite_long_messages() {
 }
 
 #[test]
-fn ordinary_patterns_cost_a_small_part_of_the_steps() {
+fn ordinary_patterns_fit_in_a_tenth_of_the_step_budget() {
     let certificate =
         format!("-----BEGIN CERTIFICATE-----\n{}-----END CERTIFICATE-----\n", "TWFu".repeat(1_000));
     let token = format!("{0}.{0}.{0}", "eyJhbGciOi_-".repeat(40));

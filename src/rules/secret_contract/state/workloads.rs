@@ -125,7 +125,7 @@ pub(super) fn evaluate(
                     outcome.found(contract, &declared, reference, &injected.pod, facts.terminating);
                 }
             }
-            other => outcome.tell(not_found(reference, other)),
+            other => outcome.add_verdict(not_found(reference, other)),
         }
     }
     let verdict = outcome.verdict(contract, &declared);
@@ -168,7 +168,7 @@ impl Outcome {
         self.notes.insert(format!("{} is not checked until it is created again", name(reference)));
     }
 
-    fn tell(&mut self, verdict: Verdict) {
+    fn add_verdict(&mut self, verdict: Verdict) {
         self.sentences.entry(verdict.reason).or_default().insert(verdict.text.sentence());
     }
 
@@ -194,7 +194,7 @@ impl Outcome {
             }
         }
         for verdict in &injected.unread {
-            self.tell(verdict.clone());
+            self.add_verdict(verdict.clone());
         }
         injected.errors.is_empty() && (injected.unread.is_empty() || contract.injects())
     }
@@ -215,7 +215,7 @@ impl Outcome {
         if cost > cost::STEPS {
             let summary = format!("The pod template of {workload} has more entries than are evaluated");
             let verdict = Verdict::unknown(ContractReason::EvaluationLimitExceeded, summary);
-            return self.tell(verdict.advising("select fewer containers or shorten it"));
+            return self.add_verdict(verdict.advising("select fewer containers or shorten it"));
         }
         let note_on = |container: &Container, note: String| {
             format!("{workload}, container {}: {note}", quote_bounded(&container.name))
@@ -241,7 +241,7 @@ impl Outcome {
             // Skip the remaining checks for a terminating workload. Its variables were still collected above, because its
             // containers may start again.
             let summary = format!("{workload} is being deleted");
-            return self.tell(Verdict::no(ContractReason::WorkloadTerminating, summary));
+            return self.add_verdict(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
         for (container, finding) in selection::faults(reference, pod) {
             self.finding(reference, container, finding);

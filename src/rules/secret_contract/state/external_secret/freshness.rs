@@ -11,7 +11,7 @@ use crate::rules::facts::ExternalSecretFacts;
 /// The External Secrets Operator's default for `spec.refreshInterval`.
 const DEFAULT_INTERVAL: SignedDuration = SignedDuration::from_hours(1);
 /// A refresh counts as overdue when it is late by this much or by a tenth of the refresh interval, whichever is longer.
-const LEAST_GRACE: SignedDuration = SignedDuration::from_mins(5);
+const MIN_GRACE: SignedDuration = SignedDuration::from_mins(5);
 
 /// Returns `Err` if the ExternalSecret's status is stale. Otherwise returns the time when it will become stale, if ever.
 pub(super) fn evaluate(
@@ -20,14 +20,14 @@ pub(super) fn evaluate(
     now: Timestamp,
 ) -> Result<Option<Timestamp>, Verdict> {
     let stale = |summary: String| Verdict::unknown(ContractReason::ExternalSecretStale, summary);
-    let report = |fault: &str| stale(format!("The report of ExternalSecret \"{name}\" {fault}"));
+    let report = |problem: &str| stale(format!("The report of ExternalSecret \"{name}\" {problem}"));
     // Treat an unknown `refreshPolicy` as Periodic, which has the strictest checks.
     let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
     let interval = interval(facts);
     // With CreatedOnce or a zero interval, the operator syncs only once, so an old synced generation is expected.
-    let is_made_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
+    let syncs_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
         || is_periodic && interval.is_some_and(|interval| !interval.is_positive());
-    if !is_made_once && !is_synced(facts) {
+    if !syncs_once && !is_synced(facts) {
         return Err(report(if facts.generation.and(synced_generation(facts)).is_some() {
             "is about an earlier version of it"
         } else {
@@ -50,10 +50,10 @@ pub(super) fn evaluate(
         return Err(stale(summary).advising("correct it"));
     };
     // Skip the overdue check if there is no periodic refresh, or if sync windows may delay it for days.
-    if is_made_once || facts.sync_windows {
+    if syncs_once || facts.sync_windows {
         return Ok(None);
     }
-    let grace = LEAST_GRACE.max(interval / 10);
+    let grace = MIN_GRACE.max(interval / 10);
     match refreshed.checked_add(interval.saturating_add(grace)) {
         Ok(latest) if now > latest => Err(stale(format!(
             "The last refresh of ExternalSecret \"{name}\" is longer ago than its refreshInterval allows"

@@ -106,22 +106,22 @@ fn evaluated(object: &Value, secret: Lookup<SecretFacts>) -> Timed {
     evaluated_at(Lookup::Found(ExternalSecretFacts::of_object(object)), secret, NOW)
 }
 
-type Said = (ConditionStatus, Why);
+type StatusAndReason = (ConditionStatus, Why);
 
-fn reported(producer: &Timed) -> Said {
+fn reported(producer: &Timed) -> StatusAndReason {
     (producer.verdict.status, producer.verdict.reason)
 }
 
-const READY: Said = (True, Why::ExternalSecretReady);
-const NOT_READY: Said = (False, Why::ExternalSecretNotReady);
-const PENDING: Said = (Unknown, Why::Pending);
-const STALE: Said = (Unknown, Why::ExternalSecretStale);
-const MISMATCH: Said = (False, Why::TargetMismatch);
-const MISSING: Said = (False, Why::TargetMissing);
-const NOT_OWNED: Said = (False, Why::NotOwned);
-const GOING: Said = (False, Why::ExternalSecretTerminating);
+const READY: StatusAndReason = (True, Why::ExternalSecretReady);
+const NOT_READY: StatusAndReason = (False, Why::ExternalSecretNotReady);
+const PENDING: StatusAndReason = (Unknown, Why::Pending);
+const STALE: StatusAndReason = (Unknown, Why::ExternalSecretStale);
+const MISMATCH: StatusAndReason = (False, Why::TargetMismatch);
+const MISSING: StatusAndReason = (False, Why::TargetMissing);
+const NOT_OWNED: StatusAndReason = (False, Why::NotOwned);
+const TERMINATING: StatusAndReason = (False, Why::ExternalSecretTerminating);
 
-fn check(rows: Vec<(&str, Value, Said)>) {
+fn check(rows: Vec<(&str, Value, StatusAndReason)>) {
     for (what, change, expected) in rows {
         assert_eq!(reported(&evaluated(&with(change), owned())), expected, "{what}");
     }
@@ -224,7 +224,7 @@ fn ready_condition_of_the_external_secret() {
         ("the same of a manifest", ready("True", "ResourceMissing"), MISSING),
         ("another reason", ready("True", "SomethingElse"), READY),
         ("no reason", json!({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}), READY),
-        ("being deleted", json!({"metadata": {"deletionTimestamp": NOW}}), GOING),
+        ("being deleted", json!({"metadata": {"deletionTimestamp": NOW}}), TERMINATING),
     ]);
     let manifest = evaluated(
         &with(json!({"metadata": {"uid": null, "generation": null}, "status": null})),
@@ -236,7 +236,7 @@ fn ready_condition_of_the_external_secret() {
 
 #[test]
 fn secret_ownership() {
-    let stranger = || secret(&[("ExternalSecret", "web", "another-uid"), ("Deployment", "web", "d")]);
+    let foreign_owned = || secret(&[("ExternalSecret", "web", "another-uid"), ("Deployment", "web", "d")]);
     let policy = |word: Option<&str>| with(json!({"spec": {"target": {"creationPolicy": word}}}));
     let no_uid = || with(json!({"metadata": {"uid": null}}));
     for (what, object, secret, expected) in [
@@ -247,29 +247,29 @@ fn secret_ownership() {
             secret(&[("A", "a", "a"), ("ExternalSecret", "web", UID)]),
             READY,
         ),
-        ("made by another of the same name", policy(Some("Owner")), stranger(), NOT_OWNED),
+        ("made by another of the same name", policy(Some("Owner")), foreign_owned(), NOT_OWNED),
         ("owned by nobody", policy(Some("Owner")), secret(&[]), NOT_OWNED),
         ("the policy omitted is Owner", policy(None), secret(&[]), NOT_OWNED),
         ("an empty policy is omitted", policy(Some("")), secret(&[]), NOT_OWNED),
         ("Orphan owns nothing", policy(Some("Orphan")), secret(&[]), READY),
-        ("Merge owns nothing", policy(Some("Merge")), stranger(), READY),
+        ("Merge owns nothing", policy(Some("Merge")), foreign_owned(), READY),
         ("a policy of a later version", policy(Some("Share")), secret(&[]), READY),
         ("without a UID the name rules out", no_uid(), secret(&[("ExternalSecret", "x", UID)]), NOT_OWNED),
         ("without a UID the name does not prove", no_uid(), owned(), (Unknown, Why::NotInInput)),
     ] {
         assert_eq!(reported(&evaluated(&object, secret)), expected, "{what}");
     }
-    let Lookup::Found(mut going) = owned() else { unreachable!() };
-    going.terminating = true;
+    let Lookup::Found(mut terminating) = owned() else { unreachable!() };
+    terminating.terminating = true;
     assert_eq!(
-        reported(&evaluated(&synced(), Lookup::Found(going))),
+        reported(&evaluated(&synced(), Lookup::Found(terminating))),
         READY,
         "a Secret that is going is still there"
     );
 }
 
 #[test]
-fn a_secret_that_is_absent_or_not_known() {
+fn missing_or_unreadable_secret() {
     let orphan = || with(json!({"spec": {"target": {"creationPolicy": "Orphan"}}}));
     let not_synced = || with(ready("False", "SecretSyncedError"));
     let unread = || Lookup::Failed(ReadFailure::Connection);
@@ -304,7 +304,7 @@ fn problems_have_a_fixed_precedence() {
         (json!({}), None, MISSING),
         (ready("False", "SecretSyncedError"), None, NOT_READY),
         (json!({"spec": {"target": {"name": "other"}}}), None, MISMATCH),
-        (json!({"metadata": {"deletionTimestamp": NOW}}), None, GOING),
+        (json!({"metadata": {"deletionTimestamp": NOW}}), None, TERMINATING),
     ];
     for (change, which, expected) in steps {
         merged(&mut object, change);

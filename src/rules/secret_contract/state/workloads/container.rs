@@ -37,15 +37,15 @@ pub(super) fn evaluate(
             if ways.is_uncertain() {
                 uncertain.push(name);
             }
-            ways.fault()
+            ways.problem()
         } else if declared.lacks(name) {
             // If this missing key keeps the container from starting, the `start` module reports it.
             None
         } else {
             mandatory(&environment, &files, name)
         };
-        let found = found.map(|(reason, fault)| {
-            (Some(name.to_owned()), reason, format!("of Secret \"{secret}\" {fault}"))
+        let found = found.map(|(reason, problem)| {
+            (Some(name.to_owned()), reason, format!("of Secret \"{secret}\" {problem}"))
         });
         evaluated.findings.extend(found);
     }
@@ -72,10 +72,10 @@ fn mandatory(
         (None, Some(volume)) => format!("the items of volume {}", quote_bounded(volume)),
         (None, None) => return None,
     };
-    let fault = format!(
+    let problem = format!(
         "is not required by the contract, but {source} must have it, so the pod cannot start while it is absent"
     );
-    Some((WorkloadFindingReason::MandatoryReference, fault))
+    Some((WorkloadFindingReason::MandatoryReference, problem))
 }
 
 /// The environment variables and the file through which one required key may reach a container.
@@ -87,7 +87,7 @@ pub(super) struct Ways<'a> {
     pub(super) file: File<'a>,
     /// Whether any `secretKeyRef` to this key is non-optional. If so, the container cannot start without the key, so the
     /// optional references are certain to get it too.
-    indispensable: bool,
+    has_mandatory_variable: bool,
 }
 
 impl<'a> Ways<'a> {
@@ -99,8 +99,8 @@ impl<'a> Ways<'a> {
         consumption: Consumption<'a>,
     ) -> Self {
         let (variables, file) = (environment.variables(name), files.file(name));
-        let indispensable = environment.mandatory(name).is_some();
-        Self { env_name: key.env_name, consumption, variables, file, indispensable }
+        let has_mandatory_variable = environment.mandatory(name).is_some();
+        Self { env_name: key.env_name, consumption, variables, file, has_mandatory_variable }
     }
 
     /// The environment variable that delivers the key most reliably. Always `None` with `consumption: Volume`.
@@ -119,7 +119,7 @@ impl<'a> Ways<'a> {
     fn best(&self) -> (Arrival, bool) {
         let mut variable =
             self.variable().map_or((Arrival::Never, true), |found| (found.arrival, !found.uncertain));
-        if variable.0 == Arrival::Optional && self.indispensable {
+        if variable.0 == Arrival::Optional && self.has_mandatory_variable {
             variable.0 = Arrival::Demanded;
         }
         let file = (self.file.arrival, self.file.certain);
@@ -130,18 +130,18 @@ impl<'a> Ways<'a> {
         self.best() == (Arrival::Demanded, false)
     }
 
-    fn fault(&self) -> Option<(WorkloadFindingReason, String)> {
+    fn problem(&self) -> Option<(WorkloadFindingReason, String)> {
         Some(match self.best().0 {
             Arrival::Demanded => return None,
             Arrival::Optional => {
-                let fault = "is referenced only as optional, so the container would start without it";
-                (WorkloadFindingReason::OptionalReference, fault.to_owned())
+                let problem = "is referenced only as optional, so the container would start without it";
+                (WorkloadFindingReason::OptionalReference, problem.to_owned())
             }
             Arrival::Overwritten => {
                 let variable = quote_bounded(self.variable().map_or("", |variable| &variable.name));
-                let fault =
+                let problem =
                     format!("is set in environment variable {variable}, which a later entry sets again");
-                (WorkloadFindingReason::Shadowed, fault)
+                (WorkloadFindingReason::Shadowed, problem)
             }
             Arrival::Never => (WorkloadFindingReason::ReferenceMissing, message::missing(self)),
         })

@@ -145,7 +145,7 @@ impl<'a> Files<'a> {
         for (index, item) in source.items.iter().enumerate().filter(|(_, item)| item.key == key) {
             let later = source.items.get(index + 1..).unwrap_or_default();
             let taken = later.iter().any(|other| other.key != key && same_path(&other.path, &item.path));
-            add(&item.path, if taken { by(source.optional) } else { Replaced::No });
+            add(&item.path, if taken { replaced_by(source.optional) } else { Replaced::No });
         }
     }
 
@@ -157,7 +157,7 @@ impl<'a> Files<'a> {
                 if secret.items.is_empty() && secret.name == self.declared.secret =>
             {
                 match self.declared.required(path) {
-                    Some(required) if path != key => by(!required),
+                    Some(required) if path != key => replaced_by(!required),
                     _ => Replaced::No,
                 }
             }
@@ -166,7 +166,7 @@ impl<'a> Files<'a> {
                 let own = secret.name == self.declared.secret;
                 let mut items = secret.items.iter();
                 let taken = items.any(|item| same_path(&item.path, path) && !(own && item.key == key));
-                if taken { by(secret.optional) } else { Replaced::No }
+                if taken { replaced_by(secret.optional) } else { Replaced::No }
             }
             ProjectedSource::Other { paths, .. } if paths.iter().any(|other| same_path(other, path)) => {
                 Replaced::Surely
@@ -223,6 +223,6 @@ pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterat
 }
 
 /// Classifies an overwrite by another source. It is only certain if that source cannot be absent.
-const fn by(may_be_absent: bool) -> Replaced {
+const fn replaced_by(may_be_absent: bool) -> Replaced {
     if may_be_absent { Replaced::Perhaps } else { Replaced::Surely }
 }

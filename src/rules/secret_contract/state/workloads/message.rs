@@ -17,7 +17,7 @@ const SENTENCES: usize = 3;
 
 /// The message for a required key that does not reach the container.
 pub(super) fn missing(ways: &Ways<'_>) -> String {
-    let fault = match (ways.consumption, ways.env_name.map(quote_bounded)) {
+    let problem = match (ways.consumption, ways.env_name.map(quote_bounded)) {
         (Consumption::Volume, _) => "is in no file that it mounts".to_owned(),
         (Consumption::EnvVars, Some(name)) => format!("does not reach environment variable {name}"),
         (Consumption::EnvVars, None) => "reaches no environment variable".to_owned(),
@@ -26,7 +26,7 @@ pub(super) fn missing(ways: &Ways<'_>) -> String {
         }
         (_, None) => "reaches neither an environment variable nor a file".to_owned(),
     };
-    near(ways).map_or_else(|| fault.clone(), |near| format!("{fault} ({near})"))
+    near(ways).map_or_else(|| problem.clone(), |near| format!("{problem} ({near})"))
 }
 
 /// Builds a hint about how the key almost reaches the container, for example under a different variable name.

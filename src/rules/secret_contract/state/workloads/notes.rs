@@ -75,7 +75,8 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
             if set > index && !is_set && !may_be_in_a_source(container, declared, name) {
                 early.push(name);
             }
-            if used.in_user_info && declared.content.and_then(|secret| secret.value(key)).is_some_and(is_raw)
+            if used.in_user_info
+                && declared.content.and_then(|secret| secret.value(key)).is_some_and(needs_percent_encoding)
             {
                 raw.push(key);
             }
@@ -106,6 +107,6 @@ fn may_be_in_a_source(container: &Container, declared: &Declared<'_>, name: &str
 }
 
 /// Whether a value has characters that are not allowed in a URI's userinfo (RFC 3986, section 3.2.1).
-fn is_raw(value: &[u8]) -> bool {
+fn needs_percent_encoding(value: &[u8]) -> bool {
     !value.iter().all(|byte| byte.is_ascii_alphanumeric() || b"-._~!$&'()*+,;=:%".contains(byte))
 }

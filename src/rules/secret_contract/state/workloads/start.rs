@@ -100,9 +100,9 @@ pub(super) fn evaluate(
         .iter()
         .filter_map(|mount| Some((mount, &pod.volume(&mount.name)?.source)))
         .collect();
-    let fault =
+    let problem =
         missing_variable(&container.volume_mounts, variables).or_else(|| blocked_mount(&mounts, declared));
-    absent.chain(fault.map(|fault| cannot_start(container, &fault))).collect()
+    absent.chain(problem.map(|problem| cannot_start(container, &problem))).collect()
 }
 
 /// Reports the volumes that the kubelet cannot set up, which blocks the whole Pod. Each finding is attributed to the first
@@ -123,9 +123,9 @@ pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<
             listed.flat_map(|source| &source.items).map(|item| item.key.as_str()).collect();
         let absent = keys.into_iter().filter_map(|key| declared.absent(key, &format!("volume {name}")));
         let both = file_and_folder(&volume.source, declared).map(|path| {
-            let fault =
+            let problem =
                 format!("{} in volume {name} would be both a file and a folder", quote_bounded(&path));
-            cannot_start(container, &fault)
+            cannot_start(container, &problem)
         });
         findings.extend(absent.chain(both).map(|finding| (*container, finding)));
     }
@@ -138,15 +138,15 @@ impl Declared<'_> {
     fn absent(&self, key: &str, place: &str) -> Option<Finding> {
         let is_skipped = !self.lacks(key) || self.required(key) == Some(true);
         let secret = self.secret;
-        let fault =
+        let problem =
             || format!("is not in Secret \"{secret}\", and {place} needs it, so the container cannot start");
-        (!is_skipped).then(|| (Some(key.to_owned()), WorkloadFindingReason::KeyNotInSecret, fault()))
+        (!is_skipped).then(|| (Some(key.to_owned()), WorkloadFindingReason::KeyNotInSecret, problem()))
     }
 }
 
-fn cannot_start(container: &Container, fault: &str) -> Finding {
-    let fault = format!("has a container {} that cannot start: {fault}", quote_bounded(&container.name));
-    (None, WorkloadFindingReason::MountFails, fault)
+fn cannot_start(container: &Container, problem: &str) -> Finding {
+    let problem = format!("has a container {} that cannot start: {problem}", quote_bounded(&container.name));
+    (None, WorkloadFindingReason::MountFails, problem)
 }
 
 /// Reports a `subPathExpr` that uses an environment variable which the container does not define.
@@ -174,12 +174,14 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
         // The mount point is created in the innermost enclosing mount, so only check that one.
         let (rest, outer, volume) = around.min_by_key(|(rest, ..)| rest.len())?;
         let fails = if outer.has_sub_path() {
-            lacks_place(volume, &part_of(outer), rest, declared)
+            lacks_mount_point(volume, &part_of(outer), rest, declared)
         } else {
             // If a file is mounted onto itself, the kubelet has already replaced it with a directory, so the mount succeeds.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
-            !matches!(volume, VolumeSource::Other) && !is_folder && shows_a_file(inner, source, declared)
+            !matches!(volume, VolumeSource::Other)
+                && !is_folder
+                && mounts_single_file(inner, source, declared)
         };
         fails.then(|| {
             let (path, volume) = (quote_bounded(&inner.mount_path), quote_bounded(&outer.name));
@@ -190,7 +192,7 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
 
 /// Whether a mount point is known to be missing: the volume's directory `part` has files, but none at or below the relative
 /// path `rest`.
-fn lacks_place(volume: &VolumeSource, part: &[String], rest: &[&str], declared: &Declared<'_>) -> bool {
+fn lacks_mount_point(volume: &VolumeSource, part: &[String], rest: &[&str], declared: &Declared<'_>) -> bool {
     let paths = listed(volume, declared).into_iter().filter_map(components);
     let is_in_part = |path: &Vec<&str>| {
         path.len() > part.len() && path.iter().zip(part).all(|(step, other)| step == other)
@@ -210,7 +212,7 @@ fn part_of(mount: &VolumeMount) -> Vec<String> {
 
 /// Whether the mount's `subPath` selects an existing file of a Secret or projected volume. For a missing path, the kubelet
 /// creates a directory.
-fn shows_a_file(mount: &VolumeMount, source: &VolumeSource, declared: &Declared<'_>) -> bool {
+fn mounts_single_file(mount: &VolumeMount, source: &VolumeSource, declared: &Declared<'_>) -> bool {
     let part = part_of(mount);
     let is_it = |path: &str| !part.is_empty() && components(path).is_some_and(|path| path == part);
     let is_key = |secret: &SecretSource| match part.as_slice() {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::*;
 
 #[test]
-fn the_generation_that_was_synced() {
+fn status_is_stale_unless_the_current_generation_was_synced() {
     let version = |version: Value| json!({"metadata": {"generation": 12}, "status": {"syncedResourceVersion": version}});
     let of_policy = |policy: &str, version: Value| json!({"spec": {"refreshPolicy": policy}, "status": {"syncedResourceVersion": version}});
     check(vec![
@@ -35,7 +35,7 @@ fn the_generation_that_was_synced() {
 }
 
 #[test]
-fn the_time_of_the_last_refresh() {
+fn status_is_stale_if_a_refresh_is_overdue() {
     let at = |time: Value| json!({"status": {"refreshTime": time}});
     let never = |change: Value| {
         let mut object = json!({"status": {"refreshTime": "2020-01-01T00:00:00Z"}});
@@ -102,7 +102,7 @@ fn the_time_of_the_last_refresh() {
 
 /// The status is fresh until the deadline, and stale one nanosecond later. `next_change` must be that exact instant.
 #[test]
-fn the_instant_at_which_it_becomes_overdue() {
+fn next_change_is_the_instant_a_refresh_becomes_overdue() {
     for (interval, latest) in [
         (json!("1h"), "2026-10-10T09:36:00Z"),
         (Value::Null, "2026-10-10T09:36:00Z"),

@@ -27,7 +27,7 @@ pub(super) fn named() -> Value {
 }
 
 #[test]
-fn references_of_single_variables() {
+fn keys_delivered_by_secret_key_ref() {
     let other = json!({"name": "V", "valueFrom": {"secretKeyRef": {"name": "other", "key": "K"}}});
     let both = json!({"name": "V", "value": "x", "valueFrom": {"secretKeyRef": {"name": "web", "key": "K"}}});
     let empty = json!({"name": "V", "value": "", "valueFrom": {"secretKeyRef": {"name": "web", "key": "K"}}});
@@ -90,7 +90,7 @@ fn references_of_single_variables() {
 }
 
 #[test]
-fn sources_of_many_variables() {
+fn keys_delivered_by_env_from() {
     let config = json!({"configMapRef": {"name": "web"}});
     run(
         "EnvVars",

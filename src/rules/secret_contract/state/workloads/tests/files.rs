@@ -282,7 +282,7 @@ fn sub_path_mounts() {
 }
 
 #[test]
-fn mounts_over_mounts() {
+fn nested_mounts_can_hide_a_file() {
     let over =
         |path: &str| json!([{"name": "v", "mountPath": "/etc/web/"}, {"name": "other", "mountPath": path}]);
     run(

@@ -74,7 +74,7 @@ fn findings_for_an_absent_key_depend_on_its_rule() {
 }
 
 #[test]
-fn mounts_inside_a_volume_of_files() {
+fn mounts_nested_in_a_read_only_volume() {
     let volumes = || {
         json!([
             {"name": "v", "secret": {"secretName": "web"}},
@@ -126,7 +126,7 @@ fn variables_of_sub_path_expr() {
 }
 
 #[test]
-fn a_path_that_is_file_and_folder() {
+fn a_path_cannot_be_both_file_and_directory() {
     for (what, items, expected) in [
         ("both", &[("K", "x"), ("L", "x/y")][..], FAILS),
         ("both, the folder first", &[("K", "x/y"), ("L", "./x")], FAILS),

@@ -18,7 +18,7 @@ fn bad() -> Lookup<WorkloadFacts> {
     workload(&container(&json!([{"name": "app"}])))
 }
 
-fn going(lookup: Lookup<WorkloadFacts>) -> Lookup<WorkloadFacts> {
+fn terminating(lookup: Lookup<WorkloadFacts>) -> Lookup<WorkloadFacts> {
     lookup.map(|facts| WorkloadFacts { terminating: true, ..facts })
 }
 
@@ -60,8 +60,8 @@ fn the_worst_workload_decides_the_verdict() {
         (vec![good(), bad()], False, Why::ReferenceMissing),
         (vec![Lookup::Absent], False, Why::WorkloadNotFound),
         (vec![good(), Lookup::Absent], False, Why::WorkloadNotFound),
-        (vec![going(good())], False, Why::WorkloadTerminating),
-        (vec![going(bad())], False, Why::WorkloadTerminating),
+        (vec![terminating(good())], False, Why::WorkloadTerminating),
+        (vec![terminating(bad())], False, Why::WorkloadTerminating),
         (vec![Lookup::Forbidden], Unknown, Why::AccessDenied),
         (vec![good(), Lookup::Forbidden], Unknown, Why::AccessDenied),
         (vec![failed()], Unknown, Why::APIError),
@@ -69,11 +69,11 @@ fn the_worst_workload_decides_the_verdict() {
         (vec![Lookup::NotInInput], Unknown, Why::NotInInput),
         (vec![], True, Why::NotConfigured),
         (vec![Lookup::Absent, bad()], False, Why::ReferenceMissing),
-        (vec![going(good()), bad()], False, Why::ReferenceMissing),
-        (vec![going(good()), Lookup::Absent], False, Why::WorkloadNotFound),
+        (vec![terminating(good()), bad()], False, Why::ReferenceMissing),
+        (vec![terminating(good()), Lookup::Absent], False, Why::WorkloadNotFound),
         (vec![Lookup::Forbidden, bad()], False, Why::ReferenceMissing),
         (vec![failed(), Lookup::Absent], False, Why::WorkloadNotFound),
-        (vec![Lookup::NotInInput, going(good())], False, Why::WorkloadTerminating),
+        (vec![Lookup::NotInInput, terminating(good())], False, Why::WorkloadTerminating),
         (vec![Lookup::Forbidden, failed()], Unknown, Why::APIError),
         (vec![Lookup::NotInInput, Lookup::Forbidden], Unknown, Why::AccessDenied),
     ] {
@@ -89,15 +89,15 @@ fn the_worst_workload_decides_the_verdict() {
 
 #[test]
 fn unreadable_workloads_contribute_no_variables() {
-    for (lookup, held) in [
+    for (lookup, has_variable) in [
         (good(), true),
-        (going(good()), true),
+        (terminating(good()), true),
         (Lookup::Absent, false),
         (Lookup::Forbidden, false),
         (Lookup::Failed(ReadFailure::Status(500)), false),
         (Lookup::NotInInput, false),
     ] {
-        assert_eq!(together(vec![lookup]).variables.contains_key("K"), held);
+        assert_eq!(together(vec![lookup]).variables.contains_key("K"), has_variable);
     }
 }
 
@@ -262,8 +262,12 @@ fn an_expensive_template_is_not_evaluated() {
     assert_eq!(costly.verdict.reason, ContractReason::EvaluationLimitExceeded);
     assert!(costly.variables.is_empty());
     let nothing: Vec<Value> = (0..2_000).map(|name| json!({"name": format!("c{name}")})).collect();
-    let faulty = evaluated(&keys, json!({}), &container(&nothing.into()));
-    assert_eq!(faulty.verdict.reason, ContractReason::EvaluationLimitExceeded, "half a million findings");
+    let many_findings = evaluated(&keys, json!({}), &container(&nothing.into()));
+    assert_eq!(
+        many_findings.verdict.reason,
+        ContractReason::EvaluationLimitExceeded,
+        "half a million findings"
+    );
     let narrowed = evaluated(&keys, json!({"containers": ["c7"]}), &pod(2_000, &items[..2_000]));
     assert_eq!(narrowed.verdict.reason, ContractReason::WorkloadsReferenceSecret);
     let large = evaluated(&keys, json!({}), &pod(50, &items[..256]));
@@ -278,7 +282,7 @@ fn lookup(kind: u8) -> Lookup<WorkloadFacts> {
     match kind {
         0 => good(),
         1 => bad(),
-        2 => going(bad()),
+        2 => terminating(bad()),
         3 => Lookup::Absent,
         4 => Lookup::Forbidden,
         5 => workload(&container(
