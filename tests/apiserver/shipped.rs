@@ -1,5 +1,5 @@
-//! The shipped manifests on a real API server: every object is accepted without a warning, and the roles
-//! grant what they should.
+//! Applies the files under `manifests/` to a real API server. Checks that every object is accepted without a warning, and
+//! that the RBAC roles grant the intended permissions.
 
 use std::process::Command;
 use std::sync::OnceLock;
@@ -11,12 +11,13 @@ use crate::support::{
     Finished, control_plane, eventually, kubectl, kubectl_with_input, namespace, wait_for_definitions,
 };
 
-/// A folder of `manifests/`.
+/// Returns the absolute path of `manifests/<name>`.
 pub(crate) fn folder(name: &str) -> String {
     format!("{}/manifests/{name}", env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Applies a folder of `manifests/`; a warning fails it. Server-side, as other tests on the same control plane do.
+/// Applies a kustomization under `manifests/`, treating warnings as errors. Uses server-side apply, like the other tests
+/// that share this control plane.
 fn apply_folder(more: &[&str], name: &str) -> covenant::controlplane::Output {
     let folder = folder(name);
     let arguments =
@@ -24,8 +25,8 @@ fn apply_folder(more: &[&str], name: &str) -> covenant::controlplane::Output {
     kubectl(&[&arguments[..], more].concat())
 }
 
-/// Installs the CRDs, roles and admission policies once, and waits until the policies are in force. The
-/// webhook is not registered: it does not run here, so each write would wait for it.
+/// Installs the CRDs, roles and admission policies once, and waits until the API server enforces the policies. Skips the
+/// webhook configuration: no webhook runs in these tests, so every write would wait for a timeout.
 pub(crate) fn install() {
     static INSTALLED: OnceLock<()> = OnceLock::new();
     INSTALLED.get_or_init(|| {
@@ -66,13 +67,13 @@ impl User {
         Self { name: name.to_owned() }
     }
 
-    /// Grants rules in one namespace, and waits until they take effect.
+    /// Grants this user RBAC rules in one namespace, and waits until they take effect.
     pub(crate) fn with_rules(self, namespace: &str, rules: &Value) -> Self {
         grant(namespace, &[(&self.name, rules.clone())]);
         self
     }
 
-    /// Grants rules cluster-wide, and waits until they take effect.
+    /// Grants this user RBAC rules cluster-wide, and waits until they take effect.
     pub(crate) fn with_cluster_rules(self, rules: &Value) -> Self {
         let role = json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
@@ -83,7 +84,7 @@ impl User {
         self.with_cluster_role(&role)
     }
 
-    /// Binds an existing ClusterRole, and waits until it takes effect.
+    /// Binds this user to an existing ClusterRole, and waits until the binding takes effect.
     pub(crate) fn with_cluster_role(self, role: &str) -> Self {
         let binding = json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
@@ -125,7 +126,7 @@ impl User {
     }
 }
 
-/// Grants rules to several users in one apply, and waits until the last grant takes effect.
+/// Grants RBAC rules to several users with one `kubectl apply`, and waits until the last user's rules take effect.
 pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     let objects: Vec<Value> = users
         .iter()
@@ -149,8 +150,8 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     User::new(last).wait_until_granted(Some(namespace), &rules[0]);
 }
 
-/// A dry run with warnings as errors, so the API server also checks Pod templates against the namespace's Pod
-/// Security level.
+/// The API server warns about Pod templates that violate the namespace's Pod Security level. Warnings are errors in this dry
+/// run, so the test covers that too.
 #[test]
 fn the_api_server_takes_every_object_without_a_warning() {
     install();
@@ -160,8 +161,8 @@ fn the_api_server_takes_every_object_without_a_warning() {
     }
 }
 
-/// The API server compiles policies on apply; kube-controller-manager type-checks them against the CRDs
-/// later.
+/// A successful apply only shows that an admission policy compiles. This test waits for kube-controller-manager to
+/// type-check each policy against the CRDs, and expects no warnings.
 #[test]
 fn the_policies_fit_the_definitions() {
     install();
@@ -184,7 +185,7 @@ fn the_policies_fit_the_definitions() {
     }
 }
 
-/// The script and the overlay together, as `docs/certificates.md` says, in a copy of `manifests/`.
+/// Follows `docs/certificates.md` in a copy of `manifests/`: runs `make-certificate.sh`, then applies `overlays/files`.
 #[test]
 fn files_overlay_installs_the_certificate_and_ca() {
     install();
@@ -215,7 +216,8 @@ fn files_overlay_installs_the_certificate_and_ca() {
     assert_eq!(secret["data"]["ca.crt"], authority.as_str());
 }
 
-/// Applies each sample as the administrator, and checks the result that the sample states.
+/// Applies each file of `manifests/samples` as the cluster administrator. A refused sample's header comment lists the fields
+/// that the schema must reject.
 #[test]
 fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
     install();
@@ -245,7 +247,7 @@ fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
     for path in files("refused") {
         let content = std::fs::read_to_string(&path).unwrap();
         if !content.starts_with("# Refused by the schema") {
-            // Errors that only the webhook detects pass here, because it is not registered.
+            // Only the webhook would refuse this sample. No webhook is registered in this test, so the apply succeeds.
             assert!(apply(&path).is_success(), "{} is refused without the webhook", path.display());
             continue;
         }
@@ -292,7 +294,7 @@ fn teams_ask_for_databases_with_the_built_in_roles_and_declare_contracts_only_wi
     }
 }
 
-/// Checks the most important allowed and denied permissions of the two service accounts.
+/// Spot-checks what the service accounts of the webhook and the controller may and may not do.
 #[test]
 fn service_accounts_have_only_the_permissions_they_need() {
     install();

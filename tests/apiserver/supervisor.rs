@@ -1,5 +1,5 @@
-//! When the process that started them is killed, no server and no folder is left. These tests read `/proc`, so they are for
-//! Linux.
+//! Checks that killing the process that started a test control plane also removes its servers and its folder. These tests
+//! read `/proc`, so they only run on Linux.
 #![cfg(target_os = "linux")]
 
 use std::collections::BTreeSet;
@@ -10,10 +10,12 @@ use std::time::Duration;
 
 use crate::support::{control_plane, eventually, start_control_plane};
 
-/// Names the file to which the holder writes its folder; only set for a copy of this test binary.
+/// The environment variable that activates the `holder` test in a child process. Its value is the file to which the child
+/// writes the path of its control plane's folder.
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
-/// Not a test of its own: a copy of this test binary runs it to be killed.
+/// Not a real test. The next test runs this function in a child process, which starts a control plane and blocks until it is
+/// killed.
 #[test]
 fn holder() {
     let Some(file) = std::env::var_os(HOLDER).map(PathBuf::from) else { return };
@@ -21,13 +23,14 @@ fn holder() {
     let partial = file.with_extension("partial");
     std::fs::write(&partial, plane.folder().to_str().unwrap()).unwrap();
     std::fs::rename(&partial, &file).unwrap();
-    // A running kubectl command must be killed too.
+    // Block in a kubectl watch, so that the parent can check that running kubectl commands are killed too.
     plane.kubectl(&["get", "configmaps", "--watch"], None).unwrap();
 }
 
 #[test]
 fn a_control_plane_ends_with_the_process_that_started_it() {
-    // Fetches the programs, if need be, before anything waits for the holder.
+    // Download the Kubernetes binaries now if they are missing, so that the download does not count against the timeouts
+    // below.
     control_plane();
     let file = std::env::temp_dir().join(format!("covenant-test-holder-{}", std::process::id()));
     let mut holder = Command::new(std::env::current_exe().unwrap());
@@ -53,7 +56,7 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
     assert!(!Path::new(&folder).exists(), "a process has made it again");
 }
 
-/// The processes that work in a folder, which may be removed already.
+/// Returns the PIDs of the processes whose working directory is `folder`, even if the folder has been deleted.
 pub fn processes_in(folder: &Path) -> Vec<u32> {
     let folder = folder.to_str().unwrap();
     let processes = std::fs::read_dir("/proc").unwrap().flatten();
@@ -64,7 +67,7 @@ pub fn processes_in(folder: &Path) -> Vec<u32> {
     processes.filter(is_inside).filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
 }
 
-/// The addresses of the TCP sockets that a process listens on.
+/// Returns the IP addresses on which a process listens for TCP connections.
 pub fn listening_addresses(pid: u32) -> BTreeSet<IpAddr> {
     let descriptors = std::fs::read_dir(format!("/proc/{pid}/fd")).unwrap().flatten();
     let links = descriptors.filter_map(|entry| std::fs::read_link(entry.path()).ok());
@@ -75,7 +78,7 @@ pub fn listening_addresses(pid: u32) -> BTreeSet<IpAddr> {
     for table in ["tcp", "tcp6"] {
         for line in std::fs::read_to_string(format!("/proc/{pid}/net/{table}")).unwrap().lines().skip(1) {
             let fields: Vec<&str> = line.split_whitespace().collect();
-            // 0A: listening.
+            // The socket state `0A` means LISTEN.
             if fields[3] == "0A" && inodes.contains(fields[9]) {
                 addresses.insert(address(fields[1].split_once(':').unwrap().0));
             }
@@ -84,7 +87,7 @@ pub fn listening_addresses(pid: u32) -> BTreeSet<IpAddr> {
     addresses
 }
 
-/// Decodes an address of the kernel's table: 32-bit words in hexadecimal, each in this machine's byte order.
+/// Decodes an IP address from `/proc/net/tcp` or `tcp6`, which write it as hexadecimal 32-bit words in native byte order.
 fn address(text: &str) -> IpAddr {
     let word = |digits| u32::from_str_radix(std::str::from_utf8(digits).unwrap(), 16).unwrap();
     let words = text.as_bytes().chunks(8).map(word);

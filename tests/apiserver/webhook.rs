@@ -1,4 +1,4 @@
-//! The webhook behind a real API server, as users see it through kubectl.
+//! Tests the webhook behind a real API server, by checking what users see in kubectl.
 
 use std::process::Command;
 use std::sync::Mutex;
@@ -21,7 +21,7 @@ fn contract(namespace: &str, name: &str, spec: Value) -> Value {
         "metadata": {"name": name, "namespace": namespace}, "spec": spec})
 }
 
-/// The five error lines of the sample, without the prefixes that differ between output formats.
+/// The five errors expected for `contract-five-faults.yaml`, without the prefixes that kubectl adds.
 fn five_faults() -> Vec<String> {
     let portable = "a portable environment variable name must consist of letters, digits or '_', and must not start with \
                     a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
@@ -174,7 +174,7 @@ fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
     covenant.wait_until_asked();
 }
 
-/// The CRDs' CEL rules and the library's rules must give the same messages for the same fields.
+/// Some rules exist twice, as CEL in the CRDs and as Rust in the library. Both must report the same fields and messages.
 #[test]
 fn crd_rules_and_library_rules_agree() {
     let (_guard, covenant) = with_webhook();

@@ -1,5 +1,5 @@
-//! Calls an admission endpoint as an API server does: TLS without resumption, HTTP/1.1 keep-alive, POST with
-//! `?timeout=`, and the same validation of each response.
+//! An HTTP client that calls the webhook the way an API server does. It uses TLS without session resumption and HTTP/1.1
+//! keep-alive, adds `?timeout=` to each POST, and validates each response.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(crate) struct Endpoint {
     path: &'static str,
 }
 
-/// Why a call failed, as shown in the results.
+/// The error message of a failed call, as printed in the results.
 pub(crate) type Failure = String;
 
 /// A complete HTTP response.
@@ -40,7 +40,7 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    /// The review's `response`, if an API server would accept it.
+    /// Parses the body as an AdmissionReview and returns its `response` field. Fails if an API server would reject the body.
     pub(crate) fn review(&self, uid: &str) -> Result<Value, Failure> {
         if self.status != StatusCode::OK {
             return Err(format!("http {}", self.status.as_u16()));
@@ -61,12 +61,12 @@ impl Endpoint {
         Self { address, tls: Arc::new(tls(rig)), path: "/validate?timeout=5s" }
     }
 
-    /// The same webhook with another route.
+    /// Returns a copy of this endpoint that posts to another URL path.
     pub(crate) fn at(&self, path: &'static str) -> Self {
         Self { path, ..self.clone() }
     }
 
-    /// A TLS connection.
+    /// Opens a TLS connection to the webhook, without starting HTTP.
     pub(crate) async fn tls(&self) -> Result<TlsStream<TcpStream>, Failure> {
         let stream = TcpStream::connect(self.address).await.map_err(|error| format!("dial: {error}"))?;
         let _ = stream.set_nodelay(true);
@@ -77,7 +77,7 @@ impl Endpoint {
             .map_err(|error| format!("tls: {error}"))
     }
 
-    /// A connection to send reviews on.
+    /// Opens an HTTP/1.1 connection to the webhook.
     pub(crate) async fn connect(&self) -> Result<Connection, Failure> {
         let stream = self.tls().await?;
         let (sender, connection) =
@@ -86,7 +86,7 @@ impl Endpoint {
         Ok(Connection { sender, host: NAME, path: self.path })
     }
 
-    /// One review on a connection of its own.
+    /// Sends one review on a new connection. Returns the response and the time taken, including the handshake.
     pub(crate) async fn once(&self, template: &Template) -> Result<(Value, Duration), Failure> {
         let begun = Instant::now();
         let mut connection = self.connect().await?;
@@ -102,7 +102,7 @@ fn tls(rig: &Rig) -> ClientConfig {
     config
 }
 
-/// A keep-alive connection.
+/// An HTTP keep-alive connection to the webhook.
 pub(crate) struct Connection {
     sender: http1::SendRequest<Full<Bytes>>,
     host: &'static str,
@@ -110,7 +110,7 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    /// Sends a body and waits for the whole answer.
+    /// Posts `body` and reads the complete response.
     pub(crate) async fn post(&mut self, body: Bytes) -> Result<Answer, Failure> {
         let request = Request::post(self.path)
             .header("host", self.host)
@@ -127,7 +127,7 @@ impl Connection {
         Ok(Answer { status: parts.status, headers: parts.headers, body })
     }
 
-    /// Sends a review from the template and returns its `response`, if an API server would accept it.
+    /// Sends an AdmissionReview built from `template`, and returns the `response` field of the reply.
     pub(crate) async fn ask(&mut self, template: &Template) -> Result<Value, Failure> {
         let (uid, body) = template.review();
         self.post(body).await?.review(&uid)

@@ -1,5 +1,6 @@
-//! The control plane that the rows share: real etcd, kube-apiserver and kube-controller-manager, with the shipped manifests
-//! and a webhook process. It starts on first use and ends with this program.
+//! The test cluster that the checks ("rows") of `cargo bar` share. It consists of a real etcd, kube-apiserver and
+//! kube-controller-manager, with Covenant's manifests applied and a webhook process running. It starts on first use and
+//! stops when this program exits.
 
 use std::future::Future;
 use std::sync::OnceLock;
@@ -15,21 +16,21 @@ use crate::support::installation::Installation;
 use crate::support::rest::{Answer, Rest};
 use crate::support::{self, Finished as _, audit, eventually};
 
-/// The cluster with Covenant in it.
+/// A test control plane with Covenant installed.
 pub(crate) struct Cluster {
     pub(crate) covenant: Installation,
     pub(crate) rest: Rest,
     runtime: Runtime,
 }
 
-/// Runs a check on the shared cluster, reset to its normal state. The row is skipped if no control plane can start.
+/// Resets the shared cluster and runs `check` on it. Skips the check if the Kubernetes binaries are not available.
 pub(crate) fn on_cluster(check: impl FnOnce(&'static Cluster) -> Outcome) -> Outcome {
     static SHARED: OnceLock<Result<Cluster, String>> = OnceLock::new();
     run(SHARED.get_or_init(|| Cluster::start(&audit::FLAGS)), check)
 }
 
-/// Runs a check on a fresh cluster whose API server has these flags. Starting one is much quicker than deleting thousands of
-/// objects.
+/// Runs `check` on a new cluster whose API server gets `flags`. Use this for checks that create thousands of objects:
+/// starting a cluster is much faster than deleting them.
 pub(crate) fn on_own_cluster(flags: &[&str], check: impl FnOnce(&Cluster) -> Outcome) -> Outcome {
     run(&Cluster::start(flags), check)
 }
@@ -54,13 +55,14 @@ impl Cluster {
         Ok(Self { covenant, rest, runtime })
     }
 
-    /// Runs a future on the cluster's runtime, which owns its client.
+    /// Blocks on a future. The future must run on this runtime, because the REST client belongs to it.
     pub(crate) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 
-    /// Undoes what an earlier row changed: restores failurePolicy Fail and a running webhook. The configuration comes first,
-    /// because the webhook is not ready while the caBundle holds another CA.
+    /// Undoes the changes of earlier checks: restores `failurePolicy: Fail`, restarts the webhook if needed, and deletes all
+    /// Covenant objects. The webhook configuration is restored first, because the webhook is not ready while its `caBundle`
+    /// contains another CA.
     pub(crate) fn restore_defaults(&self) {
         let covenant = &self.covenant;
         covenant.configure_own("Fail");
@@ -77,7 +79,8 @@ impl Cluster {
         self.empty();
     }
 
-    /// Deletes all Covenant objects, retrying those that the webhook still protects because others use them.
+    /// Deletes all Covenant objects. Repeats until none is left, because the webhook refuses to delete an object that is
+    /// still in use.
     fn empty(&self) {
         eventually("no object of ours is left", || {
             let mut left = 0;
@@ -105,7 +108,7 @@ impl Cluster {
         });
     }
 
-    /// Runs `act` with the webhook configuration removed.
+    /// Runs `act` while the webhook configuration is deleted, so that the API server does not call the webhook.
     pub(crate) fn unasked<T>(&self, act: impl FnOnce() -> T) -> T {
         let name = "covenant";
         self.covenant
@@ -118,7 +121,7 @@ impl Cluster {
         done
     }
 
-    /// Waits until the webhook itself refuses an invalid contract.
+    /// Waits until the API server calls the webhook, by submitting a SecretContract that only the webhook refuses.
     pub(crate) fn until_asked(&self) {
         self.until("the webhook is asked", &faulty_contract("probe"), |answer| {
             answer.code == 422 && answer.body["message"].as_str().is_some_and(|text| text.contains("9BAD"))
@@ -131,13 +134,13 @@ impl Cluster {
         eventually(what, || Some(self.wait(self.rest.post(&path, object))).filter(|answer| holds(answer)))
     }
 
-    /// Makes a namespace of that name.
+    /// Creates a namespace and returns its name.
     pub(crate) fn namespace(&self, name: &str) -> String {
         self.covenant.kubectl(&["create", "namespace", name]).success();
         name.to_owned()
     }
 
-    /// Lets invalid objects be stored, by removing the webhook configuration and the CRDs' validation rules.
+    /// Removes the webhook configuration and the CRDs' validation rules, so that a check can store invalid objects.
     pub(crate) fn loosen(&self) {
         self.covenant
             .kubectl(&["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"])
@@ -153,7 +156,7 @@ impl Cluster {
         }
     }
 
-    /// Restores the shipped CRDs and waits until they are in force.
+    /// Restores the CRDs' validation rules after [`Self::loosen`], and waits until the API server enforces them.
     pub(crate) fn tighten(&self) {
         self.replace_schemas(shipped_schema);
         for kind in Kind::ALL {
@@ -177,7 +180,8 @@ fn shipped_schema(kind: Kind) -> Value {
     definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
 }
 
-/// Removes the rules for values, and `required` except on the items of a list-map. Types stay.
+/// Strips value constraints and `required` from an OpenAPI schema, and keeps the types. Items of a list-map keep `required`,
+/// because Kubernetes demands it for their keys.
 fn without_rules(schema: &mut Value, is_keyed_item: bool) {
     let Some(keywords) = schema.as_object_mut() else { return };
     for rule in [
@@ -199,13 +203,14 @@ fn without_rules(schema: &mut Value, is_keyed_item: bool) {
     if let Some(items) = keywords.get_mut("items") {
         without_rules(items, has_keys);
     }
-    // The keys of `properties` are field names, not keywords.
+    // Recurse into each property, but not into the `properties` map itself: a field may be named like a keyword, such as
+    // `pattern`.
     if let Some(properties) = keywords.get_mut("properties").and_then(Value::as_object_mut) {
         properties.values_mut().for_each(|property| without_rules(property, false));
     }
 }
 
-/// Polls until `look` returns `Some`, or the time limit expires.
+/// Calls the closure until it returns `Some`. Returns `None` on timeout.
 pub(crate) async fn within<T, F: Future<Output = Option<T>>>(
     patience: Duration,
     mut look: impl FnMut() -> F,
@@ -222,13 +227,13 @@ pub(crate) async fn within<T, F: Future<Output = Option<T>>>(
     }
 }
 
-/// The path of all objects of a kind, in a namespace where it has one.
+/// Returns the API path for listing or creating objects of `kind`. Ignores `namespace` for cluster-scoped kinds.
 pub(crate) fn collection(kind: Kind, namespace: &str) -> String {
     let place = if kind.namespaced() { format!("namespaces/{namespace}/") } else { String::new() };
     format!("/apis/{}/{}/{place}{}", kind.group(), kind.version(), kind.plural())
 }
 
-/// The path of this object's collection.
+/// Returns the API path to which `object` is posted to create it.
 pub(crate) fn collection_of(object: &Value) -> String {
     let kind =
         object["kind"].as_str().and_then(|kind| Kind::ALL.into_iter().find(|ours| ours.as_str() == kind));
@@ -247,13 +252,13 @@ pub(crate) fn object(kind: Kind, namespace: &str, name: &str, spec: &Value) -> V
     object
 }
 
-/// A contract with an error that only the webhook detects.
+/// Builds a SecretContract with an error that only the webhook detects.
 pub(crate) fn faulty_contract(name: &str) -> Value {
     let spec = json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "a", "envName": "9BAD"}]});
     object(Kind::SecretContract, "default", name, &spec)
 }
 
-/// A valid contract.
+/// Builds a minimal valid SecretContract.
 pub(crate) fn good_contract(name: &str) -> Value {
     object(Kind::SecretContract, "default", name, &json!({"secretRef": {"name": "web"}}))
 }

@@ -1,4 +1,5 @@
-//! Invalid Covenant objects, from the contract corpus and the table of claim cases.
+//! Invalid Covenant objects to use as test input. The SecretContracts come from `tests/corpus`, and the PostgreSQL objects
+//! from `tests/support/claims.rs`.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +13,10 @@ use crate::cluster::object;
 use crate::corpus::Case;
 use crate::support::claims;
 
-/// The largest size that fits into a command line and its output without truncation.
+/// Objects whose JSON is longer than this many bytes are skipped, because their error output could be truncated.
 const LONGEST: usize = 16 * 1024;
 
-/// An invalid object.
+/// An invalid Covenant object, with a description of its error.
 #[derive(Clone)]
 pub(crate) struct Faulty {
     /// A short, unique description of the error.
@@ -25,25 +26,25 @@ pub(crate) struct Faulty {
 }
 
 impl Faulty {
-    /// The validation findings, in field order.
+    /// Validates the object with the library's rules. Returns the findings in field order.
     pub(crate) fn findings(&self) -> Findings {
         rules::shape(self.kind, &self.object, &Installation::default())
     }
 
-    /// The same object under another name.
+    /// Returns a copy of the object with `metadata.name` set to `name`.
     pub(crate) fn named(&self, name: &str) -> Value {
         let mut object = self.object.clone();
         object["metadata"]["name"] = json!(name);
         object
     }
 
-    /// The errors as an API server formats them: `field: body`.
+    /// Returns the object's validation errors in the API server's format, `field: message`.
     pub(crate) fn lines(&self) -> Vec<String> {
         self.findings().errors().map(covenant::rules::finding::Finding::line).collect()
     }
 }
 
-/// All invalid objects, contracts first.
+/// Returns all invalid test objects, starting with the SecretContracts.
 pub(crate) fn all() -> Vec<Faulty> {
     let contracts = Case::all(None).into_iter().filter(|case| case.old.is_none()).map(|case| {
         let mut object = case.object;
@@ -57,7 +58,7 @@ pub(crate) fn all() -> Vec<Faulty> {
             object: object(case.kind, "default", &case.object_name(place), &case.spec),
         },
     );
-    // Add a webhook-only case, because the table covers only what the CRDs refuse.
+    // Add a Tenant that only the webhook refuses. `claims::cases` only covers errors that the CRDs catch.
     let (kind, spec) = (
         Kind::PostgreSQLTenant,
         claims::tenant(json!({"delivery": {"keys": {"uri": "${pasword}"}}, "rotation": {"every": "30d"}})),
@@ -75,7 +76,8 @@ pub(crate) fn all() -> Vec<Faulty> {
     contracts.chain(claims).chain([delivery]).filter(is_shown).collect()
 }
 
-/// Whether the name is valid. An API server refuses an invalid name before anything else.
+/// Whether `metadata.name` is valid. With an invalid name, the API server would refuse the object before it reports the
+/// error under test.
 fn is_named(object: &Value) -> bool {
     object["metadata"]["name"].as_str().is_some_and(|name| {
         !name.is_empty()
@@ -83,11 +85,11 @@ fn is_named(object: &Value) -> bool {
     })
 }
 
-/// The contract with every error that only the webhook detects.
+/// The name of the corpus case that combines all errors that only the webhook detects.
 const EVERYTHING: &str = "everything-at-once";
 
-/// A subset that covers every rule, error type and layer, preferring objects with few errors. Objects that only have
-/// unknown fields are left out, because the API server drops those from a non-strict request.
+/// Returns a small subset of [`all`] that still covers every rule and error type, preferring objects with few errors. Skips
+/// objects whose only errors are unknown fields, because the API server drops such fields unless the request is strict.
 pub(crate) fn selection() -> Vec<Faulty> {
     let mut all = all();
     all.retain(|faulty| faulty.findings().errors().any(|finding| finding.rule != RuleId::FieldUnknown));

@@ -1,8 +1,8 @@
-//! Measurements: percentiles, sizes, and process statistics from `/proc`.
+//! Helpers for measurements: percentiles, unit conversions, and a process's memory and CPU time from `/proc`.
 
 use std::time::Duration;
 
-/// The value below which `share` of the sorted values lie.
+/// Returns a percentile of the sorted durations. `share` is a fraction, such as 0.99 for p99.
 pub(crate) fn percentile(sorted: &[Duration], share: f64) -> Duration {
     if sorted.is_empty() {
         return Duration::ZERO;
@@ -26,7 +26,7 @@ pub(crate) fn mib(bytes: u64) -> f64 {
     bytes as f64 / f64::from(1 << 20)
 }
 
-/// A line of `/proc/PID/status` that gives kB, in bytes.
+/// Reads a memory field of `/proc/PID/status`, such as `VmRSS`, and converts it to bytes.
 pub(crate) fn memory(pid: u32, line: &str) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let value = status.lines().find_map(|text| text.strip_prefix(line)?.strip_prefix(':'));
@@ -34,7 +34,7 @@ pub(crate) fn memory(pid: u32, line: &str) -> u64 {
     kilobytes.unwrap_or_default() * 1024
 }
 
-/// CPU time that a process has taken, user and system.
+/// Returns the user and system CPU time that a process has used so far.
 pub(crate) fn cpu(pid: u32) -> Duration {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     let fields: Vec<&str> = stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace().collect();

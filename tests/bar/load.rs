@@ -1,4 +1,5 @@
-//! Load generation: sends reviews at a fixed rate or at full speed, and records the results.
+//! Generates load on the webhook: sends AdmissionReviews in a burst, at a fixed rate or at full speed, and records the
+//! results.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +16,8 @@ use crate::reviews::Template;
 /// The result of a load run.
 #[derive(Default)]
 pub(crate) struct Report {
-    /// Sorted latencies of the successful calls. At a fixed rate, they count from when the review was due.
+    /// The sorted latencies of the successful calls. In a fixed-rate run, latency is measured from a request's scheduled
+    /// send time.
     pub(crate) times: Vec<Duration>,
     /// The number of failures, by message.
     pub(crate) failures: BTreeMap<String, usize>,
@@ -74,7 +76,7 @@ impl Report {
     }
 }
 
-/// `count` reviews at the same moment, each on a connection of its own.
+/// Sends `count` reviews at once, each on a new connection.
 pub(crate) async fn burst(endpoint: &Endpoint, template: &Template, count: usize) -> Report {
     let begun = Instant::now();
     let mut calls = JoinSet::new();
@@ -118,8 +120,8 @@ pub(crate) async fn peak(
     report.done(begun.elapsed())
 }
 
-/// Sends reviews at a fixed rate over at most `connections` keep-alive connections. Waiting for a free connection counts as
-/// latency.
+/// Sends reviews at a fixed rate over at most `connections` keep-alive connections. Time spent waiting for a free connection
+/// counts as latency.
 pub(crate) async fn rate(
     endpoint: &Endpoint,
     template: &Template,
@@ -158,8 +160,8 @@ pub(crate) async fn rate(
     report.done(begun.elapsed())
 }
 
-/// Sends one review on the keep-alive connection, which is dropped after an error or `Connection: close`. Honours
-/// `Retry-After`, as an API server does.
+/// Sends one review, reusing the connection in `kept` if there is one. Discards the connection after an error or
+/// `Connection: close`. After a 429, sleeps for the `Retry-After` time, as an API server does, and returns an error.
 async fn ask(
     kept: &mut Option<crate::caller::Connection>,
     endpoint: &Endpoint,

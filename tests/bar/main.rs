@@ -1,12 +1,14 @@
-//! `cargo bar quick|medium|nightly [NAME…]`: checks Covenant's performance and robustness limits against the real processes. Each check is
-//! called a row.
+//! `cargo bar quick|medium|nightly [NAME…]` tests Covenant's real processes against fixed performance and robustness limits.
+//! Each check is called a "row", because it prints one row of the result table.
 //!
-//! Prints one tab-separated line per row (name, `PASS`, `FAIL` or `SKIP`, measurement, pass criterion), then the counts. Exits with 1 if a
-//! row fails and with 2 on bad arguments. Quick rows run per commit, medium rows daily, nightly rows on demand. A plain `cargo test` passes
-//! no class, so nothing runs.
+//! A row has four tab-separated columns: the name, `PASS`, `FAIL` or `SKIP`, the measurement, and the pass criterion. The
+//! exit code is 1 if a check fails, and 2 for bad arguments.
 //!
-//! Besides the rows, this crate has a client that behaves like an API server, helpers to start and observe processes, and a shared control
-//! plane.
+//! Each check belongs to a class. Quick checks run on every commit, medium checks daily, and nightly checks on demand. A
+//! plain `cargo test` names no class, so it runs none of them.
+//!
+//! The checks are in `rows`. The other modules provide a client that behaves like an API server, helpers to start and
+//! observe processes, and a shared control plane.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a table for whoever runs it")]
@@ -38,7 +40,8 @@ use std::process::ExitCode;
 
 use row::{Class, Row, Verdict};
 
-/// The first argument of the `cargo bar` alias. It keeps an ordinary test filter from being read as a class.
+/// The first argument that the `cargo bar` alias passes. Without it nothing runs, so `cargo test quick` does not start the
+/// quick checks.
 const MARK: &str = "bar";
 
 fn main() -> ExitCode {
@@ -77,7 +80,8 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
     let forms: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     for row in all {
-        // A row selected by name runs regardless of its class. If it has a variant per class, only the requested class's runs.
+        // A check that is named on the command line runs whatever its class. The exception is a check that exists in several
+        // classes, such as `fuzz`: only its variant for the requested class runs.
         let has_form = |row: &Row| forms.contains(&(row.id, class));
         let is_named =
             (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_form(&row));

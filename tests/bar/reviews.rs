@@ -1,4 +1,4 @@
-//! AdmissionReviews as an API server sends them, each with a unique uid.
+//! Builds AdmissionReview bodies like those of an API server, each with a unique uid.
 
 use std::fmt::Write as _;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use axum::body::Bytes;
 use serde_json::{Value, json};
 
-/// A review without its uid.
+/// An AdmissionReview's JSON text, split around the uid so that each request can insert a new one.
 #[derive(Clone)]
 pub(crate) struct Template {
     before: String,
@@ -21,7 +21,7 @@ impl Template {
         Self { before: before.to_owned(), after: after.to_owned() }
     }
 
-    /// Returns a fresh uid and the review that carries it.
+    /// Generates a new uid. Returns the uid and the request body that contains it.
     pub(crate) fn review(&self) -> (String, Bytes) {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -31,13 +31,13 @@ impl Template {
         (uid, text.into())
     }
 
-    /// How many bytes a review has.
+    /// The size of the request body, in bytes.
     pub(crate) fn len(&self) -> usize {
         self.before.len() + PLACE.len() + self.after.len()
     }
 }
 
-/// A review of an object of ours or a Pod, its fields in the order in which an API server writes them.
+/// Builds the AdmissionReview JSON for a Covenant object or a Pod. The fields are in the order that an API server uses.
 pub(crate) fn review(operation: &str, kind: &str, object: &Value, old: &Value) -> String {
     let group = match kind {
         "Pod" => "",
@@ -57,7 +57,7 @@ pub(crate) fn review(operation: &str, kind: &str, object: &Value, old: &Value) -
     )
 }
 
-/// A contract with the given spec, with what an API server adds to the metadata.
+/// Builds a SecretContract with this spec, including the metadata that an API server adds.
 pub(crate) fn contract(spec: Value) -> Value {
     json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "payments", "namespace": "shop", "uid": "6b0e8f3c-6a41-4c3b-8e54-3c1c3c1b2a10", "generation": 1,
@@ -65,7 +65,8 @@ pub(crate) fn contract(spec: Value) -> Value {
         "spec": spec})
 }
 
-/// About 4 KiB: eight keys with patterns, formats and lengths, and every block of the spec.
+/// Builds a typical valid SecretContract, whose review is about 4 KiB. It has eight keys with patterns, formats and length
+/// limits.
 pub(crate) fn four_kib() -> Value {
     let patterns = [
         "^[a-z0-9-]{8,64}$",
@@ -106,8 +107,8 @@ pub(crate) fn four_kib_faulty() -> Value {
     object
 }
 
-/// A contract near the largest size that an API server stores. Go's encoder expands its annotation of `bytes`
-/// sixfold.
+/// Builds a SecretContract with an annotation of `bytes` `<` characters. [`as_go`] escapes each to six bytes, which makes
+/// the review very large.
 pub(crate) fn largest(bytes: usize) -> Value {
     let mut object = four_kib();
     object["metadata"]["annotations"] = json!({"payments.example/note": "<".repeat(bytes)});

@@ -1,7 +1,8 @@
-//! A row's fixture: a folder, certificates, a runtime, and a kubeconfig for an unreachable cluster.
+//! The fixture for one `cargo bar` check: a temporary folder, certificates, a Tokio runtime, and a kubeconfig for an
+//! unreachable cluster.
 //!
-//! The webhook validates from memory, so these rows need no API server. They also show that it serves while none is
-//! reachable, although it correctly reports not ready.
+//! The webhook validates from memory, so many checks need no API server. Those checks also show that the webhook keeps
+//! answering without one, although it reports that it is not ready.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,10 +12,10 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::pki::{Authority, LeafRequest, Pair};
 use jiff::{SignedDuration, Timestamp};
 
-/// The name that API servers call the webhook by.
+/// The DNS name of the webhook's Service, which its certificate must match.
 pub(crate) const NAME: &str = "covenant-webhook.covenant-system.svc";
 
-/// The fixture of one row. Its folder is removed on drop.
+/// The fixture for one check. Dropping it deletes its temporary folder.
 pub(crate) struct Rig {
     folder: PathBuf,
     pub(crate) authority: Authority,
@@ -57,7 +58,7 @@ impl Rig {
         self.write("tls.key", pair.key_pem.pem());
     }
 
-    /// The trust store for clients.
+    /// Returns a trust store that contains only this fixture's CA.
     pub(crate) fn roots(&self) -> Arc<rustls::RootCertStore> {
         let mut roots = rustls::RootCertStore::empty();
         let pem = self.authority.cert_pem();
@@ -78,7 +79,8 @@ fn validity() -> (Timestamp, Timestamp) {
     (now - SignedDuration::from_hours(1), now + SignedDuration::from_hours(24))
 }
 
-/// A kubeconfig for a port where nothing listens. It includes a CA, as every Pod's does.
+/// Builds a kubeconfig that points at a local port where nothing listens. It includes a CA, as an in-cluster configuration
+/// would.
 fn kubeconfig(authority: &Authority) -> String {
     let authority = STANDARD.encode(authority.cert_pem());
     format!(

@@ -1,17 +1,17 @@
-//! A row (one check) and its outcome.
+//! Defines a `cargo bar` check and its outcome. A check is called a "row", because it prints one row of the result table.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::rig::Rig;
 
-/// How long the rows of a class may take together.
+/// A group of checks that run together. The class determines how often they run and how long they may take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// Every commit: twelve minutes.
+    /// Runs on every commit. All quick checks together may take twelve minutes.
     Quick,
-    /// Every day: forty minutes.
+    /// Runs daily. All medium checks together may take forty minutes.
     Medium,
-    /// On demand.
+    /// Runs on demand, with no time budget.
     Nightly,
 }
 
@@ -30,7 +30,7 @@ impl Class {
 pub(crate) enum Verdict {
     Pass,
     Fail,
-    /// This machine cannot run the row; `figure` says why.
+    /// The check cannot run on this machine. [`Outcome::figure`] holds the reason.
     Skip,
 }
 
@@ -44,15 +44,15 @@ impl Verdict {
     }
 }
 
-/// The result of a row.
+/// The result of one check.
 pub(crate) struct Outcome {
     pub(crate) verdict: Verdict,
-    /// One line: what was measured.
+    /// A one-line summary of the measurements, or the reason for a skip.
     pub(crate) figure: String,
 }
 
 impl Outcome {
-    /// Passes if `holds` is true.
+    /// Builds an outcome that passes if `holds` is true and fails otherwise.
     pub(crate) fn of(holds: bool, figure: impl Into<String>) -> Self {
         let verdict = if holds { Verdict::Pass } else { Verdict::Fail };
         Self { verdict, figure: figure.into() }
@@ -63,19 +63,19 @@ impl Outcome {
     }
 }
 
-/// A row.
+/// One check of `cargo bar`.
 pub(crate) struct Row {
     pub(crate) name: &'static str,
-    /// A short alias of the name. Rows are sorted by it.
+    /// A short alias for `name`, such as `A1`. Checks run in the order of their ids.
     pub(crate) id: &'static str,
     pub(crate) class: Class,
-    /// The pass criterion.
+    /// The pass criterion in words, printed next to the result.
     pub(crate) pass_line: &'static str,
     pub(crate) check: fn(&Rig) -> Outcome,
 }
 
 impl Row {
-    /// Runs the row. A panic counts as a failure.
+    /// Runs the check with a new fixture. A panic counts as a failure.
     pub(crate) fn run(&self) -> Outcome {
         let checked = catch_unwind(AssertUnwindSafe(|| (self.check)(&Rig::new(self.id))));
         checked.unwrap_or_else(|cause| {

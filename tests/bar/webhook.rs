@@ -1,4 +1,4 @@
-//! Starts, observes and signals a webhook process, which ends with the row.
+//! Starts, measures and signals a real webhook process. Dropping the [`Webhook`] kills the process.
 
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
@@ -9,15 +9,15 @@ use crate::figures;
 use crate::reviews::Template;
 use crate::rig::Rig;
 
-/// A timeout against hangs, not a performance limit.
+/// A generous timeout that only guards against hangs. It is not a performance limit.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The variables that the image sets.
+/// Returns the `ENV` variables of the Dockerfile, so that the webhook runs as it would in its image.
 fn variables() -> impl Iterator<Item = (&'static str, &'static str)> {
     include_str!("../../Dockerfile").lines().filter_map(|line| line.strip_prefix("ENV ")?.split_once('='))
 }
 
-/// A running webhook.
+/// A running `covenant-webhook` child process.
 pub(crate) struct Webhook {
     child: Child,
     pub(crate) admission: SocketAddr,
@@ -25,18 +25,18 @@ pub(crate) struct Webhook {
     pub(crate) log: std::path::PathBuf,
 }
 
-/// An address that nobody listens on now.
+/// Returns a localhost address whose port is currently free.
 pub(crate) fn free_address() -> SocketAddr {
     ([127, 0, 0, 1], crate::support::health::free_port()).into()
 }
 
 impl Webhook {
-    /// Starts it with further flags; it may not serve yet.
+    /// Starts the webhook with additional flags, without waiting until it serves.
     pub(crate) fn spawn(rig: &Rig, flags: &[&str]) -> Self {
         Self::spawn_through(rig, &[], flags)
     }
 
-    /// Starts it through wrapper commands (`sh -c …`), the last of which execs the webhook.
+    /// Starts the webhook through a wrapper command such as `sh -c …`, which must `exec` it.
     pub(crate) fn spawn_through(rig: &Rig, through: &[&str], flags: &[&str]) -> Self {
         let (admission, health) = (free_address(), free_address());
         let log = rig.path(&format!("{}.log", admission.port()));
@@ -57,7 +57,7 @@ impl Webhook {
         Self { child: command.spawn().unwrap(), admission, health, log }
     }
 
-    /// Starts it and waits for the first valid response. Also returns how long that took.
+    /// Starts the webhook and waits until it answers a review. Also returns the startup time.
     pub(crate) fn start(rig: &Rig, flags: &[&str]) -> (Self, Duration) {
         let begun = Instant::now();
         let webhook = Self::spawn(rig, flags);
@@ -93,17 +93,17 @@ impl Webhook {
         self.child.id()
     }
 
-    /// Resident memory now, in bytes.
+    /// The webhook's current resident memory, in bytes.
     pub(crate) fn memory(&self) -> u64 {
         figures::memory(self.pid(), "VmRSS")
     }
 
-    /// The most that was ever resident, in bytes.
+    /// The webhook's peak resident memory, in bytes.
     pub(crate) fn peak_memory(&self) -> u64 {
         figures::memory(self.pid(), "VmHWM")
     }
 
-    /// Resets the peak.
+    /// Resets [`Self::peak_memory`] to the current resident memory.
     pub(crate) fn forget_peak(&self) {
         let _ = std::fs::write(format!("/proc/{}/clear_refs", self.pid()), "5");
     }
@@ -113,7 +113,7 @@ impl Webhook {
         assert!(status.unwrap().success());
     }
 
-    /// Waits for it to exit. Returns the exit code, or `None` if a signal ended it.
+    /// Waits for the webhook to exit. Returns its exit code, or `None` if a signal killed it.
     pub(crate) fn wait(&mut self, patience: Duration) -> Option<i32> {
         let begun = Instant::now();
         loop {
@@ -129,7 +129,7 @@ impl Webhook {
         self.child.try_wait().unwrap().is_none()
     }
 
-    /// GET on the health port: the status and the body.
+    /// Sends a GET request to the webhook's health and metrics port. Returns the status code and the body.
     pub(crate) fn get(&self, path: &str) -> (u16, String) {
         use std::io::{Read as _, Write as _};
         let mut stream = std::net::TcpStream::connect(self.health).unwrap();
@@ -140,7 +140,7 @@ impl Webhook {
         (status, text.split_once("\r\n\r\n").map_or("", |(_, body)| body).to_owned())
     }
 
-    /// The sum of a metric over the series that hold all of `labels`.
+    /// Scrapes the webhook, and sums the series of the metric `name` that have all of `labels`.
     pub(crate) fn metric(&self, name: &str, labels: &[&str]) -> f64 {
         let (_, text) = self.get("/metrics");
         let series = text.lines().filter(|line| !line.starts_with('#'));

@@ -1,5 +1,5 @@
-//! `covenant check` on the PostgreSQL kinds: conflicts between input objects, and changes that the old version's status
-//! forbids.
+//! Tests `covenant check` on the PostgreSQL kinds: conflicts between objects in the input, and updates that are forbidden
+//! because of the old object's status. A "claim" is a Tenant or Database that takes a database name on a server.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -7,7 +7,8 @@ use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
-/// Checks `input` with an optional former version: exit code, and of each object its name, verdict and findings.
+/// Runs `covenant check` on `input`, passing `old` as `--old`. Returns the exit code, and each object's name, verdict and
+/// findings.
 fn check(input: &[Value], old: Option<&[Value]>) -> (i32, Vec<(String, String, Vec<String>)>) {
     let list = |objects: &[Value]| json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string();
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));

@@ -1,5 +1,5 @@
-//! `covenant demo`, the real binary: how it refuses to start, how it ends, and that it leaves nothing behind. What it shows
-//! is checked by `covenant demo --once` itself.
+//! Runs the real `covenant demo` binary, and tests its startup errors, its shutdown and its cleanup. The demo's scenarios
+//! are not tested here, because `covenant demo --once` verifies them itself.
 #![cfg(all(target_os = "linux", feature = "demo", feature = "webhook", feature = "controller"))]
 
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -15,7 +15,7 @@ fn demo(arguments: &[&str]) -> Command {
     command
 }
 
-/// The exit code and standard error of a demo that does not start.
+/// Runs a demo command that is expected to fail at startup. Returns its exit code and standard error.
 fn refused(mut command: Command) -> (Option<i32>, String) {
     let output = command.output().unwrap();
     (output.status.code(), String::from_utf8(output.stderr).unwrap())
@@ -54,21 +54,21 @@ fn without_binaries_and_any_way_to_get_them_it_says_what_to_do() {
     );
 }
 
-/// A demo that is up.
+/// A running `covenant demo` process that has finished starting.
 struct Up {
     child: Child,
-    /// Where its control plane keeps everything.
+    /// The folder that holds all files of the demo's control plane.
     folder: PathBuf,
-    /// The lines that it prints for a second terminal.
+    /// The shell commands that the demo tells the user to run in a second terminal, such as `export KUBECONFIG=…`.
     setup: String,
 }
 
 impl Up {
     fn start() -> Self {
-        // Standard error stays the test's own: a first run shows there what it fetches or builds.
+        // Do not capture standard error. On a first run, the demo reports there what it downloads or builds.
         let version = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
         let arguments = ["--kubernetes-version", &version];
-        // The test that stops the demo waits for it.
+        // The calling test stops the child process and waits for it, so it does not become a zombie.
         #[allow(clippy::zombie_processes)]
         let mut child =
             demo(if version.is_empty() { &[] } else { &arguments }).stdout(Stdio::piped()).spawn().unwrap();
@@ -86,7 +86,7 @@ impl Up {
                 while !setup.contains("\ncd ") {
                     assert!(out.read_line(&mut setup).unwrap() > 0, "{setup}");
                 }
-                // A full pipe would block the demo.
+                // Keep reading the demo's output, because a full pipe would block the demo.
                 std::thread::spawn(move || out.read_to_end(&mut Vec::new()));
                 return Self { child, folder, setup };
             }
@@ -98,7 +98,7 @@ impl Up {
         kill_process(Pid::from_child(&self.child), signal).unwrap();
     }
 
-    /// Command lines of the processes with a file of the demo's folder, or in it.
+    /// Returns the command lines of all processes that run in the demo's folder, or that name it in an argument.
     fn processes(&self) -> Vec<String> {
         let folder = self.folder.to_str().unwrap();
         let commands = std::fs::read_dir("/proc").unwrap().filter_map(|entry| {
@@ -144,7 +144,7 @@ fn demo_cleans_up_after_an_interrupt_and_after_a_kill() {
     up.wait_until_nothing_is_left();
 }
 
-/// Each `sh` block of a page, with the `text` block that follows it.
+/// Returns each `sh` code block of a Markdown page, paired with the block of expected output that follows it, if any.
 fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
     let mut steps = Vec::new();
     for (language, block) in page.split("\n```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'))
@@ -157,7 +157,8 @@ fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
     steps
 }
 
-/// Runs the tutorial in one shell. A step must print what the page shows, in which `…` stands for any text, or else succeed.
+/// Runs all commands of `docs/tutorial.md` in one shell. If the page shows a step's output, the step must print it, with `…`
+/// matching any text. Otherwise the step must exit with 0.
 #[test]
 #[ignore = "slow"]
 fn tutorial_works_as_written() {

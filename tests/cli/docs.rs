@@ -1,5 +1,5 @@
-//! The documentation: every relative link leads to a file, and to a heading that exists; every command and flag of Covenant's
-//! programs exists; the example in the README is true.
+//! Checks the Markdown documentation. Relative links must point at existing files and headings, the Covenant commands and
+//! flags that it mentions must exist, and the README's examples must show the real output.
 #![cfg(all(feature = "webhook", feature = "controller", feature = "demo"))]
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,7 +10,7 @@ use regex::Regex;
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
-/// All Markdown files, without those that are built or hidden.
+/// Returns all Markdown files of the repository, except those in `target` and in hidden folders.
 fn pages() -> Vec<PathBuf> {
     let mut pages = Vec::new();
     let mut folders = vec![PathBuf::from(env!("CARGO_MANIFEST_DIR"))];
@@ -76,7 +76,7 @@ fn every_link_leads_somewhere() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
-/// The flags that a program's help names, long and short.
+/// Returns the long and short flags that a program's `--help` lists.
 fn flags(program: &str, arguments: &[&str]) -> BTreeSet<String> {
     let help = Command::new(program).args(arguments).arg("--help").output().unwrap();
     assert!(help.status.success(), "{program} {arguments:?}");
@@ -85,11 +85,11 @@ fn flags(program: &str, arguments: &[&str]) -> BTreeSet<String> {
     flag.captures_iter(&help).map(|found| found.get(1).unwrap().as_str().to_owned()).collect()
 }
 
-/// What a page shows as code: the lines of its blocks, and what stands between backticks.
+/// Returns all code in a Markdown page: each line of a code block, and each inline code span.
 fn code(page: &Path) -> Vec<String> {
     let text = std::fs::read_to_string(page).unwrap();
     let blocks = text.split("\n```").skip(1).step_by(2).flat_map(|block| {
-        // The dash before a removed line does not begin a flag.
+        // In a `diff` block, strip the `-` that marks a removed line, so that it is not mistaken for a flag.
         let marker = if block.starts_with("diff") { "-" } else { "" };
         block.lines().map(move |line| line.strip_prefix(marker).unwrap_or(line).to_owned())
     });
@@ -107,7 +107,7 @@ fn every_command_and_flag_exists() {
     for program in [env!("CARGO_BIN_EXE_covenant-webhook"), env!("CARGO_BIN_EXE_covenant-controller")] {
         known.extend(flags(program, &[]));
     }
-    // Of kubectl and Cargo.
+    // The documentation also mentions these flags of kubectl and Cargo.
     known.extend(["--force-conflicts", "--locked", "--profile"].map(str::to_owned));
     let call = Regex::new(r"(?:^|[ (|])covenant ([a-z]+)((?: [^ |#;)]+)*)").unwrap();
     let flag = Regex::new("^--?[A-Za-z][A-Za-z-]*").unwrap();

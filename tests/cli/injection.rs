@@ -1,4 +1,5 @@
-//! `covenant check` and `covenant scan` count the variables that are injected.
+//! Tests that `covenant check` and `covenant scan` take into account the environment variables that the webhook would inject
+//! into Pods.
 
 use std::path::Path;
 
@@ -6,12 +7,12 @@ use crate::check::harness::run;
 
 const PAYMENTS: &str = include_str!("../../src/cli/demo/payments.yaml");
 
-/// The Secret, the contract and the Deployment.
+/// Splits `payments.yaml` into its three documents: the Secret, the SecretContract and the Deployment.
 fn parts() -> [&'static str; 3] {
     PAYMENTS.split("---\n").collect::<Vec<_>>().try_into().unwrap()
 }
 
-/// The output in one line.
+/// Runs `covenant` with the documents on standard input. Returns its output joined into one line.
 fn covenant(arguments: &[&str], documents: &[&str]) -> String {
     let run = run(&[arguments, &["-"]].concat(), Path::new("."), &documents.join("---\n"));
     assert!(run.code < 2 && !run.out.contains("an-example-token"), "{}{}", run.out, run.err);

@@ -1,4 +1,4 @@
-//! The binaries' output and exit codes, as a user runs them.
+//! Runs Covenant's binaries as a user would, and tests their output and exit codes.
 #![cfg(feature = "cli")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

@@ -1,4 +1,5 @@
-//! The recipes for other tools, run as far as they can be without the tool's own service.
+//! Tests the sample configurations in `manifests/recipes` for GitHub Actions, GitLab CI, pre-commit and kustomize. The CI
+//! commands run in a local shell.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -19,7 +20,8 @@ fn recipe(name: &str) -> Value {
     document.root.unwrap_or_else(|error| panic!("{name}: {error:?}")).value
 }
 
-/// A repository with a `deploy` folder, as the recipes expect it; one contract lacks a key.
+/// A temporary repository with a SecretContract and its Secret in `deploy/`, where the recipes expect manifests. The
+/// contract requires a password of at least 16 bytes.
 struct Repository(PathBuf);
 
 impl Repository {
@@ -37,7 +39,7 @@ impl Repository {
         Self(root)
     }
 
-    /// Runs a line of a recipe as the tool does: by a shell that ends at the first failure, with covenant on its path.
+    /// Runs a recipe's command as a CI system would: in `bash -e -o pipefail`, with `covenant` on the `PATH`.
     fn shell(&self, line: &str, variables: &[(&str, &str)]) -> Output {
         let program = Path::new(env!("CARGO_BIN_EXE_covenant")).parent().unwrap();
         let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());
@@ -109,7 +111,8 @@ fn the_commands_for_gitlab_report_and_fail() {
 fn the_command_for_pre_commit_checks_the_whole_folder() {
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][1];
     assert_eq!(hook["language"], "system");
-    // If given file names, pre-commit would split them across several processes.
+    // The hook must not take file names: pre-commit would split them across several runs, and each run would see only some
+    // of the objects.
     assert_eq!(hook["pass_filenames"], false);
     let line = hook["entry"].as_str().unwrap();
     assert_eq!(Repository::new("hook-bad", SHORT).shell(line, &[]).status.code(), Some(1));
@@ -119,7 +122,7 @@ fn the_command_for_pre_commit_checks_the_whole_folder() {
 #[cfg(feature = "demo")]
 #[test]
 fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
-    // The kubectl on the PATH, or one that is fetched or built, as for the tests of the API server.
+    // Get kubectl the same way as the API server tests do: from the `PATH`, or else by downloading or building it.
     let kubectl = Binaries::obtain(None).unwrap().kubectl;
     let built = Command::new(kubectl).arg("kustomize").arg(recipes().join("kustomize")).output().unwrap();
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
@@ -136,7 +139,8 @@ fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
     assert_eq!(report["results"][0]["conditions"][3]["reason"], "WorkloadsReferenceSecret");
 }
 
-/// Every path in names.yaml must be in the schemas, because kustomize silently ignores unknown paths.
+/// Checks that every field path in `kustomize/names.yaml` exists in the CRD schemas, because kustomize silently ignores
+/// unknown paths.
 #[test]
 fn every_name_that_kustomize_follows_is_a_field() {
     let names = recipe("kustomize/names.yaml");

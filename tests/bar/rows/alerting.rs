@@ -1,4 +1,5 @@
-//! Tests the alert rules on each one's failure case, on a quiet day, and on real metrics under steady load.
+//! Tests the Prometheus alert rules with `promtool`. Each alert must fire in its failure scenario. No alert may fire on an
+//! idle system, or on real metrics scraped under steady load.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -10,7 +11,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::health::ask;
 
-/// How long the load runs between the two scrapes.
+/// How long requests are sent between the first and the second metrics scrape.
 const LOAD: Duration = Duration::from_secs(8);
 
 pub(super) fn rows() -> Vec<Row> {
@@ -43,8 +44,8 @@ fn check(rig: &Rig) -> Outcome {
     })
 }
 
-/// Both processes' metrics as promtool series, and the number of requests. Each counter is extrapolated for hours from two
-/// scrapes.
+/// Scrapes the webhook and the controller before and after a short load, and extrapolates each counter over 200 minutes.
+/// Returns the series in `promtool` notation, and the number of requests sent.
 fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     let (found, _) = with_controller(cluster, |port| {
         until_leading(port);
@@ -69,7 +70,7 @@ fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     found
 }
 
-/// Dry-run creates valid and invalid contracts in turn. Returns the number of requests.
+/// Creates valid and invalid SecretContracts as dry runs until [`LOAD`] has passed. Returns the number of requests.
 fn requests(cluster: &Cluster) -> usize {
     let begun = Instant::now();
     let objects = [good_contract("steady"), good_contract("steady"), faulty_contract("steady")];
@@ -82,7 +83,7 @@ fn requests(cluster: &Cluster) -> usize {
     asked
 }
 
-/// Parses a process's metrics, adding the `pod` label as a scrape does.
+/// Parses Prometheus metrics text, and adds a `pod` label to each series as a real scrape would.
 fn figures(pod: &str, text: &str) -> Vec<(String, f64)> {
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     let series = lines.filter_map(|line| {

@@ -1,4 +1,5 @@
-//! Measures the time and cost of binding many Tenants that are created at once, with both shipped processes.
+//! Creates many Tenants at once, and measures the time and cost of binding each to a Database. Runs the real webhook and
+//! controller binaries.
 
 use std::time::{Duration, Instant};
 
@@ -30,15 +31,15 @@ const TENANTS: usize = 1_000;
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
 const IN_TIME: Duration = Duration::from_mins(1);
-/// Long enough for a slow machine to still produce a measurement.
+/// A generous timeout, so that a slow machine still produces a measurement.
 const PATIENCE: Duration = Duration::from_mins(10);
 const NAMESPACE: &str = "many";
 
-/// The controller's metrics, by port.
+/// Reads counters from the controller's metrics endpoint on this port.
 struct Counts(u16);
 
 impl Counts {
-    /// The sum of the series that `matches` picks.
+    /// Sums the values of all series for which `matches` returns true.
     fn sum(&self, matches: impl Fn(&str) -> bool) -> usize {
         let text = ask(self.0, "/metrics").unwrap_or_default().1;
         let values =
@@ -50,7 +51,7 @@ impl Counts {
         self.sum(|series| series == "covenant_tenants{phase=\"Bound\"}")
     }
 
-    /// The writes to Tenants and Databases. Claims are Leases.
+    /// Counts the controller's writes to Tenants and Databases. Excludes the "Claim" steps, which write Leases.
     fn writes(&self) -> usize {
         self.sum(|series| {
             series.starts_with("covenant_binding_steps_total")
@@ -66,7 +67,7 @@ impl Counts {
     }
 }
 
-/// Polls until `holds` is true, without loading the API server.
+/// Polls until `holds` returns true. Returns an error on timeout.
 fn within(patience: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
     let begun = Instant::now();
     while !holds() {
@@ -78,14 +79,14 @@ fn within(patience: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
     Ok(())
 }
 
-/// How many requests the controller has sent so far.
+/// Counts the controller's API requests so far, from the audit log.
 fn requests(cluster: &Cluster) -> usize {
     let events = audit(&cluster.covenant.plane);
     events.iter().filter(|event| event.user_agent.starts_with("covenant-controller")).count()
 }
 
-/// The CPU time so far of the control plane, Covenant and the clients. On a busy machine it is more reliable than wall time; two
-/// cores need at least half of it.
+/// Returns the total CPU time used so far by the control plane, Covenant and this test program. On a busy machine, CPU time
+/// is more reliable than wall time. On two cores, the wall time is at least half of it.
 fn processor_time(cluster: &Cluster) -> Duration {
     let folder = cluster.covenant.plane.folder().display().to_string();
     let is_part = |pid: &u32| {

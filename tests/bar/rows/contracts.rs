@@ -1,5 +1,6 @@
-//! Measures the controller's cost for many contracts among many unrelated Secrets, and the latency it adds after a Secret
-//! changes. Total latency is only reported, because most of it is the API server's, which shares the cores.
+//! Measures the controller's memory and CPU use with many SecretContracts and many unrelated Secrets, and how long a
+//! reconcile is queued after a Secret changes. The end-to-end latency is printed but has no limit, because it mostly depends
+//! on the API server, which runs on the same cores.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -31,14 +32,14 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Each has a thousand contracts with their Secrets, and five thousand other Secrets.
+/// Each namespace gets `CONTRACTS` SecretContracts with their Secrets, and `FOREIGN` unrelated Secrets.
 const NAMESPACES: usize = 10;
 const CONTRACTS: usize = 1_000;
 const FOREIGN: usize = 5_000;
 const USERS: usize = 16;
 const CHANGES: usize = 3_000;
 const EVERY: Duration = Duration::from_millis(20);
-/// Long enough for a slow machine to still produce a measurement.
+/// A generous timeout, so that a slow machine still produces a measurement.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
 fn namespace(number: usize) -> String {
@@ -66,7 +67,7 @@ fn secret(name: &str, user: &str) -> Value {
         "stringData": {"DATABASE_URL": "postgres://db.example.com/shop", "PASSWORD": "long-enough-at-last", "USER": user}})
 }
 
-/// Creates one client's share of the objects.
+/// Creates every `USERS`th Secret and SecretContract, starting at index `user`, so that several clients can share the work.
 async fn make(cluster: &Cluster, user: usize) {
     for number in (user..NAMESPACES * FOREIGN).step_by(USERS) {
         let (namespace, number) = (namespace(number / FOREIGN), number % FOREIGN);
@@ -81,7 +82,7 @@ async fn make(cluster: &Cluster, user: usize) {
     }
 }
 
-/// Changes one Secret. Returns its new resourceVersion and the time span of the request.
+/// Patches one Secret. Returns its new resourceVersion, and the start and end time of the request.
 async fn change(cluster: &Cluster, number: usize) -> (String, Range<Instant>) {
     let sent = Instant::now();
     let path = format!("{}/web-{}", secrets(&namespace(number % NAMESPACES)), number / NAMESPACES);
@@ -90,7 +91,7 @@ async fn change(cluster: &Cluster, number: usize) -> (String, Range<Instant>) {
     (changed["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned(), sent..Instant::now())
 }
 
-/// Records when each changed Secret version was validated.
+/// Watches the SecretContracts. Maps each Secret resourceVersion to the time at which it appeared in a contract's status.
 async fn verdicts(
     events: BoxStream<'_, kube::Result<WatchEvent<DynamicObject>>>,
 ) -> HashMap<String, Instant> {
@@ -106,8 +107,8 @@ async fn verdicts(
     validated
 }
 
-/// Changes Secrets at a steady rate. Returns the write latencies, which reveal a slow API server, and the delays until the
-/// status followed.
+/// Patches Secrets at a steady rate. Returns two lists: how long each patch took, and how long the contract's status then
+/// took to follow. The first list shows whether the API server itself was slow.
 async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     let kind = Kind::SecretContract;
     let client = client::connect(Some(cluster.covenant.plane.kubeconfig()), "bar").await.expect("a client");
@@ -130,7 +131,7 @@ async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     stored.into_iter().filter_map(latency).collect()
 }
 
-/// The PID of the process with this metrics port.
+/// Finds the PID of the process that serves metrics on `port`.
 fn listening(port: u16) -> u32 {
     let flag = format!("--metrics-listen=127.0.0.1:{port}");
     let processes = std::fs::read_dir("/proc").unwrap();
@@ -142,7 +143,8 @@ fn listening(port: u16) -> u32 {
     pids.find(is_told).expect("it runs")
 }
 
-/// How many reconciles of contracts have waited in the queue for at most `bound` seconds, a bucket of the histogram.
+/// Counts the SecretContract reconciles that were queued for at most `bound` seconds. `bound` must be an `le` label of the
+/// histogram.
 fn dequeued(port: u16, bound: &str) -> usize {
     let (_, metrics) = ask(port, "/metrics").expect("metrics");
     let labels = ["kind=\"SecretContract\"".to_owned(), format!("le=\"{bound}\"")];

@@ -1,18 +1,18 @@
-//! The corpus of `malformed-reviews`: requests that no well-behaved API server sends, each with its expected
-//! response.
+//! Test cases for the `malformed-reviews` check: unusual or broken AdmissionReviews, each with its expected response. The
+//! "envelope" is the part of a review around the object.
 
 use serde_json::{Value, json};
 
 use crate::reviews::{four_kib, four_kib_faulty, many, review};
 
-/// The expected response.
+/// How the webhook must respond to a test case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Expected {
     /// The object is allowed.
     Allowed,
-    /// The object is refused with this code.
+    /// The object is refused, with this code in `response.status`.
     Refused(u64),
-    /// No verdict but an HTTP error, so that `failurePolicy` decides.
+    /// The webhook returns this HTTP error instead of a verdict, so the API server would apply its `failurePolicy`.
     Http(u16),
 }
 
@@ -25,7 +25,7 @@ pub(super) struct Case {
 const UNREADABLE: Expected = Expected::Http(400);
 const INVALID: Expected = Expected::Refused(422);
 
-/// The uid of every case that has one.
+/// The `request.uid` in the test cases.
 pub(super) const UID: &str = "705ab4f5-6393-11e8-b7cc-42010a800002";
 
 pub(super) fn all() -> Vec<Case> {
@@ -43,7 +43,7 @@ fn create(object: &Value) -> String {
     review("CREATE", "SecretContract", object, &Value::Null)
 }
 
-/// Changes to the envelope that must not affect the verdict.
+/// Text replacements, as (name, from, to), that change a review outside its object. None of them may affect the verdict.
 fn changes() -> Vec<(&'static str, String, String)> {
     let user = json!({"username": "dev", "groups": ["developers", "system:authenticated"]});
     let user = format!("\"userInfo\":{user},");
@@ -123,7 +123,7 @@ fn tolerated() -> Vec<Case> {
             Expected::Refused(422),
         ));
     }
-    // Requests that the webhook does not validate are allowed, whatever they contain.
+    // The webhook allows operations, kinds and subresources that it does not validate, even if the object is invalid.
     for (name, from, to) in [
         ("an operation that is not known", "\"operation\":\"CREATE\"", "\"operation\":\"TELEPORT\""),
         ("CONNECT", "\"operation\":\"CREATE\"", "\"operation\":\"CONNECT\""),
@@ -217,7 +217,7 @@ fn broken() -> Vec<Case> {
     cases
 }
 
-/// A review with this JSON text as its object.
+/// Builds a CREATE review with this raw JSON text as `request.object`.
 fn of(object: &str) -> String {
     create(&json!("OBJECT")).replacen("\"OBJECT\"", object, 1)
 }
@@ -228,12 +228,12 @@ fn with_spec(spec: &str) -> String {
     ))
 }
 
-/// A review whose otherwise valid spec also has this field.
+/// Builds a review of a valid SecretContract, and adds `field` (raw JSON) to the spec.
 fn with_field(field: &str) -> String {
     with_spec(&format!(r#"{{"secretRef":{{"name":"s"}},{field}}}"#))
 }
 
-/// A review with a required key that has this field.
+/// Builds a review of a valid SecretContract, and adds `field` (raw JSON) to `requiredKeys[0]`.
 fn with_key(field: &str) -> String {
     with_field(&format!(r#""requiredKeys":[{{"name":"a",{field}}}]"#))
 }

@@ -1,4 +1,5 @@
-//! Broken certificates, idle connections, killed processes and minimal environments.
+//! Checks that the webhook keeps serving through certificate swaps, broken certificates, idle connections, a killed replica
+//! and scarce resources.
 
 use std::time::{Duration, Instant};
 
@@ -53,7 +54,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// The serial number of the certificate that is served now.
+/// Connects to the webhook and returns the DER certificate that it presents.
 fn served(rig: &Rig, endpoint: &Endpoint) -> Vec<u8> {
     let stream = rig.runtime.block_on(endpoint.tls()).unwrap();
     let certificate = stream.get_ref().1.peer_certificates().unwrap()[0].to_vec();
@@ -64,7 +65,8 @@ fn served(rig: &Rig, endpoint: &Endpoint) -> Vec<u8> {
 fn swaps(rig: &Rig) -> Outcome {
     const SWAPS: u32 = 20;
     const LIMIT: Duration = Duration::from_secs(11);
-    // As the kubelet mounts a Secret: a link to a dated folder, swapped by a rename.
+    // Imitate how the kubelet updates a mounted Secret: write a new folder, then atomically repoint the `..data` symlink to
+    // it.
     let mount = rig.path("mount");
     let place = |number: u32| {
         let pair = rig.leaf(NAME);
@@ -84,7 +86,7 @@ fn swaps(rig: &Rig) -> Outcome {
     }
     let (webhook, _) = Webhook::start(rig, &["--log-level=warn"]);
     let endpoint = Endpoint::new(rig, webhook.admission);
-    // The load runs for the longest time that the swaps may take.
+    // Keep the load running for as long as all swaps together may take.
     let load = rig.runtime.spawn({
         let endpoint = endpoint.clone();
         async move { rate(&endpoint, &good(), 25, 500, LIMIT * SWAPS).await }
@@ -108,7 +110,7 @@ fn swaps(rig: &Rig) -> Outcome {
     Outcome::of(holds, format!("{}, slowest swap {:.1} s", report.figure(), slowest.as_secs_f64()))
 }
 
-/// Invalid certificate and key pairs, each with a description.
+/// Returns invalid certificate and key files, as (description, certificate PEM, key PEM).
 fn materials(rig: &Rig) -> Vec<(&'static str, String, String)> {
     let (good, other) = (rig.leaf(NAME), rig.leaf(NAME));
     let now = covenant::process::clock::now();
@@ -129,7 +131,8 @@ fn materials(rig: &Rig) -> Vec<(&'static str, String, String)> {
         ("half a certificate", half(&cert), key.clone()),
         ("half a key", cert.clone(), half(&key)),
         ("no PEM", "certificate".to_owned(), key.clone()),
-        // Consecutive identical errors are logged only once.
+        // Order matters: the webhook does not log the same error twice in a row, so neighbouring cases must fail
+        // differently.
         ("a chain in the wrong order", format!("{chain}{cert}"), key.clone()),
         ("the files changed over", key, cert),
     ];
@@ -179,7 +182,8 @@ fn bad_material(rig: &Rig) -> Outcome {
         }
         std::thread::sleep(Duration::from_millis(100));
     }
-    // The two files are not written atomically, so a reload in between can log one more error.
+    // Allow up to two log lines per case. The certificate and the key are written separately, and a reload between the two
+    // writes logs an extra error.
     let holds = count == 12 && (lines..=2 * lines).contains(&said) && !log.contains("PRIVATE KEY");
     let recovered = begun.elapsed().as_secs_f64();
     Outcome::of(
@@ -247,7 +251,8 @@ fn killed(rig: &Rig) -> Outcome {
 }
 
 fn scarcity(rig: &Rig) -> Outcome {
-    // Every row already runs without a cluster. This one removes the rest of the environment too.
+    // Start the webhook with no usable home or temporary folder and only 64 file descriptors. The fixture's kubeconfig
+    // already points at an unreachable cluster.
     let through = [
         "env",
         "-i",

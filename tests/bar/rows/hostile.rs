@@ -1,4 +1,4 @@
-//! Bodies that no API server sends.
+//! Sends the malformed AdmissionReviews of `envelopes.rs` to the webhook, and checks each response.
 
 use axum::body::Bytes;
 use hyper::StatusCode;
@@ -20,7 +20,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Sends one case. The error says what was wrong with the response.
+/// Sends one test case. Returns an error message if the response is not the expected one.
 pub(super) async fn send(endpoint: &Endpoint, case: &Case) -> Result<(), String> {
     let mut connection = endpoint.connect().await?;
     let answer = connection.post(Bytes::from(case.body.clone())).await?;
@@ -28,7 +28,8 @@ pub(super) async fn send(endpoint: &Endpoint, case: &Case) -> Result<(), String>
     if got == case.expected { Ok(()) } else { Err(format!("{got:?} and not {:?}", case.expected)) }
 }
 
-/// The verdict in a response. Fails if a 200 response is not a complete review with this uid.
+/// Classifies a response as allowed, refused or an HTTP error. Fails if an HTTP 200 is not a complete AdmissionReview for
+/// `uid`.
 pub(super) fn verdict(answer: &Answer, uid: &str) -> Result<Expected, String> {
     if answer.status != StatusCode::OK {
         return Ok(Expected::Http(answer.status.as_u16()));
@@ -41,13 +42,14 @@ pub(super) fn verdict(answer: &Answer, uid: &str) -> Result<Expected, String> {
     })
 }
 
-/// The uid of an answer; empty where it has none.
+/// Returns `response.uid` from a response body, or an empty string if it is missing.
 pub(super) fn own_uid(body: &[u8]) -> String {
     let review: Value = serde_json::from_slice(body).unwrap_or_default();
     review["response"]["uid"].as_str().unwrap_or_default().to_owned()
 }
 
-/// Checks the fields that every response needs, whatever its verdict.
+/// Checks that a response is well-formed. A refusal needs a code, a reason and a message, and warnings must not contain
+/// control characters.
 fn complete(response: &Value) -> Result<(), String> {
     let status = &response["status"];
     let is_whole = match response["allowed"].as_bool() {
@@ -66,7 +68,7 @@ fn complete(response: &Value) -> Result<(), String> {
     if is_whole && is_clean { Ok(()) } else { Err("an incomplete answer".to_owned()) }
 }
 
-/// Sends the whole corpus and returns the number of cases.
+/// Sends all malformed reviews and ignores the responses. Returns how many were sent.
 pub(super) fn send_all(rig: &Rig, webhook: &Webhook) -> usize {
     let endpoint = Endpoint::new(rig, webhook.admission);
     let cases = envelopes::all();

@@ -1,5 +1,5 @@
-//! Measures injection's cost in the webhook: CPU time compared with a review of the same size, and memory for contracts that
-//! do not inject.
+//! Measures what injecting environment variables into Pods costs the webhook. Compares the CPU time of an injection with
+//! that of a validation of the same size, and measures the memory used for SecretContracts that have injection disabled.
 
 use std::time::Duration;
 
@@ -31,11 +31,11 @@ pub(super) fn rows() -> Vec<Row> {
 
 const CONTRACTS: usize = 10_000;
 const USERS: usize = 16;
-/// Both kinds of request take turns, so that a change of the machine's speed affects both.
+/// Validation and injection are measured alternately this many times, so that a change in the machine's speed affects both.
 const TURNS: usize = 5;
 const TURN: Duration = Duration::from_secs(2);
 
-/// The review of a Pod of the Deployment `payments`. It has as many variables of its own as make it `size` bytes long.
+/// Builds the review of a Pod of the Deployment `payments`, padded with environment variables to at least `size` bytes.
 fn pod_review(size: usize) -> Template {
     let with_variables = |count| {
         let container = |name: &str, count| {
@@ -81,7 +81,7 @@ fn create(cluster: &Cluster, names: impl Iterator<Item = String>, spec: &Value) 
     }
 }
 
-/// The CPU time of one review and of one injection, in microseconds.
+/// Returns the webhook's average CPU time per validation and per injection, in microseconds.
 fn cpu_times(rig: &Rig, webhook: &Webhook) -> [f64; 2] {
     let validate = Endpoint::new(rig, webhook.admission);
     let loads = [(validate.clone(), good()), (validate.at("/inject?timeout=5s"), pod_review(good().len()))];
@@ -111,7 +111,8 @@ fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     cluster.wait(create(cluster, ["payments".to_owned()].into_iter(), &injecting));
     let [validation, injection] = cpu_times(rig, &start(rig));
 
-    // One webhook runs while the contracts are created, and one starts when they are there.
+    // Measure two webhooks and take the larger memory: one runs while the contracts are created, the other starts
+    // afterwards.
     let running = start(rig);
     let before = running.memory();
     let names = |user| (user..CONTRACTS).step_by(USERS).map(|number| format!("web-{number}"));

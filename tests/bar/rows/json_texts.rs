@@ -1,4 +1,4 @@
-//! Valid and invalid JSON inside a review's object.
+//! Checks that the webhook parses the object in an AdmissionReview as strict JSON.
 
 use serde_json::Value;
 
@@ -19,7 +19,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Invalid JSON.
+/// Texts that are not valid JSON. The webhook must respond with HTTP 400.
 const NO_JSON: &[&str] = &[
     "[1 true]",
     "[a]",
@@ -157,7 +157,8 @@ const NO_JSON: &[&str] = &[
     "[\u{c}]",
 ];
 
-/// Valid JSON. Each makes the contract invalid, but must parse.
+/// Texts that are valid JSON. Each is sent in an invalid SecretContract, so the webhook must parse it and then refuse the
+/// contract.
 const JSON: &[&str] = &[
     "[]",
     "[\"\"]",

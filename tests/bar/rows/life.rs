@@ -1,4 +1,4 @@
-//! The webhook's shutdown, protocols, logs and startup errors.
+//! Checks the webhook as a process: graceful shutdown, TLS versions, metrics, log format and invalid flags.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -78,7 +78,7 @@ fn stop(rig: &Rig) -> Outcome {
         tokio::time::sleep(Duration::from_millis(200)).await;
         webhook.signal("TERM");
         tokio::time::sleep(Duration::from_millis(500)).await;
-        // While draining, it still answers on old and new connections, and asks clients to close them.
+        // While the webhook drains, it must still answer on existing and new connections, and send `Connection: close`.
         let (_, review) = good().review();
         let kept = idle.post(review).await;
         let told = kept

@@ -1,4 +1,4 @@
-//! The webhook's throughput, and its behaviour under overload.
+//! Measures the webhook's latency, memory and startup time, and its behaviour under overload.
 
 use std::time::Duration;
 
@@ -60,7 +60,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// A valid review of about 4 KiB.
+/// Builds a review of about 4 KiB that creates a valid SecretContract.
 pub(crate) fn good() -> Template {
     Template::of(&review("CREATE", "SecretContract", &four_kib(), &Value::Null))
 }
@@ -144,7 +144,7 @@ fn endless(rig: &Rig) -> Outcome {
     let run = |reviews: usize| {
         let mut left = reviews;
         while left > 0 {
-            // Each round uses a new name.
+            // Use a new object name in each round, to reveal memory or metrics that grow with the number of names.
             let mut object = four_kib();
             object["metadata"]["name"] = Value::from(format!("payments-{left}"));
             let template = Template::of(&review("CREATE", "SecretContract", &object, &Value::Null));

@@ -1,4 +1,4 @@
-//! The rows, by the part of the bar they belong to.
+//! The checks ("rows") of `cargo bar`, grouped into modules by topic.
 
 mod alerting;
 mod binding;
@@ -26,7 +26,7 @@ mod texts;
 
 use crate::row::Row;
 
-/// Every row, in the order of the bar.
+/// Returns all checks, sorted by id.
 pub(crate) fn all() -> Vec<Row> {
     let parts = [
         load::rows(),

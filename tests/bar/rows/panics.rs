@@ -1,5 +1,5 @@
-//! A rule that panics and one that hangs. No real rule does, so the webhook's server runs in this process with a
-//! misbehaving validation function. Sockets, TLS and the rest are real.
+//! Checks how the webhook handles a validation rule that panics or hangs. No real rule does either, so the webhook's server
+//! runs in this process with a stub validation function. Sockets and TLS are real.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -39,7 +39,8 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// Serves with a custom validation function until the token is cancelled.
+/// Starts the webhook's server in this process, with a custom validation function. Returns its address and a token that
+/// stops it.
 pub(super) fn serve_with(
     rig: &Rig,
     judge: Judge,

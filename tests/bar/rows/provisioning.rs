@@ -1,4 +1,4 @@
-//! Measures how long many Tenants wait for their databases, compared with `psql` running the same statements.
+//! Measures how long it takes to provision databases for many Tenants, compared with running the same SQL in `psql`.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -29,18 +29,20 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 const TENANTS: usize = 1_000;
-/// The small batch that shows whether the cost of a Tenant grows with their number.
+/// The size of a small batch of Tenants. Comparing it with the large batch shows whether the cost per Tenant grows with
+/// their number.
 const FEW: usize = 100;
 const CPU_EACH: Duration = Duration::from_millis(25);
 const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
-/// How many clients create Tenants, or run `psql`, concurrently.
+/// The number of concurrent `psql` clients. It is also the limit on the controller's connections to PostgreSQL.
 const CONNECTIONS: usize = 2;
-/// Each scrape costs the controller CPU time that would count for the Tenants.
+/// How often the controller's metrics are polled. Keep this slow: each scrape uses controller CPU time, which inflates the
+/// cost per Tenant.
 const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_mins(10);
 
-/// The `psql` script for one database. It reconnects as the new role, as an application would, and then as the
-/// administrator.
+/// Builds the `psql` script that creates one role and its database. The script connects as the administrator, and ends with
+/// a test login as the new role.
 fn script(server: &PostgreSql, name: &str) -> String {
     let (administrator, password) = (&server.administrator, &server.administrator_password);
     format!(
@@ -82,7 +84,7 @@ fn register(cluster: &Cluster, server: &PostgreSql) {
         .success("an Instance");
 }
 
-/// Creates Tenants that are named after their namespace.
+/// Creates `count` Tenants, named `<namespace>0`, `<namespace>1` and so on.
 fn create(cluster: &Cluster, namespace: &str, count: usize) {
     let tenants = collection(Kind::PostgreSQLTenant, namespace);
     let spec = json!({"provision": {"instanceRef": {"name": "h2"}}});
@@ -98,7 +100,7 @@ fn create(cluster: &Cluster, namespace: &str, count: usize) {
     cluster.wait(join_all((0..16).map(user)));
 }
 
-/// The peak number of Covenant's connections until `is_over`.
+/// Samples the number of Covenant's PostgreSQL connections every second until `is_over` is set. Returns the maximum.
 fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
     let most = AtomicUsize::new(0);
     while !is_over.load(Ordering::Relaxed) {
@@ -110,7 +112,7 @@ fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
     most.into_inner()
 }
 
-/// The CPU time so far of the cluster's controller and of its API server.
+/// Returns the CPU time used so far by Covenant's controller and by the API server.
 fn cpu_times(cluster: &Cluster) -> [Duration; 2] {
     ["covenant-controller", "kube-apiserver"].map(|program| {
         let processes = std::fs::read_dir("/proc").unwrap();
@@ -148,7 +150,8 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
         let count = |line: &str| line.strip_prefix("covenant_tenants{phase=\"Ready\"}")?.trim().parse().ok();
         text.lines().find_map(count).unwrap_or(0_usize)
     };
-    // The time that a batch takes, and the CPU time of controller and API server for each of its Tenants.
+    // Creates `count` Tenants and waits until they are Ready. Returns the elapsed time, and the CPU time per Tenant of the
+    // controller and of the API server.
     let batch = |namespace: &str, count: usize, meanwhile: &mut dyn FnMut() -> usize| {
         let (begun, before, [controller, api_server]) = (Instant::now(), ready(), cpu_times(cluster));
         create(cluster, namespace, count);
@@ -182,7 +185,7 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
     Outcome::of(ratio <= 1.75 && is_cheap && waited <= NEIGHBOUR_WAITS && connections <= CONNECTIONS, figure)
 }
 
-/// How long one Tenant of another namespace takes to become Ready.
+/// Creates one Tenant in the namespace `neighbour`, and returns how long it takes to become Ready.
 fn neighbour_waits(cluster: &Cluster) -> Duration {
     let begun = Instant::now();
     create(cluster, "neighbour", 1);

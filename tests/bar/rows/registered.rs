@@ -1,4 +1,5 @@
-//! Drift repair of the webhook configuration, and its emergency removal.
+//! Checks that the controller reverts edits to the webhook configuration, and that the documented emergency procedure
+//! unblocks writes while the webhook is down.
 
 use std::time::Duration;
 
@@ -6,7 +7,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::certificates::{Lab, drift, emergency};
 
-/// How long to watch for unwanted writes while nothing changes.
+/// How long to watch the idle controller, to check that it makes no further writes.
 const REST: Duration = Duration::from_secs(10);
 
 pub(super) fn rows() -> Vec<Row> {
@@ -28,7 +29,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// Starts a certificate test environment, or skips the row.
+/// Starts a control plane for certificate tests. Returns a skip outcome if the Kubernetes binaries are not available.
 fn lab() -> Result<Lab, Outcome> {
     match crate::support::binaries() {
         Ok(_) => Ok(Lab::new()),
@@ -49,7 +50,7 @@ fn edits(_: &Rig) -> Outcome {
     let before = drift::writes(&lab);
     let mut repairs = drift::hundred(&lab);
     repairs.sort_unstable();
-    // Let the last repair's writes finish.
+    // Wait for the controller to finish reverting the last edit before counting its writes.
     std::thread::sleep(Duration::from_secs(2));
     let written = drift::writes(&lab) - before;
     std::thread::sleep(REST);

@@ -1,5 +1,5 @@
-//! Renews a one-minute webhook certificate repeatedly under constant load. The CA process is suspended across one
-//! renewal, and the webhook across another.
+//! Checks that no request fails while a webhook certificate with a one-minute lifetime is renewed repeatedly. The process
+//! that issues the certificates is suspended during one renewal, and the webhook during another.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -16,19 +16,20 @@ use crate::support::certificates::steady::Steady;
 use crate::support::certificates::{LEAF, Lab, SYSTEM, authority, tls};
 use crate::support::eventually;
 
-/// The argument that runs this program as the CA alone: `authority KUBECONFIG`. It exits when standard input closes.
+/// The argument that makes this program run only the certificate issuer: `authority KUBECONFIG`. The issuer exits when its
+/// standard input closes.
 pub(crate) const MARK: &str = "authority";
 
 const RENEWALS: usize = 10;
 
-/// How long a leaf lives. It is renewed when a third of this is left.
+/// The lifetime of the webhook's certificate. It is renewed when a third of the lifetime remains.
 const LIFE: Duration = Duration::from_mins(1);
 
-/// The renewals during which the CA and the webhook are suspended.
+/// The index of the renewal during which the issuer is suspended. `WEBHOOK_SLEEPS` is the same for the webhook.
 const CA_SLEEPS: usize = 4;
 const WEBHOOK_SLEEPS: usize = 8;
 
-/// The clock skew of the lagging client.
+/// Each new certificate must also be accepted by a client whose clock is this far behind.
 const BEHIND: Duration = Duration::from_mins(10);
 
 const CALLERS: usize = 4;
@@ -44,7 +45,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// `authority KUBECONFIG`: issues certificates that are valid for a minute.
+/// Runs the certificate issuer for `authority KUBECONFIG`. Its certificates are valid for one minute.
 pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     let [kubeconfig] = arguments else { return ExitCode::from(2) };
     let lifetimes = Lifetimes {
@@ -57,7 +58,7 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// The CA as a separate process, so that it can be suspended.
+/// The certificate issuer, running as a child process so that the check can suspend it with SIGSTOP.
 struct Sleeper(Child);
 
 impl Sleeper {
@@ -81,7 +82,7 @@ impl Drop for Sleeper {
     }
 }
 
-/// The callers' results so far.
+/// The number of requests that the background clients have sent, and their failures.
 #[derive(Default)]
 struct Asked {
     count: usize,
@@ -159,7 +160,8 @@ fn check(_: &Rig) -> Outcome {
     )
 }
 
-/// Suspends the CA from before the renewal is due until a quarter into the renewal window. Returns when it resumed.
+/// Suspends the issuer from before a renewal is due until a quarter of the renewal window has passed. Returns the time at
+/// which it was resumed.
 fn while_ca_sleeps(sleeper: &Sleeper) -> Instant {
     std::thread::sleep(LIFE / 2);
     sleeper.signal("STOP");
@@ -168,8 +170,8 @@ fn while_ca_sleeps(sleeper: &Sleeper) -> Instant {
     Instant::now()
 }
 
-/// Suspends the webhook from before the renewal is due until its certificate has expired. No requests are sent
-/// meanwhile. Returns when it resumed.
+/// Suspends the webhook from before a renewal is due until its certificate has expired. The caller must send no requests
+/// meanwhile. Returns the time at which the webhook was resumed.
 fn while_webhook_sleeps(lab: &Lab) -> Instant {
     std::thread::sleep(LIFE / 2);
     lab.plane.processes().signal("webhook", Signal::STOP);

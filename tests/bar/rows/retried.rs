@@ -1,4 +1,5 @@
-//! The webhook sheds load with 429, and the API server retries by itself.
+//! Checks that the API server retries when an overloaded webhook responds with HTTP 429, so that the user's request still
+//! succeeds.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -25,12 +26,12 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// How many times a retried object was actually validated.
+/// How many times the webhook has validated an object whose name starts with `again`. Requests that got a 429 do not count.
 static JUDGED: AtomicUsize = AtomicUsize::new(0);
-/// Whether the slow review holds the only slot.
+/// Set when the slow review starts. The webhook is limited to one review at a time, so it is then at capacity.
 static IS_FULL: AtomicBool = AtomicBool::new(false);
 
-/// Validates as usual, but one object is slow and holds the only slot.
+/// Validates as usual, but takes two seconds for an object whose name starts with `slow`.
 fn slow(review: &Review, installation: &Installation, stores: &View) -> Decision {
     if review.name.starts_with("slow") {
         IS_FULL.store(true, Ordering::Relaxed);
@@ -62,8 +63,8 @@ fn retried(rig: &Rig) -> Outcome {
             let late = async {
                 let is_full = || async { IS_FULL.load(Ordering::Relaxed).then_some(()) };
                 within(PATIENCE, is_full).await.expect("the slow review arrives");
-                // Retries come after whole seconds. Offset them, so that none arrives just as the slot is
-                // freed.
+                // The API server retries after whole seconds. Start 400 ms late, so that no retry arrives just as the slow
+                // review finishes.
                 tokio::time::sleep(Duration::from_millis(400)).await;
                 tokio::join!(post("again-1"), post("again-2"), post("again-3"))
             };
@@ -76,7 +77,8 @@ fn retried(rig: &Rig) -> Outcome {
             (others.iter().map(|(_, took)| *took).min(), others.iter().map(|(_, took)| *took).max());
         let (least, most) = (least.unwrap_or_default(), most.unwrap_or_default());
         let judged = JUDGED.load(Ordering::Relaxed) - before;
-        // The slot is held for another 1.5 seconds, so a request that succeeded sooner was not shed.
+        // The slow review blocks the webhook for about 1.5 seconds after these requests start. Require at least one second,
+        // to prove that each of them got a 429 first.
         let holds = slow.0.code == 201
             && passed == 3
             && judged == 3

@@ -1,4 +1,5 @@
-//! Each process has exactly the permissions of its shipped roles.
+//! Checks that the webhook and the controller have exactly the permissions that `manifests/rbac` grants, and that none of
+//! their requests is forbidden.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +24,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Flattens rules into `group resource name verb` entries.
+/// Expands RBAC rules into one `group resource name verb` string per permission.
 fn flattened(rules: &Value, into: &mut BTreeSet<String>) {
     let words = |rule: &Value, field: &str| -> Vec<String> {
         let words: Vec<String> = rule[field]
@@ -47,7 +48,7 @@ fn flattened(rules: &Value, into: &mut BTreeSet<String>) {
     }
 }
 
-/// An account's permissions in a namespace, from a SelfSubjectRulesReview.
+/// Asks the API server for a service account's permissions in a namespace, with a SelfSubjectRulesReview.
 fn actual_permissions(cluster: &Cluster, account: &str, namespace: &str) -> BTreeSet<String> {
     let review = json!({"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview",
         "spec": {"namespace": namespace}});
@@ -67,10 +68,11 @@ fn actual_permissions(cluster: &Cluster, account: &str, namespace: &str) -> BTre
     rights
 }
 
-/// What the shipped roles give an account in a namespace.
+/// Computes the permissions that the files in `manifests/rbac` grant a service account in a namespace.
 fn shipped_permissions(account: &str, namespace: &str) -> BTreeSet<String> {
     let mut documents = Vec::new();
-    // The controller manages the certificates here.
+    // Include the optional `rbac/certificates`, because the test cluster lets the controller manage the webhook's
+    // certificate.
     let folders = ["rbac", "rbac/certificates"].map(|folder| std::fs::read_dir(shipped(folder)).unwrap());
     for entry in folders.into_iter().flatten() {
         let path = entry.unwrap().path();
@@ -113,7 +115,8 @@ fn rights(_: &Rig) -> Outcome {
                 wrong.extend(written.difference(&told).map(|right| format!("{account} may not: {right}")));
             }
         }
-        // Run both processes under their own accounts, and look for denied requests.
+        // Exercise the webhook and the controller under their service accounts, then search the audit log for forbidden
+        // requests.
         let namespace = cluster.namespace("rights");
         let (contract, _) = broken_contract(&namespace);
         let all = crate::cluster::collection(Kind::SecretContract, &namespace);

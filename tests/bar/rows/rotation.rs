@@ -1,4 +1,4 @@
-//! Rotates the webhook's CA ten times under constant load.
+//! Checks that no request fails while the webhook's CA is rotated ten times under constant load.
 
 use std::time::Instant;
 
@@ -15,7 +15,8 @@ use crate::support::eventually;
 /// The number of concurrent callers. Each sends up to about 30 requests a second.
 const CALLERS: usize = 8;
 
-/// The minimum number of requests per rotation. A slow machine takes longer instead of sending fewer.
+/// The minimum number of requests per CA rotation. The check waits for this many, so a slow machine takes longer but tests
+/// as much.
 const AT_LEAST: usize = 500;
 
 const ROTATIONS: usize = 10;
@@ -46,7 +47,8 @@ fn rotations(_: &Rig) -> Outcome {
         let former = lab.value(AUTHORITY, "tls.crt");
         let asked = |callers: &[Steady]| callers.iter().map(Steady::asked).sum::<usize>();
         let before = asked(&callers);
-        // Deleting the key forces a new CA while the old CA's certificate is still being served.
+        // Delete the CA's private key. That forces a new CA while the webhook still serves a certificate signed by the old
+        // one.
         lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
         let next = eventually(&format!("authority {number} signs the leaf"), || {
             let signing = lab.value(AUTHORITY, "tls.crt");

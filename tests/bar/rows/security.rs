@@ -1,4 +1,5 @@
-//! Secret values never leak, reviews touch no files or network, and the Pods pass Pod Security admission.
+//! Security checks: Secret values never leak, reviews cause no file or network access, Covenant's Pods pass Pod Security
+//! admission, and the webhook can require client certificates.
 
 use std::process::Command;
 use std::time::Duration;
@@ -58,16 +59,17 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// Something that must never turn up, as itself or encoded.
+/// A fake secret value. It must not appear in any output, in plain or encoded form.
 const CANARY: &str = "kanarienvogel/+7f3Q==~";
 
-/// The canary in each encoding that a leak could have.
+/// Returns the strings that would reveal a leak: [`CANARY`] as plain text, base64 and hex, and its prefix.
 fn traces() -> Vec<String> {
     let hex: String = CANARY.bytes().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
     vec![CANARY.to_owned(), STANDARD.encode(CANARY), hex.to_uppercase(), hex, "kanarien".to_owned()]
 }
 
-/// Puts the canary everywhere in a review except the object's spec and name, which may be quoted.
+/// Builds a review with [`CANARY`] in the metadata, status, user info and options. The object's spec and name do not get it,
+/// because error messages may quote them.
 fn with_canaries(kind: Kind, object: &Value) -> String {
     let mut object = object.clone();
     object["metadata"]["annotations"] = json!({
@@ -84,7 +86,7 @@ fn with_canaries(kind: Kind, object: &Value) -> String {
     review.to_string()
 }
 
-/// The webhook's responses, log and metrics for reviews that contain the canary.
+/// Sends reviews that contain [`CANARY`], and returns the webhook's responses, log and metrics.
 fn webhook_output(rig: &Rig) -> Vec<(&'static str, String)> {
     let (webhook, _) = Webhook::start(rig, &["--log-level=trace"]);
     let endpoint = Endpoint::new(rig, webhook.admission);
@@ -107,7 +109,8 @@ fn webhook_output(rig: &Rig) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Runs the controller at log level trace while `act` runs. Also returns its log.
+/// Starts the controller at log level `trace`, calls `act` with its metrics port, and stops it. Returns the result of `act`
+/// and the controller's log.
 pub(super) fn with_controller<T>(cluster: &Cluster, act: impl FnOnce(u16) -> T) -> (T, String) {
     with_controller_at(cluster, "trace", act)
 }
@@ -135,7 +138,7 @@ pub(super) fn with_controller_at<T>(
     (done, std::fs::read_to_string(plane.processes().log_file("controller")).unwrap())
 }
 
-/// Waits until the controller with this health port is the leader.
+/// Waits until the controller that serves metrics on `port` has become the leader.
 pub(super) fn until_leading(port: u16) {
     eventually("the controller leads", || {
         let (_, text) = crate::support::health::ask(port, "/metrics")?;
@@ -143,7 +146,8 @@ pub(super) fn until_leading(port: u16) {
     });
 }
 
-/// A contract that the Secret breaks in every way.
+/// Builds a SecretContract whose length, pattern and format rules [`CANARY`] violates. Also returns the names of its
+/// required keys.
 pub(super) fn broken_contract(namespace: &str) -> (Value, Vec<String>) {
     let formats = ["JSON", "URI", "PEM", "None"];
     let names: Vec<String> = formats.iter().map(|format| format!("key-{}", format.to_lowercase())).collect();
@@ -156,7 +160,8 @@ pub(super) fn broken_contract(namespace: &str) -> (Value, Vec<String>) {
     (object(Kind::SecretContract, namespace, "web", &spec), names)
 }
 
-/// The controller's output for a Secret whose values are all the canary.
+/// Has the controller evaluate a Secret whose values are all [`CANARY`]. Returns the contract's status, and the controller's
+/// metrics, log and Events.
 fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let namespace = cluster.namespace("canaries");
     let (contract, names) = broken_contract(&namespace);
@@ -173,7 +178,7 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
             let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
             found.to_string().contains("KeysInvalid").then_some(found)
         });
-        // Deleting the Secret produces one more Event.
+        // Delete the Secret to trigger one more Event that can be searched for leaks.
         cluster.wait(cluster.rest.delete(&format!("{secrets}/web"))).success("the Secret goes");
         eventually("its loss is told", || {
             let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
@@ -248,8 +253,8 @@ fn purity(rig: &Rig) -> Outcome {
     let text = std::fs::read_to_string(&report).unwrap_or_default();
     let lines: Vec<&str> =
         text.lines().filter(|line| !line.contains("resumed>") && line.contains('(')).collect();
-    // Expected system calls: polling the certificate, and retrying the unreachable cluster. libc also reads the CPU count
-    // at a thread's first allocation.
+    // Ignore the expected system calls. The webhook polls its certificate files and keeps trying to reach the cluster, and
+    // libc reads the CPU count when a thread first allocates.
     let processors = "\"/sys/devices/system/cpu/online\"";
     let own = [rig.path("tls.crt"), rig.path("tls.key")].map(|path| path.display().to_string());
     let reloads = lines.iter().filter(|line| own.iter().any(|path| line.contains(path))).count();
@@ -272,7 +277,7 @@ fn restricted(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let mut wrong = Vec::new();
         for part in ["webhook", "controller"] {
-            // Let kubectl parse the file, because it reads an octal mode as a number.
+            // Parse the file with kubectl, which reads an octal file mode as a number, as the API server expects.
             let file = shipped(&format!("{part}/deployment.yaml"));
             let read = cluster.covenant.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
             let deployment: Value = serde_json::from_str(&read.stdout).expect("a Deployment");
@@ -290,7 +295,7 @@ fn restricted(_: &Rig) -> Outcome {
                     answer.code, answer.body["message"], answer.warnings
                 ));
             }
-            // Confirm that the level is enforced: a more privileged Pod is refused.
+            // Confirm that Pod Security is really enforced: a Pod that may run as root must be refused.
             let wider = pod(&|spec| spec["securityContext"]["runAsNonRoot"] = json!(false));
             if wider.code != 403 {
                 wrong.push(format!("{part} as root: {}", wider.code));

@@ -1,4 +1,4 @@
-//! The largest reviews, alone and together, and the largest answers.
+//! Measures the webhook's latency and memory for very large reviews, and checks the size limits of its responses.
 
 use std::time::Duration;
 
@@ -45,7 +45,7 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// An UPDATE of about 6.5 MiB, after the encoder has escaped both objects.
+/// Builds an UPDATE review that is about 6.5 MiB after Go-style JSON escaping.
 fn update() -> Template {
     let object = largest(540_000);
     let mut old = object.clone();
@@ -78,7 +78,7 @@ fn one_large(rig: &Rig) -> Outcome {
     Outcome::of(holds, figure)
 }
 
-/// An UPDATE of two objects of `bytes` each, which consist almost entirely of field names.
+/// Builds an UPDATE review whose old and new objects are each about `bytes` long, and consist of many tiny fields.
 fn short_values(bytes: usize) -> Template {
     let fields = (0..bytes / 10).map(|number| (format!("{number:05x}"), json!(1))).collect();
     let object = contract(json!({"secretRef": {"name": "s"}, "more": Value::Object(fields)}));
@@ -102,7 +102,8 @@ fn many_large(rig: &Rig) -> Outcome {
     Outcome::of(holds, format!("{}, peak {peak:.1} MiB", all.figure()))
 }
 
-/// As many keys with patterns as the schema takes.
+/// Builds a review of a large SecretContract with 16 workloads and `keys` keys, each with a long pattern. The schema allows
+/// 256 keys.
 fn full(keys: usize) -> Template {
     let keys: Vec<Value> = (0..keys)
         .map(|number| {

@@ -7,10 +7,10 @@ use crate::figures::mib;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 
-/// How large the image may be, in bytes.
+/// The size limit for the container image, in bytes.
 const IMAGE: u64 = 48 << 20;
 
-/// Licences under which the three binaries may be passed on.
+/// The licences that dependencies of Covenant's binaries may have.
 const LICENCES: &[&str] = &[
     "Apache-2.0",
     "BSD-2-Clause",
@@ -24,7 +24,7 @@ const LICENCES: &[&str] = &[
     "Zlib",
 ];
 
-/// The instructions of the image's last stage, without its labels.
+/// The expected instructions of the Dockerfile's last stage, ignoring `LABEL`.
 const STAGE: &[&str] = &[
     "FROM scratch",
     "COPY --from=builder /binaries/covenant-webhook /covenant-webhook",
@@ -50,7 +50,7 @@ pub(super) fn rows() -> Vec<Row> {
 fn check(_: &Rig) -> Outcome {
     let mut wrong = Vec::new();
     let manifest = read("Cargo.toml");
-    // Unlike `deny`, `forbid` cannot be overridden in the code.
+    // Require `forbid`, because `deny` could be overridden by an `allow` in the code.
     if !manifest.contains("[lints.rust]\nunsafe_code = \"forbid\"") {
         wrong.push("unsafe code is not forbidden".to_owned());
     }
@@ -95,7 +95,8 @@ fn read(name: &str) -> String {
     std::fs::read_to_string(path).unwrap()
 }
 
-/// Counts the dependencies that are locked by checksum, and reports the others in `wrong`.
+/// Returns the number of dependencies in `Cargo.lock`. Adds a message to `wrong` for each that lacks a checksum or is not
+/// from a registry.
 fn locked(wrong: &mut Vec<String>) -> usize {
     let lock = read("Cargo.lock");
     let packages: Vec<&str> = lock.split("[[package]]\n").skip(1).collect();
@@ -109,7 +110,7 @@ fn locked(wrong: &mut Vec<String>) -> usize {
     others.len()
 }
 
-/// The number of packages in the three binaries, and those whose licence is not allowed.
+/// Returns the number of crates in Covenant's binaries, and a message for each crate whose licence is not allowed.
 fn licences() -> Result<(usize, Vec<String>), String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--offline", "--locked", "--edges=normal", "--no-default-features"])
@@ -127,7 +128,7 @@ fn licences() -> Result<(usize, Vec<String>), String> {
     Ok((packages.len(), bad.map(|line| format!("licence: {}", line.replace('\t', " "))).collect()))
 }
 
-/// Whether the allowed licences satisfy an SPDX expression. `A/B` is an old spelling of `A OR B`.
+/// Whether an SPDX licence expression can be satisfied with [`LICENCES`]. Accepts `A/B` as an old spelling of `A OR B`.
 fn is_free(expression: &str) -> bool {
     let mut text = expression.replace('/', " OR ");
     while let Some(end) = text.find(')') {
@@ -139,7 +140,8 @@ fn is_free(expression: &str) -> bool {
     text.split(" OR ").any(|side| side.split(" AND ").all(|licence| LICENCES.contains(&licence.trim())))
 }
 
-/// The size of the image's contents in bytes, if a `dist` build exists.
+/// Returns the total size in bytes of the image's three binaries, or `None` if they have not been built with the `dist`
+/// profile.
 fn released() -> Option<u64> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let mut builds = std::fs::read_dir(target).ok()?.flatten().map(|entry| entry.path().join("dist"));

@@ -1,4 +1,5 @@
-//! What cannot be built is reported with its line, reads nothing outside the repository, and ends at a limit.
+//! Tests building broken or malicious repositories. Errors must be reported with their line, no file outside the repository
+//! may be read, and runaway builds must stop at a limit.
 
 use std::os::unix::fs::symlink;
 
@@ -174,7 +175,8 @@ canary+canary==
     assert!(!format!("{problems:?}").contains("canary"), "{problems:#?}");
 }
 
-/// Asserts that the only root is empty, and has met the limit with these words.
+/// Asserts that `files` has exactly one top-level kustomization, and that its build fails with a limit error containing
+/// `words`.
 #[track_caller]
 fn assert_limit(files: &str, words: &str) {
     let repository = Fixture::new(files).read();
@@ -184,7 +186,8 @@ fn assert_limit(files: &str, words: &str) {
     assert!(root.is_broken && root.objects().next().is_none());
 }
 
-/// Folders `0` to `depth`. Each but the last has the files that `level` writes for its number.
+/// Builds fixture text for the folders `0` to `depth`. `level(n)` returns the files of folder `n`, and `last` is the
+/// kustomization of the final folder.
 fn levels(depth: usize, level: impl Fn(usize) -> String, last: &str) -> String {
     (0..depth).map(level).collect::<String>() + &format!("\n== {depth}/kustomization.yaml\n{last}")
 }

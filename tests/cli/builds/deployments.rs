@@ -1,8 +1,8 @@
-//! Flux Kustomizations and Argo CD Applications make folders roots, with their own settings.
+//! Tests that a folder named by a Flux Kustomization or an Argo CD Application is built with that object's settings.
 
 use super::{Fixture, assert_outline};
 
-/// A Flux Kustomization on two lines.
+/// Returns the YAML of a Flux Kustomization. It is exactly two lines long, which the expected line numbers rely on.
 fn flux(name: &str, spec: &str) -> String {
     format!(
         "---\n{{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: {{name: {name}}}, \
@@ -10,7 +10,8 @@ fn flux(name: &str, spec: &str) -> String {
     )
 }
 
-/// An Application or an ApplicationSet on two lines.
+/// Returns the YAML of an Argo CD Application or ApplicationSet. It is exactly two lines long, which the expected line
+/// numbers rely on.
 fn argo(kind: &str, name: &str, spec: &str) -> String {
     format!(
         "---\n{{apiVersion: argoproj.io/v1alpha1, kind: {kind}, metadata: {{name: {name}}}, spec: {{{spec}}}}}"

@@ -1,4 +1,4 @@
-//! The built objects are those of the real `kubectl kustomize`.
+//! Checks that Covenant's own kustomize builder produces the same objects as `kubectl kustomize`.
 
 use std::process::Command;
 use std::sync::LazyLock;
@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use super::Fixture;
 
-/// Builds the folder `top` of `files` both ways. Asserts that the objects are the same, or that both fail. Returns
-/// whether it builds.
+/// Builds the folder `top` in `files` with both Covenant and `kubectl kustomize`. Asserts that they produce the same
+/// objects, or that both fail. Returns whether the build succeeded.
 #[track_caller]
 pub(super) fn compare(files: &str) -> bool {
     static BINARIES: LazyLock<Binaries> = LazyLock::new(|| Binaries::obtain(None).unwrap());

@@ -1,4 +1,5 @@
-//! Finding and building the roots of a repository, through the library.
+//! Tests how the library finds and builds the roots of a repository. A "root" is a set of objects that are applied together,
+//! such as a kustomize overlay or a folder of plain manifests.
 
 mod bad_input;
 mod deployments;
@@ -16,11 +17,12 @@ use covenant::cli::repository::{self, Location, Problem, Repository, Root, WorkT
 
 use crate::check::harness::Folder;
 
-/// A Git work tree for one test.
+/// A temporary Git work tree for one test.
 struct Fixture(Folder);
 
 impl Fixture {
-    /// `files` has a line `== PATH` before each file. A line `@Kind name` stands for a core object.
+    /// Creates the files that `files` describes. A line `== PATH` starts a new file. A line `@Kind name` expands to a
+    /// minimal `v1` object of that kind and name.
     fn new(files: &str) -> Self {
         static NEXT: AtomicUsize = AtomicUsize::new(0);
         let fixture = Self(Folder::new(&format!("builds-{}", NEXT.fetch_add(1, Ordering::Relaxed))));
@@ -57,12 +59,13 @@ impl Fixture {
         repository::read(&WorkTree::new(&location), &location, &excludes.collect::<Vec<_>>())
     }
 
-    /// Without the path of the work tree.
+    /// Removes the work tree's absolute path from `text`, so that file names become relative.
     fn short(&self, text: &str) -> String {
         text.replace(self.path("").to_str().unwrap(), "")
     }
 
-    /// One line for each root, with its objects and problems, and one for each other problem.
+    /// Summarizes a repository for assertions. Each root gets one line with its objects and problems. Each problem that
+    /// belongs to no root gets a separate line.
     fn outline(&self, repository: &Repository) -> Vec<String> {
         let problem =
             |Problem { kind, place, .. }: &Problem| format!("{kind:?} at {}:{}", place.file, place.line);
@@ -79,7 +82,7 @@ impl Fixture {
     }
 }
 
-/// `namespace/name`, or the name alone.
+/// Formats an object as `namespace/name`, or as `name` if it has no namespace.
 fn label(object: &Object) -> String {
     object.namespace().into_iter().chain(object.name()).collect::<Vec<_>>().join("/")
 }

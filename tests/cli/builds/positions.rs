@@ -1,4 +1,4 @@
-//! Each value of a built object knows the file and line that a person must edit.
+//! Checks that each value in a kustomize build can be traced to the file and line that set it.
 
 use serde_json::json;
 

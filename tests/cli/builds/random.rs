@@ -1,4 +1,5 @@
-//! Seeded random overlays, built by us and by `kubectl kustomize`. A failure prints the files.
+//! Generates random kustomize overlays from fixed seeds, and compares Covenant's build with `kubectl kustomize`. A failure
+//! prints the generated files.
 
 use std::ops::Range;
 
@@ -6,19 +7,19 @@ use serde_json::{Value, json};
 
 use super::kubectl::compare;
 
-/// Few names, so that patches, generators and references often meet.
+/// The Secret names to choose from. The list is short, so that patches, generators and references often use the same Secret.
 const SECRETS: [&str; 3] = ["mail", "db", "tls"];
 
-/// Makes the files of one case from a seed.
+/// Generates the files of one random test case.
 struct Generator {
     state: u64,
     files: Vec<String>,
-    /// The Secrets that a generator has made so far.
+    /// The names of the Secrets that a `secretGenerator` in this test case has already created.
     generated: Vec<&'static str>,
 }
 
 impl Generator {
-    /// A number below `bound`, by SplitMix64.
+    /// Returns a pseudo-random number below `bound`, using SplitMix64.
     fn below(&mut self, bound: usize) -> usize {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -34,7 +35,7 @@ impl Generator {
         choices[self.below(choices.len())].clone()
     }
 
-    /// An item for some of the names, and at least for one.
+    /// Picks a random non-empty subset of `names`, and returns a JSON array with one `item` for each.
     fn some(&mut self, names: &[&str], mut item: impl FnMut(&mut Self, &str) -> Value) -> Value {
         let first = self.below(names.len());
         let names = names.iter().cycle().skip(first).take(1 + self.below(names.len()));
@@ -75,7 +76,7 @@ impl Generator {
         json!({"containers": containers, "volumes": volumes, "imagePullSecrets": self.some(&SECRETS, |_, name| json!({"name": name}))})
     }
 
-    /// One of the objects of the base, or a strategic merge patch for it.
+    /// Generates the base's object number `index`, or a strategic merge patch for that object.
     fn object(&mut self, index: usize, is_patch: bool) -> Value {
         let template = json!({"template": {"spec": self.pod_spec(is_patch)}});
         let keys = self.some(&["user", "password"], |_, key| json!({"secretKey": key}));
@@ -127,7 +128,8 @@ impl Generator {
         }
     }
 
-    /// The fields that a kustomization or a component adds.
+    /// Generates random fields for a kustomization or component: patches, namespace, name prefix and suffix, labels and a
+    /// `secretGenerator`.
     fn changes(&mut self) -> Value {
         let mut fields = json!({"patches": (0..self.below(3)).map(|_| self.patch()).collect::<Value>()});
         for (field, values) in
@@ -151,7 +153,7 @@ impl Generator {
         fields
     }
 
-    /// A base, one or two overlays on it, and perhaps a component for each.
+    /// Generates one test case: a base and one or two overlays on top of it, each of which may include a component.
     fn case(seed: u64) -> String {
         let mut this = Self { state: seed, files: Vec::new(), generated: Vec::new() };
         let objects: Vec<_> = (0..5).map(|index| this.object(index, false)).collect();

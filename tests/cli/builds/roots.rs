@@ -1,4 +1,5 @@
-//! Which folders are roots, which are stray, and what `--exclude` takes away.
+//! Tests which folders are built as roots (sets of objects that are applied together), and how `--exclude` affects that. A
+//! root is "stray" if nothing suggests that it is ever applied.
 
 use covenant::cli::repository::Location;
 
@@ -65,7 +66,7 @@ fn an_excluded_folder_holds_no_root_but_can_be_included() {
     assert!(repository.left_out.is_empty());
     assert_eq!(repository.unused_excludes, ["/prod", "mail.yaml/"]);
     assert_eq!(fixture.outline(&fixture.read_in("envs", &["**/prod"])), ["envs/test: test/web"]);
-    // The folder on the command line is read, whatever the patterns say.
+    // A folder that is named on the command line is read even if it matches an exclude pattern.
     assert_eq!(fixture.outline(&fixture.read_in("hack", &["hack/"])), ["hack stray: job"]);
 }
 

@@ -1,4 +1,5 @@
-//! Unreadable and unusual input: each error is one clear line, is found quickly, and hides no other error.
+//! Tests `covenant check` with unreadable and unusual input. Each error must be reported quickly, in one clear line, and
+//! without hiding other errors.
 
 use std::io::Write as _;
 
@@ -6,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
 
-/// Unreadable documents: the text, the line of the error, and a word from the message.
+/// Unreadable documents, as (input, expected line of the error, expected part of the message). Line 0 means that the line is
+/// not checked.
 const BROKEN: &[(&str, u32, &str)] = &[
     ("a: 1\n\tb: 2\n", 2, "tab"),
     ("a:\n\t- 1\n", 2, "tab"),
@@ -112,7 +114,7 @@ fn json_good() -> Value {
         "spec": {"secretRef": {"name": "web"}}})
 }
 
-/// Ten levels of nine aliases would expand to three billion strings.
+/// The input has ten levels of nine YAML aliases each, which would expand to three billion strings.
 #[test]
 fn billion_laughs_is_refused() {
     let mut laughs = String::from("a0: &a0 [lol, lol, lol, lol, lol, lol, lol, lol, lol]\n");
@@ -133,7 +135,7 @@ fn billion_laughs_is_refused() {
     }
 }
 
-/// Each field gets a finding with its line. A quadratic algorithm would never finish this test.
+/// Also guards against quadratic behaviour: finding the lines of 100,000 fields that way would hang this test.
 #[test]
 fn very_many_unknown_fields_are_all_reported() {
     let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();
@@ -145,7 +147,7 @@ fn very_many_unknown_fields_are_all_reported() {
 fn a_file_of_a_gigabyte_is_refused_unread() {
     let folder = Folder::new("gigabyte");
     let file = std::fs::File::create(folder.0.join("large.yaml")).unwrap();
-    // A sparse file uses no disk space.
+    // `set_len` creates a sparse file, so the test uses no disk space.
     file.set_len(1 << 30).unwrap();
     folder.file("good.yaml", GOOD);
     let run = folder.check(&["-o", "json", "."]);
@@ -176,7 +178,7 @@ fn documents_of_a_long_stream_have_their_numbers_and_lines() {
     assert_eq!(json!(places), json!([[501, 2002], [1002, 4004]]));
 }
 
-/// As Windows saves it.
+/// Windows tools often save text as UTF-16 with a byte-order mark.
 #[test]
 fn utf_16_with_a_byte_order_mark_is_read() {
     let folder = Folder::new("utf16");
@@ -229,7 +231,7 @@ fn read_errors_include_the_os_message() {
     use std::os::unix::fs::symlink;
     let folder = Folder::new("unreadable");
     folder.file("good.yaml", GOOD);
-    // This file opens but cannot be read, even by root.
+    // `/proc/self/mem` can be opened, but reading it from the start fails, even for root.
     symlink("/proc/self/mem", folder.0.join("mem.yaml")).unwrap();
     let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
@@ -240,7 +242,7 @@ fn read_errors_include_the_os_message() {
     );
     let inside = folder.check(&["good.yaml/more.yaml"]);
     assert_eq!((inside.code, inside.err.lines().count()), (2, 1), "{}", inside.err);
-    // A file without permissions, which root can still read.
+    // Next, a file with mode 000. Root can still read it, so the expected result depends on who runs the test.
     let locked = folder.0.join("locked.yaml");
     std::fs::File::create(&locked).unwrap().write_all(GOOD.as_bytes()).unwrap();
     let mut permissions = std::fs::metadata(&locked).unwrap().permissions();

@@ -1,4 +1,5 @@
-//! Contracts beside their facts: Secrets, sealed Secrets, ExternalSecrets and workloads of the same input.
+//! Tests how `covenant check` evaluates a SecretContract against its "facts": the Secrets, SealedSecrets, ExternalSecrets
+//! and workloads in the same input.
 
 use serde_json::{Value, json};
 
@@ -189,7 +190,8 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
         (unknown(), "False KeysInvalid".to_owned(), json!(["absent"]))
     );
     assert_eq!(conditions(&missing, &[sealed, SECRET]).0, "True SecretFound", "the Secret itself tells more");
-    // SOPS leaves the keys readable. Its ciphertext is neither base64 nor the real value.
+    // SOPS encrypts only the values, so the keys can still be checked. The ciphertext must not be decoded as base64 or
+    // validated as a value.
     let sops = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata: {token: 'ENC[x]', made: 'ENC[y]'}\nsops: {mac: x}\n";
     assert_eq!(conditions(&there, &[sops]), (unknown(), unknown(), json!([])));
     assert_eq!(conditions(&missing, &[sops]).2, json!(["absent"]));

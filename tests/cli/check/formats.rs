@@ -1,11 +1,13 @@
-//! SARIF, JUnit XML and GitHub annotations: each points at the right line and escapes names from manifests.
+//! Tests the SARIF, JUnit XML and GitHub annotation output of `covenant check`. Each format must point at the right line,
+//! and escape names that come from manifests.
 
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract};
 use crate::{json_schema, program};
 
-/// Input with every type of finding: fields, keys, a workload, an unreadable document and a duplicate.
+/// Writes manifests that trigger every type of finding: invalid fields, invalid Secret keys, a workload that does not use
+/// the Secret, an unreadable document and a duplicate object.
 fn everything(folder: &Folder) {
     folder.file("deploy/seven.yaml", SEVEN);
     folder.file("deploy/broken.yaml", "kind: X\n---\nb: [\n");
@@ -54,7 +56,7 @@ fn sarif_has_the_standards_form_and_points_at_fields() {
         ("error", "contract/pattern", "deploy/seven.yaml", 20),
         ("error", "contract/policy-requires-config", "deploy/seven.yaml", 7),
         ("error", "InputUnreadable", "deploy/broken.yaml", 3),
-        // The first of the keys that are wrong, in the order of the contract.
+        // Several keys are invalid. The result points at the one that the contract lists first.
         ("error", "KeysInvalid", "deploy/state.yaml", 9),
         ("warning", "ReferenceMissing", "deploy/state.yaml", 14),
         ("warning", "DuplicateObject", "deploy/state.yaml", 32),
@@ -84,7 +86,7 @@ fn fingerprints_stay_when_lines_move_and_differ_between_findings() {
     different.sort_unstable();
     different.dedup();
     assert_eq!(different.len(), 7, "{first:?}");
-    // More lines above, and another key in front of the others.
+    // Shift the findings to other lines and list indexes. Their fingerprints must not change.
     let moved = SEVEN.replace("  requiredKeys:\n", "  requiredKeys:\n  - name: new\n");
     assert_eq!(prints(&format!("# words\n\n{moved}")), first);
     assert_ne!(prints(&SEVEN.replace("namespace: shop", "namespace: other")), first);
@@ -204,7 +206,7 @@ fn annotations_are_the_default_in_github_actions() {
     assert!(workflow("true", &["-o", "text", "seven.yaml"]).starts_with("seven.yaml:2: "));
 }
 
-/// Puts special characters of each format into every name that a manifest can have.
+/// Uses names full of characters that are special in XML, GitHub workflow commands, Markdown and terminals.
 #[test]
 fn names_are_escaped_in_every_format() {
     let hostile = "x\n::error::owned%0A]]>\"'<b/>&amp;\u{1b}[31m\u{202e}\u{200b}\u{9b}, a:b {0} [t](u)";
@@ -260,7 +262,7 @@ fn name_of_an_unreadable_file_is_escaped() {
     assert!(run.out.lines().all(|line| !line.starts_with("::error::owned")), "{}", run.out);
 }
 
-/// An element of XML.
+/// A parsed XML element.
 #[derive(Debug, Default)]
 struct Element {
     name: String,
@@ -269,7 +271,7 @@ struct Element {
     children: Vec<Element>,
 }
 
-/// Reads the XML that is written here; anything that is not well-formed fails the test.
+/// A minimal XML parser for the JUnit output. Panics if the XML is not well-formed.
 fn xml(text: &str) -> Element {
     let is_xml = |letter: char| matches!(letter, '\t' | '\n' | '\r' | '\u{20}'..='\u{fffd}' | '\u{10000}'..);
     assert!(text.chars().all(is_xml), "a character that XML cannot hold");

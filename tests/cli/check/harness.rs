@@ -1,4 +1,4 @@
-//! Runs the binary and keeps the documents that several tests check.
+//! Helpers that run the `covenant` binary, and sample manifests that several tests share.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,7 +19,7 @@ pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
     program::run(&mut command, input)
 }
 
-/// A folder of this test alone, removed when it ends.
+/// A temporary folder for one test. Dropping it deletes the folder.
 pub(crate) struct Folder(pub(crate) PathBuf);
 
 impl Folder {

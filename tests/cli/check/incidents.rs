@@ -1,5 +1,5 @@
-//! Mistakes from public incidents that only files reveal: undeclared consumers, ciphertext, and a producer's
-//! Secret type.
+//! Tests that `covenant check` catches mistakes from publicly reported incidents: a workload that no contract lists needs a
+//! missing key, a value is still encrypted, or a SealedSecret creates the wrong type of Secret.
 
 use super::harness::{GOOD, SECRET, check_input};
 

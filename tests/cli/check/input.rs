@@ -1,4 +1,4 @@
-//! Reading input: broken documents, symlinks, other kinds and duplicates.
+//! Tests how `covenant check` reads its input: broken documents, lists, symlinks, unrelated kinds and duplicates.
 
 use serde_json::{Value, json};
 
@@ -87,7 +87,7 @@ fn lists_json_and_standard_input_are_read() {
     assert_eq!(report["summary"]["skipped"], 2);
 }
 
-/// In `kubectl get --output yaml`, `kind` comes after `items`.
+/// The lists in this test have `kind` after `items`, as in the output of `kubectl get --output yaml`.
 #[test]
 fn list_items_are_validated_at_their_own_lines() {
     let item = |name: &str, spec: &str| contract(name, spec).trim_end().replace('\n', "\n  ");
@@ -110,7 +110,8 @@ fn list_items_are_validated_at_their_own_lines() {
     let report = check_input(&["-o", "json", "-"], &list(&items, "SecretContractList")).json();
     let lines: Vec<_> = report["results"].as_array().unwrap().iter().map(|entry| &entry["line"]).collect();
     assert_eq!((json!(lines), &report["summary"]["unreadable"]), (json!([4, 8, 13, 14]), &json!(1)));
-    // A list that is broken at its end is unreadable as a whole. In other kinds, `items` is an ordinary field.
+    // A syntax error after the items makes the whole list unreadable. In a kind that is not a list, `items` is an ordinary
+    // field.
     let broken = check_input(&["-o", "json", "-"], &list(&items, "[")).json();
     assert_eq!((&broken["summary"]["unreadable"], &broken["summary"]["objects"]), (&json!(1), &json!(0)));
     let other = check_input(&["-o", "json", "-"], &format!("{GOOD}items: [{{a: 1}}]\n")).json();
@@ -178,7 +179,8 @@ fn metadata_is_validated_as_by_the_api_server() {
     let report = run.json();
     assert_eq!(report["results"][0]["name"], Value::Null);
     assert_eq!(fields(&report["results"][0]), ["metadata.name", "metadata.namespce"]);
-    // `on` is a boolean in YAML as kubectl reads it, as a key and as a value; the key becomes text.
+    // kubectl reads an unquoted `on` as a boolean. So the label's key becomes the string `true`, and its value has the wrong
+    // type.
     assert_eq!(fields(&report["results"][1]), ["metadata.name", "metadata.labels[true]"]);
 }
 

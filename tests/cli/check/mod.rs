@@ -1,4 +1,4 @@
-//! `covenant check`, the real binary: what it says, in which form, and with which exit code.
+//! Runs the real `covenant check` binary, and tests its messages, output formats and exit codes.
 
 mod bad_input;
 mod facts;

@@ -1,4 +1,5 @@
-//! Files in a folder that are not complete objects: patches, and other tools' files.
+//! Tests how `covenant check` treats files that are not complete manifests, such as kustomize patches, Helm templates and
+//! other tools' configuration.
 
 use serde_json::json;
 
@@ -35,7 +36,8 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
             let told = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(told.contains("contracts: 1 Ready") && !told.contains("given twice"), "{}", run.out);
-            // A folder is built; files that are named individually are not.
+            // `check` builds the kustomizations in a folder itself. Only for individually named files does it suggest piping
+            // in `kubectl kustomize`.
             assert_eq!(told.contains("overlays/prod | covenant check -"), arguments != ["."], "{}", run.out);
         }
     }

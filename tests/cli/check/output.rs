@@ -1,4 +1,4 @@
-//! The output of `check`: text, JSON, exit codes and ordering.
+//! Tests the text and JSON output of `covenant check`, its exit codes, and the order of its findings.
 
 use serde_json::{Value, json};
 
@@ -213,12 +213,13 @@ fn existing_error_is_ratcheted_and_a_new_one_is_not() {
     let new = folder.check(&["--old", "old.yaml", "new.yaml", "-o", "json"]);
     assert_eq!(new.code, 1);
     assert_eq!(new.json()["summary"]["errors"], 1);
-    // An old error in another object is not ratcheted.
+    // `--old` only excuses errors of the same object. The same error in a contract with another name still fails.
     folder.file("other.yaml", contract("other", &spec(&[key("a", "9A")])));
     assert_eq!(folder.check(&["--old", "old.yaml", "other.yaml"]).code, 1);
 }
 
-/// A full disk or a closed pipe on standard error loses only the diagnostics.
+/// If standard error cannot be written, as with a full disk or a closed pipe, the report and the exit code must not be
+/// affected.
 #[cfg(target_os = "linux")]
 #[test]
 fn report_and_exit_code_survive_a_broken_stderr() {

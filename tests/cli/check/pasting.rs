@@ -1,4 +1,5 @@
-//! Text from the input stays text: in the commands that `check` suggests, and at the start of a line.
+//! Checks that input cannot inject commands into the output. Suggested shell commands must quote file names, and no input
+//! text may start a line as a GitHub workflow command.
 
 use std::path::Path;
 use std::process::Command;

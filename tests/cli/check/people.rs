@@ -1,11 +1,12 @@
-//! The text output for common mistakes: all are reported at once, each with its cause and related positions.
+//! Tests the human-readable output of `covenant check` for common mistakes. All mistakes must be reported in one run, each
+//! with its cause and the related lines.
 
 use serde_json::json;
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
 use crate::program;
 
-/// A text without its line breaks.
+/// Collapses all whitespace to single spaces, so that assertions do not depend on line wrapping.
 fn words(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }

@@ -1,8 +1,8 @@
-//! Typos: the output names the actual cause and its position.
+//! Tests that `covenant check` recognizes typos, and reports the actual cause and its line.
 
 use super::harness::{GOOD, SECRET, check_input, contract};
 
-/// What `covenant check` says of an input, on one line, and its exit code.
+/// Runs `covenant check` on the documents. Returns its exit code, and its output joined into one line.
 fn told(documents: &[&str]) -> (i32, String) {
     let run = check_input(&["-"], &documents.join("---\n"));
     assert!(!run.out.contains("CANARY"), "{}", run.out);

@@ -1,5 +1,5 @@
-//! The health checks of the recipes for Argo CD and Flux, run: what each tool would say of an object in every state. The Go
-//! program under `tests/health` holds the evaluators that the tools have.
+//! Runs the Argo CD and Flux health checks of `manifests/recipes` on objects in every state. The Go program in
+//! `tests/health` evaluates them with the same interpreters that those tools use.
 
 mod generate;
 #[path = "../../support/go.rs"]
@@ -22,7 +22,8 @@ fn recipe(name: &str) -> Value {
     document.root.unwrap_or_else(|error| panic!("{name}: {error:?}")).value
 }
 
-/// The answers to questions, in their order.
+/// Sends each JSON request (an object and a health check) to the Go program in `tests/health`. Returns the responses in the
+/// same order.
 fn ask(questions: &[Value]) -> Vec<Value> {
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("health"));
     let mut child = Command::new(&*PROGRAM).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
@@ -41,7 +42,7 @@ fn ask(questions: &[Value]) -> Vec<Value> {
     answers
 }
 
-/// An object of generation 2, and the health that both tools should find.
+/// The status of an object whose `metadata.generation` is 2, and the health that both Argo CD and Flux should report for it.
 struct Case {
     kind: Kind,
     status: Value,
@@ -55,7 +56,7 @@ impl Case {
     }
 }
 
-/// A status for generation 2 with these conditions: type, status and reason.
+/// Builds a status with `observedGeneration: 2`. Each condition is given as (type, status, reason).
 fn status(conditions: &[[&str; 3]]) -> Value {
     let condition = |[type_, status, reason]: &[&str; 3]| {
         json!({"type": type_, "status": status, "reason": reason, "message": "a sentence.",
@@ -79,7 +80,8 @@ fn cases() -> Vec<Case> {
         add(kind, json!({}), Progressing);
         add(kind, not_ready("OfALaterRelease"), Progressing);
     }
-    // These do not come from the declarations, so that a wrong declaration is noticed.
+    // The cases above take their expected health from `reason.health()`. These are hard-coded, to catch a mistake in that
+    // function.
     for (kind, reason, health) in [
         (Kind::SecretContract, "SecretNotFound", Progressing),
         (Kind::SecretContract, "WorkloadNotFound", Progressing),
@@ -93,7 +95,8 @@ fn cases() -> Vec<Case> {
     ] {
         add(kind, not_ready(reason), health);
     }
-    // One commit has added a key to an ExternalSecret and to its contract.
+    // Scenario: one commit adds a key to both an ExternalSecret and its contract. The contract is invalid until the Secret
+    // is synced, and must not count as degraded meanwhile.
     let (invalid, satisfied) = (["Ready", "False", "KeysInvalid"], ["Ready", "True", "ContractSatisfied"]);
     let stale = ["ExternalSecretReady", "Unknown", "ExternalSecretStale"];
     for (conditions, health) in [
@@ -108,7 +111,8 @@ fn cases() -> Vec<Case> {
     cases
 }
 
-/// Asks one tool about every case. `words` are its terms for healthy, progressing and degraded.
+/// Asserts that one tool, Argo CD or Flux, reports the expected health for every case. `words` are that tool's terms for
+/// healthy, progressing and degraded.
 fn assert_health(words: [&str; 3], question: impl Fn(&Case) -> Value) {
     let cases = cases();
     let answers = ask(&cases.iter().map(question).collect::<Vec<_>>());

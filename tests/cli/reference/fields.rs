@@ -1,4 +1,4 @@
-//! The fields of the four kinds, from their schemas.
+//! Generates `docs/reference/fields.md` from the CRD schemas.
 
 use covenant::api::Kind;
 use serde_json::Value;
@@ -24,7 +24,7 @@ fn fields() {
     page.assert_current("fields.md");
 }
 
-/// Adds a row for each field below `path`.
+/// Adds a table row for each field nested in `schema`, recursively. `path` is the field path of `schema` itself.
 fn collect(schema: &Value, path: &str, rows: &mut Vec<[String; 3]>) {
     if schema["items"].is_object() {
         return collect(&schema["items"], &format!("{path}[]"), rows);
@@ -41,7 +41,7 @@ fn collect(schema: &Value, path: &str, rows: &mut Vec<[String; 3]>) {
             format!("{}{required}", type_name(field)),
             format!("{description}{}", limits(field)),
         ]);
-        // Conditions have Kubernetes' standard fields.
+        // Do not list the fields of a condition, because they are the standard Kubernetes ones.
         if name != "conditions" {
             collect(field, &path, rows);
         }

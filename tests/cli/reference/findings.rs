@@ -1,7 +1,8 @@
-//! The findings of `covenant scan`, each with an example from `examples/REASON.diff`.
+//! Generates `docs/reference/findings.md`, which shows each finding of `covenant scan` with an example from
+//! `examples/REASON.diff`.
 //!
-//! An example is a command after `$ `, and files that each begin with `# NAME`. Lines with `-` are only in the wrong version, and
-//! lines with `+` only in the right one.
+//! An example starts with a `$ ` command line, followed by files that each begin with a line `# NAME`. Lines marked `-` are
+//! only in the broken version, and lines marked `+` only in the fixed version.
 
 use std::process::Command;
 
@@ -11,7 +12,8 @@ use super::{Page, read};
 use crate::check::harness::{Folder, run};
 use crate::roots::GIT_ENVIRONMENT;
 
-/// The findings that only a cluster can cause, with what to do. `tests/apiserver` shows them.
+/// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
+/// them.
 const OF_A_CLUSTER: [(ScanReason, &str); 2] = [
     (ScanReason::StalePods, "Restart the workload, as the note says."),
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
@@ -38,7 +40,8 @@ fn findings() {
     page.assert_current("findings.md");
 }
 
-/// Runs both versions, and returns the severity and the message of the finding. The right version is the base revision.
+/// Scans the fixed and the broken version of an example, and returns the severity and message of the broken version's
+/// finding. The fixed version is committed to Git first, so that `--base` can compare against it.
 fn run_example(reason: ScanReason, example: &str) -> (String, String) {
     let folder = Folder::new(&format!("example-{reason}"));
     let scan = |left_out: char| {

@@ -1,4 +1,4 @@
-//! The flags of the three programs, from their parsers.
+//! Generates `docs/reference/flags.md` from the clap definitions of the CLI, the webhook and the controller.
 
 use clap::{Arg, Command, CommandFactory as _};
 use covenant::{cli, controller, webhook};

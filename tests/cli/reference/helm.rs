@@ -1,4 +1,4 @@
-//! The chart's values, from the comments in `values.yaml`.
+//! Generates `docs/reference/helm-values.md` from the comments in the Helm chart's `values.yaml`.
 
 use super::{Page, code, read};
 

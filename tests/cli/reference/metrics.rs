@@ -1,4 +1,4 @@
-//! The metrics of both processes.
+//! Generates `docs/reference/metrics.md` from the metrics that the webhook and the controller register.
 
 use super::{Page, code};
 use crate::registered_metrics;

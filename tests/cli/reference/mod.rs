@@ -1,5 +1,5 @@
-//! The pages under `docs/reference` are generated from the code. These tests fail if one is stale, and write it with
-//! `COVENANT_UPDATE=1`.
+//! Generates the pages under `docs/reference` from the code. Each test fails if its page is out of date. Set
+//! `COVENANT_UPDATE=1` to regenerate the pages.
 #![cfg(feature = "demo")]
 
 mod fields;
@@ -22,7 +22,7 @@ fn read(path: impl AsRef<Path>) -> String {
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// All files below a folder of the repository, sorted.
+/// Lists all files under a folder of the repository, recursively and sorted.
 fn files(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(repository().join(folder)).unwrap().map(|entry| entry.unwrap().path());
     let mut found: Vec<_> =
@@ -31,7 +31,7 @@ fn files(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     found
 }
 
-/// A page that is being generated.
+/// The Markdown text of a generated reference page.
 struct Page(String);
 
 impl Page {
@@ -54,7 +54,7 @@ impl Page {
         self.block(&table);
     }
 
-    /// Compares the page with its file.
+    /// Asserts that `docs/reference/<name>` matches the generated text. With `COVENANT_UPDATE=1`, rewrites the file first.
     fn assert_current(&self, name: &str) {
         let path = repository().join("docs/reference").join(name);
         if std::env::var_os("COVENANT_UPDATE").is_some() {
@@ -67,7 +67,7 @@ impl Page {
     }
 }
 
-/// Text on one line, in which Markdown sees no column and, outside of code, no HTML or emphasis.
+/// Formats text for a Markdown table cell. Joins it into one line, escapes `|`, and escapes `<` and `*` outside code spans.
 fn cell(text: &str) -> String {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ").replace('|', "\\|");
     let escape = |(index, part): (usize, &str)| match index % 2 {

@@ -1,7 +1,7 @@
-//! Fuzzes the webhook's router with randomly mutated reviews.
+//! Fuzzes the webhook's HTTP router with randomly mutated AdmissionReviews.
 //!
-//! The router runs in a child copy of this program, because a stack overflow cannot be caught. Each review is generated from
-//! a number. Failing numbers are reported, and `cargo test --test bar -- fuzz NUMBER 1` replays one.
+//! The router runs in a child process, because a stack overflow cannot be caught. Each review has a number, which seeds its
+//! mutations. A failure reports that number, and `cargo test --test bar -- fuzz NUMBER 1` replays the review.
 
 mod mutate;
 mod tree;
@@ -40,24 +40,25 @@ use mutate::{Mutant, Seed, mutant};
 /// The argument that starts this program as the fuzz worker: `fuzz FIRST COUNT [FILE]`.
 pub(crate) const MARK: &str = "fuzz";
 
-/// The number of the first review. It is fixed, so that failures are reproducible.
+/// The random seed of the first review. It is fixed, so that failures are reproducible.
 const FIRST: u64 = 1;
 
 const NIGHTLY: u64 = 10_000_000;
 
-/// The duration of the short run. Debug builds run it on every change, so half is enough there.
+/// How long the fuzzer runs in the `quick` class. Debug builds run it on every change, so they use half the time.
 const SHORT: Duration = Duration::from_secs(if cfg!(debug_assertions) { 30 } else { 60 });
 
-/// How many reviews run concurrently. Each lane records its current number in the progress file.
+/// The number of concurrent fuzzing tasks ("lanes"). Each writes the seed of its current review to a file, so that a crash
+/// can be traced to a review.
 const LANES: usize = 8;
 
-/// How long a review may take in an optimised program.
+/// The latency limit for one review. Debug builds do not enforce it.
 const SLOW: Duration = Duration::from_millis(100);
 
-/// How many failures are reported. The rest are usually similar.
+/// The maximum number of failures to print. Further failures are usually similar.
 const REPORTED: usize = 5;
 
-/// The webhook answers a body of this size, in bytes, without waiting for its caches to catch up.
+/// A slow review is padded with spaces to at least this many bytes before it is retried.
 const AT_ONCE: usize = 17 * 1024;
 
 pub(super) fn rows() -> Vec<Row> {
@@ -101,8 +102,10 @@ fn check(rig: &Rig, length: &str) -> Outcome {
     Outcome::of(output.status.success(), figure)
 }
 
-/// `fuzz FIRST COUNT|SECONDSs [FILE]`: runs reviews from number FIRST, for a count or a duration, and prints a summary. A
-/// single review is printed too. Exits with 1 if a response was wrong.
+/// Runs the fuzz worker: `fuzz FIRST LENGTH [FILE]`. FIRST is the seed of the first review. LENGTH is a number of reviews,
+/// or a duration such as `60s`. FILE receives the seeds of the reviews in flight.
+///
+/// Prints a summary, and also the review's body if LENGTH is 1. Exits with 1 if a response was wrong.
 pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     let (first, length, file) = match arguments {
         [first, length] => (first, length, "/dev/null"),
@@ -154,7 +157,7 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     ExitCode::from(u8::from(!faults.is_empty() || panics > 0))
 }
 
-/// The reviews to run, and the router under test.
+/// The state that the fuzzing tasks share: the router under test and the range of reviews still to run.
 struct Work {
     app: Router,
     seeds: Vec<Seed>,
@@ -165,7 +168,7 @@ struct Work {
 }
 
 impl Work {
-    /// Runs reviews one after the other.
+    /// Runs one fuzzing task, which sends reviews until the count or the time is used up.
     async fn lane(&self, lane: usize) -> Found {
         let mut found = Found::default();
         while self.until.is_none_or(|until| Instant::now() < until) {
@@ -186,11 +189,13 @@ impl Work {
         found
     }
 
-    /// Returns the kind of response and its latency, or what is wrong with it.
+    /// Sends one mutated review. Returns the response's category and latency, or an error if the response is wrong or too
+    /// slow.
     async fn judge(&self, mutant: &Mutant) -> Result<(&'static str, Duration), String> {
         let (answer, mut took) = ask(&self.app, mutant.path, &mutant.body).await;
         let kind = right(&answer, mutant.uid.as_deref())?;
-        // Retry slow reviews: a busy machine delays one now and then, but not the same one three times.
+        // Retry a slow review up to three times and keep the best time, so that a busy machine does not cause a false
+        // failure.
         let mut body = mutant.body.clone();
         body.resize(body.len().max(AT_ONCE), b' ');
         for _ in 0..3 {
@@ -214,13 +219,13 @@ async fn ask(app: &Router, path: &str, body: &[u8]) -> (Answer, Duration) {
     (Answer { status: parts.status, headers: parts.headers, body }, took)
 }
 
-/// The results of a run.
+/// The results of a fuzzing run.
 #[derive(Default)]
 struct Found {
     faults: Vec<String>,
-    /// How many answers of each kind there were.
+    /// The number of responses per category: allowed, refused or unreadable.
     answers: BTreeMap<&'static str, u64>,
-    /// The longest time, and the number of the review that took it.
+    /// The highest latency, and the seed of the review that had it.
     slowest: (Duration, u64),
 }
 
@@ -235,8 +240,8 @@ impl Found {
     }
 }
 
-/// Checks that the response is a complete review with the right uid, or an HTTP error for unreadable input. Returns its
-/// kind.
+/// Checks that the response is either a complete AdmissionReview with the expected uid, or an HTTP 400. Returns its
+/// category: allowed, refused or unreadable.
 fn right(answer: &Answer, uid: Option<&str>) -> Result<&'static str, String> {
     match (answer.status.as_u16(), uid) {
         (200, _) => {
@@ -252,7 +257,7 @@ fn right(answer: &Answer, uid: Option<&str>) -> Result<&'static str, String> {
     }
 }
 
-/// The webhook's router, with some objects in its caches.
+/// Builds the webhook's router, with the invalid test objects in its cache.
 fn app(metrics: Metrics) -> Router {
     let mut objects = Objects::new();
     for faulty in faulty::all() {
@@ -265,7 +270,7 @@ fn app(metrics: Metrics) -> Router {
         .router()
 }
 
-/// Reviews of every operation, with valid and invalid objects.
+/// Builds the reviews that the fuzzer mutates: CREATE, UPDATE and DELETE requests, with valid and invalid objects.
 fn seeds() -> Vec<Seed> {
     let (good, bad) = (four_kib(), four_kib_faulty());
     let mut texts = vec![

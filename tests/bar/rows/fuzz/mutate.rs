@@ -1,29 +1,30 @@
-//! Mutates reviews at random: first the JSON tree, then the bytes of the text. The same number always gives the same
-//! review.
+//! Mutates AdmissionReviews at random, first as a JSON tree and then byte by byte. The same random seed always produces the
+//! same review.
 
 use super::tree::{Node, quoted};
 
-/// The uid must be found if it is within this many bytes of the body's start.
+/// The response's uid is only checked if the request's uid is within this many bytes of the start of the body.
 const UID_WINDOW: usize = 4096;
 
-/// The size limit for repeated copies of a part, in bytes.
+/// When a mutation duplicates a list item, the copies may add at most this many bytes.
 const MOST: usize = 48 * 1024;
 
-/// A review to send.
+/// A mutated review, ready to send.
 pub(super) struct Mutant {
     pub(super) path: &'static str,
     pub(super) body: Vec<u8>,
-    /// The uid that the response must carry. `None` if the review has none that the webhook must find.
+    /// The uid that the response must echo. `None` if the mutations may have changed, duplicated or displaced the request's
+    /// uid.
     pub(super) uid: Option<String>,
 }
 
-/// A review as it is before any change.
+/// An unmodified review that the mutations start from.
 pub(super) struct Seed {
     pub(super) path: &'static str,
     pub(super) review: Node,
 }
 
-/// Generates the review with this number.
+/// Picks one of `seeds` and mutates it. `number` seeds the random generator.
 pub(super) fn mutant(seeds: &[Seed], number: u64) -> Mutant {
     let mut dice = Dice::new(number);
     let seed = dice.one_of(seeds);
@@ -50,7 +51,7 @@ pub(super) fn mutant(seeds: &[Seed], number: u64) -> Mutant {
     Mutant { path, body, uid }
 }
 
-/// Changes a value of the tree.
+/// Applies one random mutation to `node`. Some mutations copy a subtree from `donor`, which is another review.
 fn change(node: &mut Node, dice: &mut Dice, donor: &Node) {
     match (dice.below(12), node) {
         (0..=1, node) => *node = Node::Scalar(token(dice)),
@@ -98,13 +99,13 @@ fn change(node: &mut Node, dice: &mut Dice, donor: &Node) {
     }
 }
 
-/// A part of another review.
+/// Returns a copy of a random subtree of `donor`.
 fn part(donor: &Node, dice: &mut Dice) -> Node {
     let mut place = dice.below(donor.count());
     donor.at(&mut place).unwrap_or(donor).clone()
 }
 
-/// Mutates a field name: to another meaningful name, or to the same one with an escape.
+/// Mutates a field name. Either picks another name from `NAMES`, or writes the first letter as a `\u` escape.
 fn named(name: &str, dice: &mut Dice) -> String {
     const NAMES: &[&str] = &[
         "uid",
@@ -141,7 +142,8 @@ fn altered(scalar: &str, dice: &mut Dice) -> String {
     if let Some(text) = scalar.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
         let mut characters: Vec<char> = text.chars().collect();
         let place = dice.below(characters.len() + 1);
-        // Do not split an escape: that would move the end of the string, and the uid's position would be unknown.
+        // Do not insert directly after an escaping backslash. That could end the string early and make the expected uid
+        // unreliable.
         let slashes = characters[..place].iter().rev().take_while(|character| **character == '\\').count();
         let place = place - slashes % 2;
         let odd = dice.one_of(ODD).repeat(*dice.one_of(&[1, 1, 1, 2, 64, 300]));
@@ -157,7 +159,8 @@ fn altered(scalar: &str, dice: &mut Dice) -> String {
     }
 }
 
-/// Special or troublesome string contents, JSON-escaped.
+/// Fragments to insert into strings, already JSON-escaped: regex syntax, control characters, surrogates and other edge
+/// cases.
 const ODD: &[&str] = &[
     "a",
     "0",
@@ -213,7 +216,7 @@ const ODD: &[&str] = &[
     "system:",
 ];
 
-/// A random scalar: a boundary number, invalid JSON, or one of Covenant's keywords.
+/// Returns the text of a random JSON value, such as a boundary number, a malformed literal or a string that Covenant knows.
 fn token(dice: &mut Dice) -> String {
     const SCALARS: &[&str] = &[
         "null",
@@ -281,7 +284,7 @@ fn token(dice: &mut Dice) -> String {
     }
 }
 
-/// Mutates bytes of the text. Returns the offset of the first change.
+/// Applies one random byte-level mutation to `body`. Returns the offset before which `body` is unchanged.
 fn edit(body: &mut Vec<u8>, dice: &mut Dice, other: &[u8]) -> usize {
     let at = dice.below(body.len() + 1);
     let most = *dice.one_of(&[2, 8, 64, 4_096]);
@@ -320,7 +323,7 @@ impl Dice {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `end`, or 0 if `end` is 0.
+    /// Returns a random number below `end`, or 0 if `end` is 0.
     fn below(&mut self, end: usize) -> usize {
         let end = u64::try_from(end).unwrap_or(u64::MAX).max(1);
         usize::try_from(self.next() % end).unwrap_or_default()

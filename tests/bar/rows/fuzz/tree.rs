@@ -1,17 +1,17 @@
-//! An ordered JSON tree that can hold invalid JSON. Scalars and names are raw text, so a name can be repeated and a number
-//! can be malformed.
+//! A JSON tree for the fuzzer that keeps field order and can represent invalid JSON. Scalars and field names are stored as
+//! raw text, so an object can have duplicate fields and a number can be malformed.
 
 use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
-/// A value.
+/// A JSON value, which may be malformed.
 #[derive(Clone)]
 pub(super) enum Node {
-    /// A scalar as it is written.
+    /// The raw JSON text of a string, number, boolean or null.
     Scalar(String),
     List(Vec<Node>),
-    /// Names as they are written, with their quotes.
+    /// A JSON object. The field names are raw JSON text, including their quotes.
     Fields(Vec<(String, Node)>),
 }
 
@@ -25,7 +25,7 @@ impl Node {
         }
     }
 
-    /// The value at a pre-order index, counted as in [`Node::count`].
+    /// Returns the value at pre-order index `place`, where 0 is the root. Counts `place` down while it walks the tree.
     pub(super) fn at(&self, place: &mut usize) -> Option<&Self> {
         if *place == 0 {
             return Some(self);
@@ -51,7 +51,7 @@ impl Node {
         }
     }
 
-    /// Serializes the tree. Also returns `request.uid` if it occurs once and needs no escape.
+    /// Serializes the tree to JSON text. Also returns `request.uid`, unless it is missing, duplicated or not a plain string.
     pub(super) fn write(&self) -> (String, Option<Uid>) {
         let (mut text, mut uid) = (String::new(), None);
         self.append(&mut text, &[], &mut uid);
@@ -88,7 +88,7 @@ impl Node {
         }
     }
 
-    /// The field of this name, if there is just one.
+    /// Returns the value of the field `name`, if the object has exactly one such field.
     fn only(&self, name: &str) -> Option<&Self> {
         let Self::Fields(fields) = self else { return None };
         let mut found = fields.iter().filter(|(other, _)| other == name);
@@ -97,7 +97,7 @@ impl Node {
     }
 }
 
-/// The uid of a review, and where it ends in its text, in bytes.
+/// A review's uid, and the byte offset at which it ends in the serialized review.
 #[derive(Clone)]
 pub(super) struct Uid {
     pub(super) value: String,
@@ -105,7 +105,7 @@ pub(super) struct Uid {
 }
 
 impl Uid {
-    /// Accepts a raw scalar that looks like a real uid: a printable ASCII string without escapes.
+    /// Returns `None` unless `scalar` looks like a real uid: a printable ASCII string without escapes.
     fn of(scalar: &str, end: usize) -> Option<Self> {
         let value = scalar.strip_prefix('"')?.strip_suffix('"')?;
         let is_plain = (1..=253).contains(&value.len())

@@ -1,4 +1,5 @@
-//! A dry run has no side effects: no object changes, no Event is created, and no review is counted as real.
+//! Checks that dry-run requests have no side effects: no object changes, no Event is created, and the webhook's metrics
+//! label every review as a dry run.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +13,10 @@ use crate::row::Outcome;
 use crate::support::rest::{APPLY, JSON, MERGE, Rest};
 use crate::support::{claims, eventually};
 
-/// Leases change all the time, for leader election and API server identity.
+/// The resource to leave out of the comparison. Leases change all the time, for leader election and API server identity.
 const RESTLESS: &str = "leases";
 
-/// Every object in the store, through the API: its path and its resourceVersion, which is the revision of its key in etcd.
+/// Lists every object in the cluster except Leases. Maps each object's resource, namespace and name to its resourceVersion.
 async fn everything(rest: &Rest) -> BTreeMap<String, String> {
     let mut groups = vec!["/api/v1".to_owned()];
     let all = rest.get("/apis").await.success("the groups");
@@ -49,12 +50,12 @@ async fn everything(rest: &Rest) -> BTreeMap<String, String> {
     found
 }
 
-/// One valid object of each kind.
+/// Builds one valid object of each Covenant kind.
 fn right(name: &str) -> Vec<(Kind, Value)> {
     Kind::ALL
         .into_iter()
         .map(|kind| {
-            // Database names must be unique on a server.
+            // Derive the database name from the object's name and kind, because it must be unique on a PostgreSQL server.
             let own = format!("{}_{}", name.replace('-', "_"), kind.as_str().to_lowercase());
             let spec = match kind {
                 Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -69,7 +70,7 @@ fn right(name: &str) -> Vec<(Kind, Value)> {
         .collect()
 }
 
-/// Runs every operation on an object as a dry run, and counts the status codes.
+/// Sends every kind of create, update, patch and delete as a dry run, and counts the HTTP status codes in `codes`.
 async fn rehearse(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &mut BTreeMap<u16, usize>) {
     let all = collection(kind, "default");
     let name = stored["metadata"]["name"].as_str().unwrap();
@@ -94,7 +95,7 @@ async fn rehearse(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &
     }
 }
 
-/// The webhook's count of real (not dry-run) reviews, and of all reviews.
+/// Reads two counts from the webhook's metrics: the reviews that were not dry runs, and all reviews.
 fn counted(cluster: &Cluster) -> (u64, u64) {
     let (_, text) = cluster.covenant.webhook_health("/metrics").expect("the webhook runs");
     let series: Vec<&str> =

@@ -1,5 +1,6 @@
-//! Installs from scratch twenty times, in one apply that includes Covenant objects. Uninstalls in every order of the three
-//! parts, while an object has a finalizer.
+//! Installs and uninstalls Covenant twenty times. Each install is a single `kubectl apply` that also contains
+//! SecretContracts. The uninstalls delete the namespace, the webhook configuration and the CRDs in every possible order,
+//! while one contract has a finalizer.
 
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,23 +21,23 @@ use crate::support::{Finished as _, eventually_within, start_control_plane};
 
 const ROUNDS: usize = 20;
 
-/// A timeout against hangs, not a performance limit.
+/// A generous timeout that only guards against hangs. It is not a performance limit.
 const PATIENCE: Duration = Duration::from_mins(5);
 
-/// How long a deletion may take.
+/// The time limit for one complete uninstall.
 const GONE: Duration = Duration::from_mins(1);
 
-/// What kubectl prints when the webhook refuses the file's invalid contract.
+/// The message that kubectl prints when the webhook refuses the invalid SecretContract that is applied along with Covenant.
 const REFUSED: &str =
     "The SecretContract \"faulty\" is invalid: spec.requiredKeys[0].envName: Invalid value: \"9BAD\"";
 
-/// An application team's namespace.
+/// The name of a namespace that plays the role of an application team's.
 const TEAM: &str = "team";
 
-/// The parts that an uninstall deletes, each in one step.
+/// A part of the installation that an uninstall deletes in one step.
 #[derive(Clone, Copy, Debug)]
 enum Part {
-    /// Our namespace, and the processes with it.
+    /// The namespace `covenant-system`. The test also stops the webhook and the controller, whose Pods would run there.
     Namespace,
     Configuration,
     Definitions,
@@ -53,22 +54,23 @@ const ORDERS: [[Part; 3]; 6] = [
     [Definitions, Configuration, Namespace],
 ];
 
-/// A control plane without Covenant.
+/// A control plane on which Covenant is not installed yet.
 struct Fixture {
     plane: ControlPlane,
     rest: Rest,
     runtime: tokio::runtime::Runtime,
-    /// The overlay's objects; the Service leads to this machine, as there are no Pods here.
+    /// The objects of `overlays/self-managed`. The Service is changed to point at localhost, because this control plane runs
+    /// no Pods.
     objects: Vec<Value>,
     port: u16,
 }
 
-/// The results of one round.
+/// The results of one install and uninstall.
 #[derive(Default)]
 struct Round {
-    /// How many dry-run creates were sent while Covenant started.
+    /// How many dry-run creates succeeded during the install.
     asked: usize,
-    /// Whether the file's invalid contract was stored before the webhook was active.
+    /// Whether the invalid SecretContract in the applied file was stored before the webhook became active.
     slipped_in: bool,
     strict_after: Duration,
     gone_after: Duration,
@@ -133,7 +135,7 @@ impl Fixture {
         self.plane.kubectl(arguments, Some(&list)).unwrap()
     }
 
-    /// Polls until `look` returns `Some`.
+    /// Calls the closure until it returns `Some`. On timeout, panics with the last line of the controller's log.
     #[track_caller]
     fn until<T>(&self, what: &str, look: impl FnMut() -> Option<T>) -> T {
         eventually_within(PATIENCE, what, look, || {
@@ -152,7 +154,7 @@ impl Fixture {
         std::thread::scope(|scope| {
             let asking = scope.spawn(|| self.ask(&stop));
             let stopping = StopAtEnd(&stop);
-            // In every other round, the processes start late.
+            // In every other round, start the webhook and the controller only after everything has been applied.
             self.install(number.is_multiple_of(2), &mut round);
             drop(stopping);
             let (asked, wrong) = asking.join().unwrap();
@@ -168,8 +170,8 @@ impl Fixture {
         round
     }
 
-    /// Applies the manifests together with Covenant objects, and starts the processes. It retries as a user would, because
-    /// kubectl does not know kinds that it has just defined.
+    /// Applies Covenant's manifests together with two SecretContracts, and starts the webhook and the controller. Repeats
+    /// the apply as a user would, because kubectl does not know a kind whose CRD is created by the same apply.
     fn install(&self, is_slow: bool, round: &mut Round) {
         let mut file = self.objects.clone();
         file.push(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": TEAM}}));
@@ -188,7 +190,8 @@ impl Fixture {
             for line in applied.stderr.lines().filter(|line| !is_expected(line)) {
                 round.wrong.push(format!("apply: {line}"));
             }
-            // By then the webhook may correctly refuse the invalid contract.
+            // The apply is done when all kinds are known. It may still fail, if the webhook is already up and refuses the
+            // invalid contract.
             let rest = applied.stderr.lines().filter(|line| line.contains("no matches for kind")).count();
             (rest == 0 && (applied.is_success() || applied.stderr.contains(REFUSED))).then_some(())
         });
@@ -213,7 +216,8 @@ impl Fixture {
         }
     }
 
-    /// Dry-run creates a contract in a loop. Returns the number of requests and the unexpected errors.
+    /// Creates a SecretContract as a dry run, repeatedly until `stop` is set. Returns the number of successes and the
+    /// unexpected errors.
     fn ask(&self, stop: &AtomicBool) -> (usize, Vec<String>) {
         let path = format!("{}?dryRun=All", collection(Kind::SecretContract, "default"));
         let contract = object(Kind::SecretContract, "default", "asked", &json!({"secretRef": {"name": "s"}}));
@@ -239,7 +243,7 @@ impl Fixture {
             .all(|(at, policy)| found["webhooks"][at]["failurePolicy"] == **policy)
     }
 
-    /// Both processes as their Pods would run them.
+    /// Starts the webhook and the controller as local processes, each with its own service account.
     fn start_processes(&self) {
         for (name, program) in [
             ("webhook", env!("CARGO_BIN_EXE_covenant-webhook")),
@@ -274,7 +278,8 @@ impl Fixture {
         }
     }
 
-    /// Deletes the parts in this order, and the team's namespace after the first part.
+    /// Deletes the installation's parts in `order`. After the first part, also deletes the team's namespace and waits until
+    /// it is gone.
     fn uninstall(&self, order: [Part; 3], round: &mut Round) {
         let begun = Instant::now();
         for (number, part) in order.into_iter().enumerate() {
@@ -301,7 +306,8 @@ impl Fixture {
         if !left.trim().is_empty() {
             round.wrong.push(format!("{order:?}: left behind: {left}"));
         }
-        // Roles and policies block nothing, so their order does not matter.
+        // Delete the remaining objects. Roles and admission policies cannot block an uninstall, so their order is not
+        // varied.
         self.stop_processes();
         self.with_input(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], &self.objects);
     }
@@ -329,7 +335,7 @@ impl Fixture {
     }
 }
 
-/// Stops a thread on drop, even if the row panics.
+/// Sets a thread's stop flag on drop, so that the thread also ends if the check panics.
 struct StopAtEnd<'a>(&'a AtomicBool);
 
 impl Drop for StopAtEnd<'_> {
@@ -338,7 +344,8 @@ impl Drop for StopAtEnd<'_> {
     }
 }
 
-/// Whether `kubectl apply` may print this while the CRDs are new: an unknown kind, or the invalid contract's refusal.
+/// Whether this error line of `kubectl apply` is normal during an install: a kind is not known yet, or the invalid contract
+/// is refused.
 fn is_expected(line: &str) -> bool {
     ["no matches for kind", "ensure CRDs are installed first", REFUSED]
         .iter()

@@ -1,4 +1,5 @@
-//! Object lifecycles on a real API server, with its garbage collector and namespace controller.
+//! Checks that create, update and delete objects on a real API server, with its garbage collector and namespace controller
+//! running.
 
 mod dry_run;
 mod installing;

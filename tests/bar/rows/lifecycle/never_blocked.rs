@@ -1,4 +1,7 @@
-//! Operations that admission must never block, whatever is stored and whatever state the webhook is in.
+//! Checks operations that admission must never block, such as labelling or deleting an object. They must succeed even if the
+//! stored object is invalid, or the webhook is down or slow.
+//!
+//! A "cell" is one test case: a combination of webhook state, kind, valid or invalid object, and operation.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
@@ -15,19 +18,19 @@ use crate::support::installation::SERVICE_NAME;
 use crate::support::probe::{Probe, Reply};
 use crate::support::rest::{APPLY, Answer, Rest};
 
-/// If this variable is set, the result table is printed to standard error.
+/// If this environment variable is set, the result of every test case is printed to standard error.
 const TABLE: &str = "COVENANT_BAR_TABLE";
 
-/// How long the garbage collector and the namespace controller may take.
+/// How long to wait for the garbage collector or the namespace controller to delete an object.
 const PATIENCE: Duration = Duration::from_mins(2);
 
 /// The webhook's state during an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Up,
-    /// Its process is dead.
+    /// The webhook's process has been killed.
     Down,
-    /// It refuses everything, after ten seconds.
+    /// A stub replaces the webhook. It waits ten seconds and then refuses every request.
     Slow,
 }
 
@@ -38,14 +41,14 @@ enum Operation {
     Label,
     Finalizer,
     Status,
-    /// Server-side apply of what is stored, by a second manager.
+    /// A second field manager applies the unchanged object server-side.
     ApplyTheSame,
-    /// An unchanged update, as a storage version migration makes.
+    /// A PUT of the unchanged object, as in a storage version migration.
     PutTheSame,
-    /// The owner is deleted, and the object with it.
+    /// The object's owner is deleted with background propagation, so the garbage collector deletes the object.
     Background,
     Foreground,
-    /// The owner is deleted, and the object stays.
+    /// The object's owner is deleted with orphan propagation, so the object remains.
     Orphan,
     Namespace,
     Delete,
@@ -75,7 +78,8 @@ struct Cell {
     number: usize,
 }
 
-/// All combinations, except namespace deletion for cluster-scoped kinds. No Covenant kind has a scale subresource.
+/// Returns every combination of webhook state, kind, validity and operation, except namespace deletion for cluster-scoped
+/// kinds. Scaling is not tested, because no Covenant kind has a scale subresource.
 fn cells() -> Vec<Cell> {
     let mut cells = Vec::new();
     for state in STATES {
@@ -92,7 +96,7 @@ fn cells() -> Vec<Cell> {
     cells
 }
 
-/// One owned object of each kind, to wait until the garbage collector has discovered the kinds.
+/// Returns one warm-up case per kind. Each succeeds only after the garbage collector has discovered its kind.
 fn first_ones() -> impl Iterator<Item = Cell> {
     let cell = |(place, kind)| {
         let (state, operation) = (State::Up, Operation::Background);
@@ -117,7 +121,7 @@ impl Cell {
         format!("{}/{}", collection(self.kind, &self.namespace()), self.name())
     }
 
-    /// The owner of the object, where it has one: the collection and the manifest.
+    /// Returns the API path and the manifest for creating the object's owner, or `None` if the operation needs no owner.
     fn owner(&self) -> Option<(String, Value)> {
         if !matches!(self.operation, Operation::Background | Operation::Foreground | Operation::Orphan) {
             return None;
@@ -133,7 +137,8 @@ impl Cell {
         })
     }
 
-    /// Each spec has a unique name, so that valid objects do not conflict.
+    /// Builds a valid or invalid spec. Valid specs get unique database and role names, so that they do not conflict with
+    /// each other.
     fn spec(&self) -> Value {
         let own = format!("cell_{}", self.number);
         match (self.kind, self.is_valid) {
@@ -155,7 +160,7 @@ impl Cell {
         }
     }
 
-    /// Stores the object, with its owner and its namespace.
+    /// Creates the object under test, and its owner or namespace if the operation needs one.
     async fn store(&self, rest: &Rest) {
         if self.operation == Operation::Namespace {
             let namespace =
@@ -174,7 +179,7 @@ impl Cell {
         rest.post(&collection(self.kind, &self.namespace()), &object).await.success("an object");
     }
 
-    /// Runs the operation. The error says what blocked it.
+    /// Runs this case's operation. Returns an error message if the operation was blocked.
     async fn run(&self, rest: &Rest) -> Result<(), String> {
         let path = self.path();
         match self.operation {
@@ -226,7 +231,7 @@ impl Cell {
         }
     }
 
-    /// Deletes the owner and waits until the object is deleted or orphaned.
+    /// Deletes the object's owner, and waits until the object is deleted or orphaned.
     async fn without_owner(&self, rest: &Rest, propagation: &str) -> Result<(), String> {
         let (owners, _) = self.owner().expect("an owner");
         let owner = format!("{owners}/{}", self.name());
@@ -257,7 +262,7 @@ async fn gone(rest: &Rest, path: &str) -> Result<(), String> {
     within(PATIENCE, look).await.ok_or_else(|| format!("{path} is still there"))
 }
 
-/// A cell's result and duration.
+/// A test case, its result, and how long it took.
 type Result_ = (Cell, Result<(), String>, Duration);
 
 pub(super) fn check(_: &Rig) -> Outcome {
@@ -265,7 +270,8 @@ pub(super) fn check(_: &Rig) -> Outcome {
         let cells = cells();
         let first: Vec<Cell> = first_ones().collect();
         store(cluster, &[&cells[..], &first[..]].concat());
-        // The garbage collector discovers new kinds every 30 seconds, and only orphans objects of known kinds.
+        // Run the warm-up cases first. The garbage collector discovers new kinds only every 30 seconds, and cannot orphan
+        // objects of a kind that it does not know.
         let known = run(cluster, first.iter());
         assert!(
             known.iter().all(|(_, result, _)| result.is_ok()),
@@ -289,7 +295,8 @@ pub(super) fn check(_: &Rig) -> Outcome {
     })
 }
 
-/// Stores every object, including the invalid ones, then restores the CRDs' validation.
+/// Creates the objects of all cases with validation turned off, so that the invalid ones are stored too. Then turns
+/// validation back on.
 fn store(cluster: &Cluster, cells: &[Cell]) {
     cluster.loosen();
     for state in STATES {
@@ -304,8 +311,8 @@ fn store(cluster: &Cluster, cells: &[Cell]) {
     cluster.covenant.configure_own("Fail");
 }
 
-/// Puts the webhook into `state` and waits until the API server is affected. This also confirms that requests which need the
-/// webhook are blocked.
+/// Puts the webhook into `state`, and waits until a create request fails in the way expected for that state. That also
+/// proves that the API server really calls the webhook.
 fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
     let covenant = &cluster.covenant;
     match state {
@@ -327,7 +334,7 @@ fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
     }
 }
 
-/// All cells of a state at once.
+/// Runs the test cases concurrently, and returns their results in order.
 fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<Result_> {
     let mut running = JoinSet::new();
     cluster.wait(async {
@@ -345,7 +352,8 @@ fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<Resu
     })
 }
 
-/// How many updates reached the slow endpoint. It is zero if unchanged specs skip the webhook.
+/// Counts the UPDATE reviews that reached the slow stub. It must be zero: the API server should skip the webhook if the spec
+/// is unchanged.
 fn asked_of_updates(probe: &Probe) -> usize {
     let calls = probe.calls();
     calls.iter().filter(|call| call.review["request"]["operation"] == "UPDATE").count()
@@ -374,7 +382,7 @@ fn outcome(results: &[Result_], asked: usize) -> Outcome {
     Outcome::of(wrong.is_empty() && results.len() >= 60 && asked == 0, figure)
 }
 
-/// One line for each kind, stored object and operation; one column for each state.
+/// Prints the results as a table, with one line per kind, validity and operation, and one column per webhook state.
 fn print(results: &[Result_]) {
     let mut table = format!("{:<20}{:<9}{:<18}", "kind", "stored", "operation");
     for state in STATES {

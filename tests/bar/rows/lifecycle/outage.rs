@@ -1,5 +1,5 @@
-//! With the webhook down and the API server and etcd restarted, other kinds can still be written and Covenant
-//! objects can still be deleted.
+//! Kills the webhook and restarts the API server and etcd. Checks that built-in kinds can still be written, and that
+//! Covenant objects can still be deleted.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::row::Outcome;
 use crate::support::claims;
 use crate::support::rest::Answer;
 
-/// Kinds that a cluster cannot do without, each as it can be created, changed and deleted.
+/// Returns one object of each essential built-in kind, with the API path for creating it.
 fn foreign() -> Vec<(&'static str, Value)> {
     let named = |api_version: &str, kind: &str, more: Value| {
         let mut object = json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": "outage"}});
@@ -56,7 +56,7 @@ fn foreign() -> Vec<(&'static str, Value)> {
     ]
 }
 
-/// Covenant objects with a finalizer, so that deleting one also needs an update.
+/// Builds one object of each Covenant kind. Each has a finalizer, so deleting it also requires an update.
 fn ours(name: &str) -> Vec<(Kind, Value)> {
     let spec = |kind| match kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -95,7 +95,8 @@ pub(super) fn check(_: &Rig) -> Outcome {
         }
         let plane = &cluster.covenant.plane;
         cluster.covenant.kill_webhook();
-        // A graceful shutdown would wait a minute for watches, unlike a real outage.
+        // Allow only one second for the shutdown, as in a real outage. A graceful shutdown would wait a minute for open
+        // watches.
         for part in [KUBE_APISERVER, ETCD] {
             plane.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
         }
@@ -103,7 +104,8 @@ pub(super) fn check(_: &Rig) -> Outcome {
             plane.processes().start_again(part).unwrap();
         }
         plane.wait_until_ready().unwrap();
-        // With failurePolicy Fail, a successful write proves that the webhook was not called.
+        // First confirm that requests fail if they need the webhook. A later write that succeeds then proves that it skipped
+        // the webhook.
         cluster.until("our kinds are not written", &good_contract("outage-new"), |answer| {
             answer.code == 500 && answer.body.to_string().contains("failed calling webhook")
         });

@@ -1,6 +1,8 @@
-//! Validation ratcheting: an existing error never blocks an edit, and a new one always does. Each single-object rule is
-//! tested with five kinds of edit. The results are compared with `ratchet.tsv` (`COVENANT_REMAKE_TEXTS=1` regenerates
-//! it), and checked against invariants.
+//! Checks validation ratcheting: an error that the stored object already has never blocks an update, but a new error always
+//! does.
+//!
+//! Each rule that looks at a single object is tested with five kinds of edit. The results must satisfy general invariants
+//! and match `ratchet.tsv`. Set `COVENANT_REMAKE_TEXTS=1` to regenerate that file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -19,7 +21,7 @@ use crate::row::Outcome;
 use crate::support::claims;
 use crate::webhook::Webhook;
 
-/// Rules that this table does not cover, each with where it is tested.
+/// The rules that `ratchet.tsv` does not cover, each with the reason or with the test that covers it.
 const ELSEWHERE: [(RuleId, &str); 20] = [
     (RuleId::ContractNonPortableKey, ADVICE),
     (RuleId::InstanceInsecureTransport, ADVICE),
@@ -47,24 +49,24 @@ const TRANSITION: &str = "it is about an edit as such, so there is no old fault"
 const BESIDE: &str = "it is about other objects: tests/apiserver/claim_admission";
 const DELETION: &str = "it is about deletions: D1, tests/apiserver/claim_admission/deletions.rs";
 
-/// The edits.
+/// How an update changes an object's validation error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Edit {
-    /// The object was valid before.
+    /// The update adds the error to a valid object.
     Introduced,
-    /// The error is unchanged.
+    /// The update only adds a label, so the error remains.
     Same,
-    /// The error moves to another list index.
+    /// The update moves the invalid list item to another index.
     Moved,
-    /// Another error is added.
+    /// The update keeps the error and adds a second one.
     Worse,
-    /// The error is fixed.
+    /// The update fixes the error.
     Mended,
 }
 
 const EDITS: [Edit; 5] = [Edit::Introduced, Edit::Same, Edit::Moved, Edit::Worse, Edit::Mended];
 
-/// The webhook's response.
+/// The parts of the webhook's response that this check compares.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Verdict {
     causes: Vec<String>,
@@ -95,7 +97,7 @@ impl Verdict {
     }
 }
 
-/// A valid object of the kind.
+/// Builds a valid object of this kind.
 fn right(kind: Kind) -> Value {
     let spec = match kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -108,7 +110,8 @@ fn right(kind: Kind) -> Value {
     object(kind, "default", "right", &spec)
 }
 
-/// The list and index of the first error, from a path such as `spec.requiredKeys[3].envName`.
+/// Returns the name of the list and the index at which the object's first error is. For `spec.requiredKeys[3].envName`, that
+/// is `requiredKeys` and 3.
 fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
     let field = faulty.findings().errors().next()?.field.to_string();
     let (list, rest) = field.strip_prefix("spec.")?.split_once('[')?;
@@ -116,7 +119,7 @@ fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
     (!list.contains('.') && faulty.object["spec"][list].is_array()).then(|| (list.to_owned(), place))
 }
 
-/// A valid item to insert at the start of a list.
+/// Returns a valid item for the spec's list of this name. Inserting it at the front shifts the other items' indexes.
 fn right_item(list: &str) -> Option<Value> {
     match list {
         "requiredKeys" => Some(json!({"name": "first-of-all", "envName": "FIRST_OF_ALL"})),
@@ -140,7 +143,8 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
         }
         Edit::Moved => {
             let (list, place) = list_of(faulty)?;
-            // An unnamed item is identified only by its index, so it cannot move.
+            // Skip items without a name. Ratcheting identifies those by index alone, so it cannot recognize them after a
+            // move.
             bad["spec"][&list][place]["name"].as_str().filter(|name| !name.is_empty())?;
             let mut moved = bad.clone();
             moved["spec"][&list].as_array_mut()?.insert(0, right_item(&list)?);
@@ -173,7 +177,8 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
     }
 }
 
-/// Checks a verdict against the invariants that hold regardless of the table.
+/// Checks the webhook's response against the ratcheting invariants for this kind of edit. Returns a message if one is
+/// violated.
 fn wrong(faulty: &Faulty, edit: Edit, verdict: &Verdict, worse: &Value) -> Option<String> {
     let lines = faulty.lines();
     match edit {
@@ -241,7 +246,7 @@ async fn ask(connection: &mut Connection, kind: Kind, old: &Value, new: &Value) 
     Verdict::of(&connection.ask(&template).await.unwrap())
 }
 
-/// Webhook rules that are covered neither by the table nor elsewhere.
+/// Returns a failure message for each webhook rule that is neither in `shown` nor listed in [`ELSEWHERE`].
 fn not_shown(shown: &BTreeSet<String>) -> Vec<String> {
     let mut missing = Vec::new();
     for rule in RuleId::ALL.iter().filter(|rule| rule.layers().contains(&Layer::Webhook)) {

@@ -1,4 +1,5 @@
-//! An object gets the same verdict on create, replace and all three kinds of patch, with and without dry run.
+//! Checks that an invalid object gets the same errors on create, PUT, merge patch, JSON patch and server-side apply, with
+//! and without dry run.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,8 @@ use crate::row::Outcome;
 use crate::support::claims;
 use crate::support::rest::{APPLY, Answer, JSON, MERGE};
 
-/// Field and message of each cause; the text of any other refusal.
+/// The errors of a refusal, as (field, message) pairs. A response without causes gives the single pair (status code,
+/// message).
 type Said = BTreeSet<(String, String)>;
 
 fn said(answer: &Answer) -> Said {
@@ -26,15 +28,17 @@ fn said(answer: &Answer) -> Said {
     }
 }
 
-/// A field whose error can only occur on update.
+/// Errors on this field are left out of the comparison. The field is immutable, so an update can fail on it where a create
+/// cannot.
 const IMMUTABLE: &str = "spec.instanceRef";
 
-/// Server-side apply reports fields that it cannot parse in its own format, as it does for built-in kinds.
+/// Whether server-side apply failed to parse the object. It reports that in its own format, as for built-in kinds, so such
+/// responses are not compared.
 fn is_unreadable(answer: &Answer) -> bool {
     answer.body["message"].as_str().is_some_and(|text| text.contains("failed to create typed patch object"))
 }
 
-/// A valid object with the same immutable fields, which the invalid one can replace.
+/// Builds a valid object with the same kind and name as `faulty`, to serve as the stored version in updates.
 fn before(faulty: &Faulty) -> Value {
     let spec = match faulty.kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
@@ -68,7 +72,8 @@ fn merge_patch(old: &Value, new: &Value) -> Value {
     }
 }
 
-/// Submits the object in every way, and returns each response.
+/// Submits the invalid object with each kind of create, update and patch. Returns each method's name and the errors that it
+/// got.
 async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Said>)> {
     let rest = &cluster.rest;
     let all = collection(faulty.kind, "default");
@@ -98,7 +103,8 @@ async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Said>)>
         note(format!("PUT{word}"), &rest.put(&format!("{path}?{dry}"), &put).await);
         note(format!("merge patch{word}"), &rest.patch_as(MERGE, &format!("{path}?{dry}"), &merge).await);
         note(format!("JSON patch{word}"), &rest.patch_as(JSON, &format!("{path}?{dry}"), &json_patch).await);
-        // Apply turns an object that loses its last field into null, before validation.
+        // Skip server-side apply for an empty spec. Apply would turn the spec into null before validation, which gives a
+        // different error.
         if faulty.object["spec"].as_object().is_some_and(|spec| !spec.is_empty()) {
             let answer = rest.patch_as(APPLY, &format!("{path}?{dry}{apply}"), &faulty.object).await;
             note(format!("apply{word}"), &answer);

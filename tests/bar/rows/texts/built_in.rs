@@ -9,7 +9,7 @@ use super::kubectl::{FORMS, Form};
 use crate::cluster::Cluster;
 use crate::support::rest::Cause;
 
-/// What `kubectl` printed of an object that was refused.
+/// kubectl's error output for a refused object, with the details needed to normalize it.
 pub(super) struct Printed<'a> {
     pub(super) kind: &'a str,
     pub(super) group: &'a str,
@@ -19,7 +19,7 @@ pub(super) struct Printed<'a> {
 }
 
 impl Printed<'_> {
-    /// The output with object-specific parts replaced by placeholders.
+    /// Returns the output with kinds, names and error messages replaced by placeholders, so that only its format remains.
     pub(super) fn form(&self) -> String {
         let mut text = self.text.to_owned();
         let full = if self.group.is_empty() {
@@ -37,7 +37,7 @@ impl Printed<'_> {
         for cause in causes {
             text = text.replace(&cause, "CAUSE");
         }
-        // The number of causes does not matter.
+        // Collapse repeated placeholders, so that outputs with different numbers of errors compare equal.
         while text.contains("* CAUSE\n* CAUSE\n") || text.contains("CAUSE, CAUSE") {
             text = text.replace("* CAUSE\n* CAUSE\n", "* CAUSE\n").replace("CAUSE, CAUSE", "CAUSE");
         }
@@ -45,7 +45,7 @@ impl Printed<'_> {
     }
 }
 
-/// A built-in object with one error, and one with several.
+/// Returns two invalid Deployments as (kind, group, name, object). The first has one error, and the second has several.
 fn objects() -> [(&'static str, &'static str, &'static str, Value); 2] {
     let deployment = |name: &str, spec: &Value| {
         let mut object = json!({
@@ -68,7 +68,8 @@ fn objects() -> [(&'static str, &'static str, &'static str, Value); 2] {
     ]
 }
 
-/// The output formats for a built-in object with one error and with several.
+/// kubectl's normalized error output for built-in kinds, keyed by the kubectl command and by whether there are several
+/// errors.
 pub(super) struct Forms(BTreeMap<(&'static str, bool), String>);
 
 impl Forms {
@@ -88,13 +89,13 @@ impl Forms {
         Self(forms)
     }
 
-    /// The form of a refusal with one cause or with several.
+    /// Returns the expected output format of this kubectl command, for one error or for several.
     pub(super) fn of(&self, form: Form, several: bool) -> &str {
         &self.0[&(form.word(), several)]
     }
 }
 
-/// The message prefix that built-in kinds use for each type of cause.
+/// Submits invalid built-in objects, and maps each cause reason (such as `FieldValueInvalid`) to the prefix of its message.
 pub(super) fn heads(cluster: &Cluster) -> BTreeMap<String, String> {
     let config_map = |metadata: Value, data: Value| {
         let mut object =
@@ -142,7 +143,7 @@ pub(super) fn heads(cluster: &Cluster) -> BTreeMap<String, String> {
     heads
 }
 
-/// A message up to the value or the limit: `Unsupported value`, `Too long: may not be more than`.
+/// Returns the fixed prefix of an error message, such as `Unsupported value` or `Too long: may not be more than`.
 pub(super) fn head(message: &str) -> &str {
     let end = message.find(|letter: char| letter == '"' || letter.is_ascii_digit() || letter == '-');
     let start = message.get(..end.unwrap_or(message.len())).unwrap_or(message);

@@ -1,7 +1,8 @@
-//! Compares kubectl's output for refused objects with the snapshot, the rules' findings, and its output for built-in kinds.
+//! Checks what kubectl prints for refused Covenant objects. The output must match a snapshot file, contain the errors that
+//! the library's rules find, and have the same format as for built-in kinds.
 //!
-//! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` rewrites the files: `tests/kubectl/texts.txt` with the newest Kubernetes,
-//! `texts-<minor>.txt` beside it for a version that prints something else. A change of them shows in the diff.
+//! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` regenerates the snapshots. `tests/kubectl/texts.txt` is for the
+//! newest Kubernetes. An older version gets its own `texts-1.<minor>.txt` only if its output differs.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -22,13 +23,13 @@ use crate::support::rest::Cause;
 
 const REMAKE: &str = "COVENANT_REMAKE_TEXTS";
 
-/// How an object is given to `kubectl`.
+/// The kubectl command that submits an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
     Apply,
     Create,
     ServerSide,
-    /// The object twice under two names.
+    /// `kubectl apply` of a file that contains the object twice, under different names.
     Two,
 }
 
@@ -44,7 +45,8 @@ impl Form {
         }
     }
 
-    /// Runs kubectl as a dry run.
+    /// Submits `object` with this kubectl command, as a server-side dry run. `second` is the name of the copy for
+    /// [`Form::Two`].
     pub(super) fn run(self, cluster: &Cluster, object: &Value, second: &str) -> Output {
         let (mut arguments, mut input) = (vec!["apply"], object.to_string());
         match self {
@@ -62,14 +64,14 @@ impl Form {
     }
 }
 
-/// What was printed of one object, by form.
+/// The output of each kubectl command for one invalid object.
 struct Texts {
     faulty: Faulty,
     second: String,
     printed: Vec<(Form, Output)>,
-    /// The causes in the API server's response.
+    /// The causes in the API server's response, as (reason, (field, message)).
     causes: Vec<(String, Cause)>,
-    /// The causes under the object's second name, which can itself be invalid.
+    /// The causes for the object's renamed copy. They can differ from `causes`, because some errors depend on the name.
     of_second: Vec<Cause>,
     by_webhook: bool,
 }
@@ -96,17 +98,18 @@ impl Texts {
     fn on_file(&self) -> String {
         let mut text = String::new();
         for (form, output) in &self.printed {
-            // The webhook's errors have a stable order. Schema errors do not, so sort them.
+            // Sort schema errors for the snapshot, because the API server returns them in random order. The webhook's order
+            // is stable.
             let printed = if self.by_webhook { output.stderr.clone() } else { self.ordered(&output.stderr) };
             let _ = write!(text, "=== {} | {}\n{}{printed}", self.faulty.what, form.word(), output.stdout);
         }
         text
     }
 
-    /// Sorts the errors of each object in `text`.
+    /// Sorts each object's errors in kubectl's output.
     fn ordered(&self, text: &str) -> String {
         let mut lines: Vec<String> = text.lines().map(|line| self.list_in_order(line)).collect();
-        // Validation lists its errors as bullets, server-side apply as indented paths.
+        // Validation errors are printed as `* ` bullets. Server-side apply prints its own errors as indented field paths.
         let is_fault = |line: &String| line.starts_with("* ") || line.starts_with("  .");
         for faults in lines.chunk_by_mut(|one, two| is_fault(one) && is_fault(two)) {
             faults.sort();
@@ -114,7 +117,7 @@ impl Texts {
         lines.into_iter().fold(String::new(), |all, line| all + &line + "\n")
     }
 
-    /// Sorts the list of errors at the end of a line.
+    /// Sorts the errors in a line that ends in `is invalid: [a, b]`. Returns other lines unchanged.
     fn list_in_order(&self, line: &str) -> String {
         let Some((start, list)) = line.split_once(" is invalid: [") else { return line.to_owned() };
         for causes in [&self.pairs(), &self.of_second] {
@@ -133,7 +136,7 @@ impl Texts {
         self.causes.iter().map(|(_, cause)| cause.clone()).collect()
     }
 
-    /// The differences from the expected output.
+    /// Returns a message for each way in which kubectl's output has the wrong format or lacks an error.
     fn wrong(&self, forms: &Forms, heads: &Heads) -> Vec<String> {
         let mut wrong = Vec::new();
         let pairs = self.pairs();
@@ -142,14 +145,16 @@ impl Texts {
             if output.is_success() {
                 wrong.push(format!("{}: it passes", form.word()));
             }
-            // Parse errors and unknown fields fail before admission, as for built-in kinds.
+            // Skip parse errors and unknown fields. The API server rejects those before admission, the same way for every
+            // kind.
             if ["failed to create typed patch object", "strict decoding error"]
                 .iter()
                 .any(|text| output.stderr.contains(text))
             {
                 continue;
             }
-            // If only the first name is invalid, one object is refused, so the output has the single-object format.
+            // If the renamed copy is valid, only one of the two objects is refused. kubectl then uses its format for a
+            // single object.
             let form = if *form == Form::Two && self.of_second.is_empty() { Form::Apply } else { *form };
             let text = without_prefix(&output.stderr);
             let printed = Printed {
@@ -168,7 +173,8 @@ impl Texts {
         wrong
     }
 
-    /// The violations missing from the response. Empty if a schema error stopped validation early.
+    /// Returns the errors that the library finds but the API server's response lacks. Returns none if a schema error stopped
+    /// validation early.
     fn missing_violations(&self) -> Vec<String> {
         let told: BTreeSet<String> =
             self.causes.iter().map(|(_, (field, message))| format!("{field}: {message}")).collect();
@@ -187,7 +193,7 @@ impl Texts {
     }
 }
 
-/// The message prefixes of built-in kinds.
+/// Maps each cause reason to the message prefix that built-in kinds use for it.
 struct Heads(std::collections::BTreeMap<String, String>);
 
 impl Heads {
@@ -198,13 +204,14 @@ impl Heads {
     }
 }
 
-/// Removes the "admission webhook … denied the request" prefix, which appears when several objects fail.
+/// Removes warnings and the prefix "admission webhook … denied the request" from kubectl's output. kubectl shows that prefix
+/// when several objects fail.
 fn without_prefix(text: &str) -> String {
     let mut text = text.to_owned();
     for name in ["contract.secrets.codepop.tech", "claim.database.ayatori.ddupan.top"] {
         text = text.replace(&format!("admission webhook \"{name}\" denied the request: "), "");
     }
-    // Warnings are not errors of the object.
+    // Drop the warnings, because only errors are compared.
     text.lines()
         .filter(|line| !line.starts_with("Warning: "))
         .fold(String::new(), |all, line| all + line + "\n")
@@ -246,7 +253,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
     })
 }
 
-/// Runs kubectl for every selected object, two at a time.
+/// Collects kubectl's output for each invalid object of [`faulty::selection`], using two threads.
 fn print_all(cluster: &'static Cluster) -> Vec<Texts> {
     let waiting = Mutex::new(faulty::selection().into_iter().enumerate());
     let printed = Mutex::new(Vec::new());

@@ -1,4 +1,5 @@
-//! The wording of findings, warnings and audit annotations, and which layer reports each error.
+//! Checks the wording of errors, warnings and audit annotations. Also checks that each error is reported exactly once,
+//! whichever layer finds it: the CRD's schema, its CEL rules or the webhook.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,7 @@ use crate::row::Outcome;
 use crate::support::audit::audit;
 use crate::support::rest::Answer;
 
-/// A number that no int64 holds: the schema itself says that it has the wrong type, and that it is out of bounds.
+/// The test case with a number too large for an int64. The schema reports it twice: as the wrong type, and as out of bounds.
 const TWICE_BY_SCHEMA: &str = "type-number-too-large";
 
 /// The API server's message when a schema error prevents further validation.
@@ -25,7 +26,8 @@ pub(super) fn wording(_: &Rig) -> Outcome {
     Outcome::of(wrong.is_empty() && rows >= 200, format!("{rows} rows; wrong: {wrong:?}"))
 }
 
-/// Stores contracts that only the webhook refuses, while the webhook is disabled.
+/// Disables the webhook, and creates the invalid SecretContracts that only it would refuse. Returns each test case with its
+/// stored object.
 fn stored_with_old_faults(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Value)> {
     let mut stored = Vec::new();
     cluster.namespace(namespace);
@@ -44,7 +46,7 @@ fn stored_with_old_faults(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Va
     stored
 }
 
-/// Edits the spec without changing its errors.
+/// Updates a stored SecretContract by appending a valid key, which leaves its existing errors unchanged.
 fn edited(cluster: &Cluster, stored: &Value) -> Answer {
     let mut object = stored.clone();
     let keys = object["spec"]["requiredKeys"].take();
@@ -56,7 +58,7 @@ fn edited(cluster: &Cluster, stored: &Value) -> Answer {
     cluster.wait(cluster.rest.put(&path, &object))
 }
 
-/// The text of a `Warning` header.
+/// Extracts and unescapes the quoted message of an HTTP `Warning` header.
 fn text_of(header: &str) -> String {
     let quoted = header.split_once('"').map_or("", |(_, rest)| rest);
     quoted.strip_suffix('"').unwrap_or(quoted).replace("\\\"", "\"").replace("\\\\", "\\")
@@ -128,7 +130,8 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         };
         let rule = Some("contract/env-name-grammar".to_owned());
         let version = Some(env!("CARGO_PKG_VERSION").to_owned());
-        // The last successful create is the valid contract. The one before it bypassed the webhook.
+        // `seen` keeps only the last audit event per verb and status code. For a successful create, that is the contract
+        // `good`, and not `old`, which bypassed the webhook.
         let found = [
             ("allowed, version", note("create", 201, "version"), version.clone()),
             ("allowed, rule-ids", note("create", 201, "rule-ids"), None),
@@ -152,7 +155,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
     })
 }
 
-/// The rules that no layer enforces at admission.
+/// Returns the rules that are not enforced at admission, by either the CRDs or the webhook.
 fn without_answer() -> Vec<&'static str> {
     let answers = |layer: &Layer| *layer != Layer::Controller;
     let silent = RuleId::ALL.iter().filter(|rule| !rule.layers().iter().any(answers));
@@ -188,7 +191,7 @@ pub(super) fn each_fault_once(_: &Rig) -> Outcome {
     })
 }
 
-/// The API server's response for an object.
+/// The API server's response to a request that creates an invalid object.
 struct Said {
     code: u16,
     message: String,
@@ -222,7 +225,7 @@ impl Said {
             }
         }
         if self.code == 400 && self.message.contains("strict decoding error") {
-            // With unknown fields, all of them are reported and nothing else is validated.
+            // Under strict field validation, the API server reports all unknown fields and validates nothing else.
             let unknown = findings.errors().filter(|finding| finding.rule == RuleId::FieldUnknown);
             let missing = unknown.filter(|finding| !self.message.contains(&format!("\"{}\"", finding.field)));
             wrong.extend(missing.map(|finding| format!("nobody tells of the unknown {}", finding.field)));

@@ -1,4 +1,4 @@
-//! What people and auditors read, through a real API server.
+//! Checks the error messages, warnings and audit annotations that users see through a real API server.
 
 mod built_in;
 mod kubectl;
