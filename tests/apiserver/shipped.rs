@@ -153,7 +153,7 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
 /// The API server warns about Pod templates that violate the namespace's Pod Security level. Warnings are errors in this dry
 /// run, so the test covers that too.
 #[test]
-fn the_api_server_takes_every_object_without_a_warning() {
+fn api_server_accepts_every_object_without_a_warning() {
     install();
     for part in ["", "rbac/certificates"] {
         let output = apply_folder(&["--dry-run=server"], part);
@@ -164,7 +164,7 @@ fn the_api_server_takes_every_object_without_a_warning() {
 /// A successful apply only shows that an admission policy compiles. This test waits for kube-controller-manager to
 /// type-check each policy against the CRDs, and expects no warnings.
 #[test]
-fn the_policies_fit_the_definitions() {
+fn admission_policies_type_check_against_the_crds() {
     install();
     for policy in [
         "covenant-contract-author",
@@ -206,20 +206,20 @@ fn files_overlay_installs_the_certificate_and_ca() {
     let find = |name: &str| -> &Value {
         applied["items"].as_array().unwrap().iter().find(|object| object["metadata"]["name"] == name).unwrap()
     };
-    let authority =
+    let ca_bundle =
         base64::engine::general_purpose::STANDARD.encode(std::fs::read(certificates.join("ca.crt")).unwrap());
     for entry in find("covenant")["webhooks"].as_array().unwrap() {
-        assert_eq!(entry["clientConfig"]["caBundle"], authority.as_str(), "{}", entry["name"]);
+        assert_eq!(entry["clientConfig"]["caBundle"], ca_bundle.as_str(), "{}", entry["name"]);
     }
     let secret = find("covenant-webhook-tls");
     assert_eq!(secret["type"], "kubernetes.io/tls");
-    assert_eq!(secret["data"]["ca.crt"], authority.as_str());
+    assert_eq!(secret["data"]["ca.crt"], ca_bundle.as_str());
 }
 
 /// Applies each file of `manifests/samples` as the cluster administrator. A refused sample's header comment lists the fields
 /// that the schema must reject.
 #[test]
-fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
+fn schema_accepts_or_refuses_each_sample_as_documented() {
     install();
     let namespace = namespace("samples");
     let files = |verdict: &str| -> Vec<std::path::PathBuf> {
@@ -263,7 +263,7 @@ fn the_samples_are_accepted_or_refused_by_the_schema_as_they_say() {
 }
 
 #[test]
-fn teams_ask_for_databases_with_the_built_in_roles_and_declare_contracts_only_with_ours() {
+fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
     install();
     let namespace = namespace("aggregation");
     let bind = |user: &str, role: &str| {

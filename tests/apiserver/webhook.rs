@@ -22,7 +22,7 @@ fn contract(namespace: &str, name: &str, spec: Value) -> Value {
 }
 
 /// The five errors expected for `contract-five-faults.yaml`, without the prefixes that kubectl adds.
-fn five_faults() -> Vec<String> {
+fn five_errors() -> Vec<String> {
     let portable = "a portable environment variable name must consist of letters, digits or '_', and must not start with \
                     a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
     vec![
@@ -37,7 +37,7 @@ fn five_faults() -> Vec<String> {
 }
 
 #[test]
-fn five_errors_are_five_lines() {
+fn kubectl_prints_each_error_on_its_own_line() {
     let (_guard, covenant) = with_webhook();
     let file = shipped("samples/refused/contract-five-faults.yaml");
     for arguments in [
@@ -46,7 +46,7 @@ fn five_errors_are_five_lines() {
         &["apply", "--server-side", "-f", &file],
     ] {
         let printed = covenant.kubectl(arguments).failure();
-        let lines: Vec<String> = five_faults().iter().map(|line| format!("* {line}")).collect();
+        let lines: Vec<String> = five_errors().iter().map(|line| format!("* {line}")).collect();
         let expected = format!("The SecretContract \"five-faults\" is invalid: \n{}\n", lines.join("\n"));
         assert_eq!(printed, expected, "{arguments:?}");
     }
@@ -64,7 +64,7 @@ fn two_invalid_objects_get_one_complete_message_each() {
         let message = format!(
             "admission webhook \"contract.secrets.codepop.tech\" denied the request: \
              SecretContract.secrets.codepop.tech \"{name}\" is invalid: [{}]",
-            five_faults().join(", ")
+            five_errors().join(", ")
         );
         assert!(printed.contains(&message), "{printed}");
     }
@@ -199,8 +199,8 @@ fn crd_rules_and_library_rules_agree() {
             assert_eq!(lines.count(), findings.errors().count(), "{file}: {printed}{findings:#?}");
             for finding in findings.errors() {
                 let (field, detail) = (finding.field.to_string(), finding.detail.to_string());
-                let is_said = printed.contains(&field) && printed.contains(&detail);
-                assert!(is_said, "{file}: {field}: {detail} is not in {printed}");
+                let is_printed = printed.contains(&field) && printed.contains(&detail);
+                assert!(is_printed, "{file}: {field}: {detail} is not in {printed}");
             }
         }
     }

@@ -147,7 +147,7 @@ impl Cluster {
             .success();
         self.replace_schemas(|kind| {
             let mut schema = shipped_schema(kind);
-            without_rules(&mut schema, false);
+            strip_constraints(&mut schema, false);
             schema
         });
         for kind in Kind::ALL {
@@ -182,7 +182,7 @@ fn shipped_schema(kind: Kind) -> Value {
 
 /// Strips value constraints and `required` from an OpenAPI schema, and keeps the types. Items of a list-map keep `required`,
 /// because Kubernetes demands it for their keys.
-fn without_rules(schema: &mut Value, is_keyed_item: bool) {
+fn strip_constraints(schema: &mut Value, is_keyed_item: bool) {
     let Some(keywords) = schema.as_object_mut() else { return };
     for rule in [
         "x-kubernetes-validations",
@@ -201,26 +201,26 @@ fn without_rules(schema: &mut Value, is_keyed_item: bool) {
     }
     let has_keys = keywords.contains_key("x-kubernetes-list-map-keys");
     if let Some(items) = keywords.get_mut("items") {
-        without_rules(items, has_keys);
+        strip_constraints(items, has_keys);
     }
     // Recurse into each property, but not into the `properties` map itself: a field may be named like a keyword, such as
     // `pattern`.
     if let Some(properties) = keywords.get_mut("properties").and_then(Value::as_object_mut) {
-        properties.values_mut().for_each(|property| without_rules(property, false));
+        properties.values_mut().for_each(|property| strip_constraints(property, false));
     }
 }
 
 /// Calls the closure until it returns `Some`. Returns `None` on timeout.
 pub(crate) async fn within<T, F: Future<Output = Option<T>>>(
-    patience: Duration,
-    mut look: impl FnMut() -> F,
+    timeout: Duration,
+    mut poll: impl FnMut() -> F,
 ) -> Option<T> {
     let begun = Instant::now();
     loop {
-        if let Some(found) = look().await {
+        if let Some(found) = poll().await {
             return Some(found);
         }
-        if begun.elapsed() > patience {
+        if begun.elapsed() > timeout {
             return None;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;

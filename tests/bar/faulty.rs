@@ -68,17 +68,17 @@ pub(crate) fn all() -> Vec<Faulty> {
         kind,
         object: object(kind, "default", "delivery", &spec),
     };
-    let is_shown = |faulty: &Faulty| {
+    let is_usable = |faulty: &Faulty| {
         faulty.findings().has_errors()
             && faulty.object.to_string().len() <= LONGEST
-            && is_named(&faulty.object)
+            && has_valid_name(&faulty.object)
     };
-    contracts.chain(claims).chain([delivery]).filter(is_shown).collect()
+    contracts.chain(claims).chain([delivery]).filter(is_usable).collect()
 }
 
 /// Whether `metadata.name` is valid. With an invalid name, the API server would refuse the object before it reports the
 /// error under test.
-fn is_named(object: &Value) -> bool {
+fn has_valid_name(object: &Value) -> bool {
     object["metadata"]["name"].as_str().is_some_and(|name| {
         !name.is_empty()
             && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-')
@@ -96,7 +96,7 @@ pub(crate) fn selection() -> Vec<Faulty> {
     all.sort_by_key(|faulty| faulty.findings().len());
     let mut shown = BTreeSet::new();
     let mut names = BTreeSet::new();
-    let brings_news = |faulty: &Faulty| {
+    let adds_coverage = |faulty: &Faulty| {
         let findings = faulty.findings();
         let mut new = false;
         for finding in findings.errors() {
@@ -108,5 +108,5 @@ pub(crate) fn selection() -> Vec<Faulty> {
         new |= shown.insert((faulty.kind.to_string(), number.to_owned()));
         (new || faulty.what == EVERYTHING) && names.insert(faulty.what.clone())
     };
-    all.into_iter().filter(brings_news).collect()
+    all.into_iter().filter(adds_coverage).collect()
 }

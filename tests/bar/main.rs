@@ -77,16 +77,16 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
         let names: Vec<&str> = all.iter().map(|row| row.name).collect();
         return refuse(&format!("there is no row {unknown}; use one of {}", names.join(", ")));
     }
-    let forms: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
+    let variants: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     for row in all {
         // A check that is named on the command line runs whatever its class. The exception is a check that exists in several
         // classes, such as `fuzz`: only its variant for the requested class runs.
-        let has_form = |row: &Row| forms.contains(&(row.id, class));
+        let has_variant = |row: &Row| variants.contains(&(row.id, class));
         let is_named =
-            (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_form(&row));
-        let is_meant = if ids.is_empty() { row.class == class } else { is_named };
-        if !is_meant {
+            (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_variant(&row));
+        let is_selected = if ids.is_empty() { row.class == class } else { is_named };
+        if !is_selected {
             continue;
         }
         eprintln!("bar: {} begins", row.name);

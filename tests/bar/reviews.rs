@@ -13,11 +13,11 @@ pub(crate) struct Template {
     after: String,
 }
 
-const PLACE: &str = "705ab4f5-6393-11e8-b7cc-42010a800002";
+const UID_PLACEHOLDER: &str = "705ab4f5-6393-11e8-b7cc-42010a800002";
 
 impl Template {
     pub(crate) fn of(review: &str) -> Self {
-        let (before, after) = review.split_once(PLACE).unwrap();
+        let (before, after) = review.split_once(UID_PLACEHOLDER).unwrap();
         Self { before: before.to_owned(), after: after.to_owned() }
     }
 
@@ -33,7 +33,7 @@ impl Template {
 
     /// The size of the request body, in bytes.
     pub(crate) fn len(&self) -> usize {
-        self.before.len() + PLACE.len() + self.after.len()
+        self.before.len() + UID_PLACEHOLDER.len() + self.after.len()
     }
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn review(operation: &str, kind: &str, object: &Value, old: &Value) -
     let user = json!({"username": "dev", "groups": ["developers", "system:authenticated"]});
     let options = json!({"kind": "CreateOptions", "apiVersion": "meta.k8s.io/v1"});
     format!(
-        "{{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"request\":{{\"uid\":\"{PLACE}\",\
+        "{{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"request\":{{\"uid\":\"{UID_PLACEHOLDER}\",\
          \"kind\":{gvk},\"resource\":{gvr},\"requestKind\":{gvk},\"requestResource\":{gvr},\"name\":\"payments\",\
          \"namespace\":\"shop\",\"operation\":\"{operation}\",\"userInfo\":{user},\"object\":{object},\
          \"oldObject\":{old},\"dryRun\":false,\"options\":{options}}}}}"

@@ -114,13 +114,13 @@ impl Webhook {
     }
 
     /// Waits for the webhook to exit. Returns its exit code, or `None` if a signal killed it.
-    pub(crate) fn wait(&mut self, patience: Duration) -> Option<i32> {
+    pub(crate) fn wait(&mut self, timeout: Duration) -> Option<i32> {
         let begun = Instant::now();
         loop {
             if let Some(status) = self.child.try_wait().unwrap() {
                 return status.code();
             }
-            assert!(begun.elapsed() < patience, "the webhook did not end within {patience:?}");
+            assert!(begun.elapsed() < timeout, "the webhook did not end within {timeout:?}");
             std::thread::sleep(Duration::from_millis(10));
         }
     }

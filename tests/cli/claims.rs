@@ -119,7 +119,7 @@ fn terminating_holder_and_existing_error_are_only_warnings() {
 }
 
 #[test]
-fn the_status_of_the_former_version_freezes_the_target() {
+fn bound_tenant_cannot_change_its_database() {
     let new = with(&tenant("shop", "orders"), "/spec/provision/database", json!("other"));
     for (status, verdict) in
         [(json!({}), "Valid"), (json!({"phase": "Pending"}), "Valid"), (json!({"phase": "Bound"}), "Invalid")]
@@ -143,7 +143,7 @@ fn a_default_status_in_a_file_does_not_hide_the_recorded_one() {
 }
 
 #[test]
-fn the_status_of_the_former_version_freezes_the_policy_and_what_the_database_is() {
+fn releasing_database_cannot_change_its_policy_or_role() {
     let known = database("legacy", "orders", "owner");
     let old = with(&known, "/status", json!({"instanceUID": "i", "release": {"policy": "Retain"}}));
     let new = with(&with(&known, "/spec/reclaimPolicy", json!("Delete")), "/spec/loginRole", json!("other"));

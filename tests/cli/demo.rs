@@ -34,7 +34,7 @@ fn an_unknown_version_is_refused_with_the_known_ones() {
 }
 
 #[test]
-fn without_binaries_and_any_way_to_get_them_it_says_what_to_do() {
+fn missing_binaries_error_explains_how_to_install_them() {
     let empty = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("cli-demo-empty-{}", std::process::id()));
     std::fs::create_dir_all(&empty).unwrap();
     let mut command = demo(&["--once"]);
@@ -55,7 +55,7 @@ fn without_binaries_and_any_way_to_get_them_it_says_what_to_do() {
 }
 
 /// A running `covenant demo` process that has finished starting.
-struct Up {
+struct RunningDemo {
     child: Child,
     /// The folder that holds all files of the demo's control plane.
     folder: PathBuf,
@@ -63,7 +63,7 @@ struct Up {
     setup: String,
 }
 
-impl Up {
+impl RunningDemo {
     fn start() -> Self {
         // Do not capture standard error. On a first run, the demo reports there what it downloads or builds.
         let version = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
@@ -128,7 +128,7 @@ impl Up {
 #[test]
 #[ignore = "slow"]
 fn demo_cleans_up_after_an_interrupt_and_after_a_kill() {
-    let mut up = Up::start();
+    let mut up = RunningDemo::start();
     let names = ["/etcd ", "/kube-apiserver ", " covenant-webhook ", " covenant-controller "];
     let running = up.processes();
     for name in names {
@@ -138,7 +138,7 @@ fn demo_cleans_up_after_an_interrupt_and_after_a_kill() {
     assert_eq!(up.child.wait().unwrap().code(), Some(0));
     up.wait_until_nothing_is_left();
 
-    let mut up = Up::start();
+    let mut up = RunningDemo::start();
     up.send(Signal::KILL);
     assert_eq!(up.child.wait().unwrap().code(), None);
     up.wait_until_nothing_is_left();
@@ -164,7 +164,7 @@ fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
 fn tutorial_works_as_written() {
     const END: &str = "end of step, exit code ";
     let steps = steps(include_str!("../../docs/tutorial.md"));
-    let mut up = Up::start();
+    let mut up = RunningDemo::start();
     let commands: Vec<_> =
         steps.iter().map(|(commands, _)| format!("{commands}\necho '{END}'$?\n")).collect();
     let script = format!("exec 2>&1\n{}{}", up.setup, commands.concat());

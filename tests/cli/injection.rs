@@ -20,7 +20,7 @@ fn covenant(arguments: &[&str], documents: &[&str]) -> String {
 }
 
 #[track_caller]
-fn both_say(documents: &[&str], expected: &str) {
+fn assert_both_report(documents: &[&str], expected: &str) {
     for command in ["check", "scan"] {
         let out = covenant(&[command], documents);
         assert!(out.contains(expected), "{command}: {out}");
@@ -53,7 +53,7 @@ fn injected_variables_are_checked_wherever_the_contract_is_in_the_input() {
 }
 
 #[test]
-fn pods_that_would_be_refused_or_get_nothing_are_found() {
+fn refused_or_uninjected_pods_are_reported() {
     for (from, to, expected) in [
         (", secrets.codepop.tech/inject: \"true\"", "", "so its Pods get no injected variables"),
         ("inject: \"true\"", "inject: true", "set that label to \"true\", in quotes"),
@@ -69,12 +69,12 @@ fn pods_that_would_be_refused_or_get_nothing_are_found() {
         ),
         ("metadata: {name: payments}", "metadata: {name: payments, namespace: kube-system}", "leaves out"),
     ] {
-        both_say(&[&PAYMENTS.replace(from, to)], expected);
+        assert_both_report(&[&PAYMENTS.replace(from, to)], expected);
     }
     let [secret, contract, deployment] = parts();
     let second = contract.replace("metadata: {name: payments}", "metadata: {name: second}");
     let both = deployment.replace("contracts: payments", "contracts: 'payments,second'");
-    both_say(
+    assert_both_report(
         &[secret, contract, &second, &both],
         "from both SecretContract \"payments\" and SecretContract \"second\"",
     );

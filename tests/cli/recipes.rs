@@ -149,9 +149,9 @@ fn every_name_that_kustomize_follows_is_a_field() {
         for field in entry["fieldSpecs"].as_array().unwrap() {
             let kind = Kind::find(field["group"].as_str().unwrap(), field["kind"].as_str().unwrap()).unwrap();
             let topic = format!("{kind}.{}", field["path"].as_str().unwrap().replace('/', "."));
-            let told =
+            let explanation =
                 covenant::cli::explain::explain(Some(&topic)).unwrap_or_else(|error| panic!("{error}"));
-            assert!(told.contains("  string"), "{told}");
+            assert!(explanation.contains("  string"), "{explanation}");
             fields += 1;
         }
     }

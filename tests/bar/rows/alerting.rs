@@ -27,20 +27,20 @@ pub(super) fn rows() -> Vec<Row> {
 
 fn check(rig: &Rig) -> Outcome {
     on_cluster(|cluster| {
-        let (series, asked) = steady(cluster);
+        let (series, sent) = steady(cluster);
         let processes = ["webhook", "controller"].map(|pod| {
             let mark = format!("pod='{pod}'");
             series.iter().filter(|(series, _)| series.contains(&mark)).count()
         });
-        let judged = alerts::judge(&rig.path(""), &series);
-        let figure = match &judged {
+        let result = alerts::judge(&rig.path(""), &series);
+        let figure = match &result {
             Ok(count) => format!(
-                "{count} alerts, {asked} requests, {} series of the webhook and {} of the controller",
+                "{count} alerts, {sent} requests, {} series of the webhook and {} of the controller",
                 processes[0], processes[1]
             ),
             Err(wrong) => wrong.replace(['\n', '\t'], " "),
         };
-        Outcome::of(judged.is_ok() && asked > 50 && processes.iter().all(|count| *count > 10), figure)
+        Outcome::of(result.is_ok() && sent > 50 && processes.iter().all(|count| *count > 10), figure)
     })
 }
 
@@ -49,14 +49,17 @@ fn check(rig: &Rig) -> Outcome {
 fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     let (found, _) = with_controller(cluster, |port| {
         until_leading(port);
-        let look = || {
+        let scrape = || {
             let webhook = cluster.covenant.webhook_health("/metrics").unwrap_or_default().1;
             let controller = ask(port, "/metrics").unwrap_or_default().1;
-            figures("webhook", &webhook).into_iter().chain(figures("controller", &controller)).collect()
+            parse_metrics("webhook", &webhook)
+                .into_iter()
+                .chain(parse_metrics("controller", &controller))
+                .collect()
         };
-        let before: BTreeMap<String, f64> = look();
-        let asked = requests(cluster);
-        let after: BTreeMap<String, f64> = look();
+        let before: BTreeMap<String, f64> = scrape();
+        let sent = requests(cluster);
+        let after: BTreeMap<String, f64> = scrape();
         let minutes = LOAD.as_secs_f64() / 60.0;
         let series = after.into_iter().map(|(series, value)| {
             let is_counter = series.contains("_total{") || series.contains("_bucket{");
@@ -65,7 +68,7 @@ fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
                 if is_counter { format!("{value}+{}x200", grown / minutes) } else { format!("{value}x200") };
             (series, values)
         });
-        (series.collect::<Vec<_>>(), asked)
+        (series.collect::<Vec<_>>(), sent)
     });
     found
 }
@@ -74,17 +77,17 @@ fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
 fn requests(cluster: &Cluster) -> usize {
     let begun = Instant::now();
     let objects = [good_contract("steady"), good_contract("steady"), faulty_contract("steady")];
-    let mut asked = 0;
+    let mut sent = 0;
     while begun.elapsed() < LOAD {
-        let object = &objects[asked % objects.len()];
+        let object = &objects[sent % objects.len()];
         cluster.wait(cluster.rest.post(&format!("{}?dryRun=All", collection_of(object)), object));
-        asked += 1;
+        sent += 1;
     }
-    asked
+    sent
 }
 
 /// Parses Prometheus metrics text, and adds a `pod` label to each series as a real scrape would.
-fn figures(pod: &str, text: &str) -> Vec<(String, f64)> {
+fn parse_metrics(pod: &str, text: &str) -> Vec<(String, f64)> {
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     let series = lines.filter_map(|line| {
         let (series, value) = line.rsplit_once(' ')?;

@@ -30,9 +30,9 @@ pub(super) fn rows() -> Vec<Row> {
 const TENANTS: usize = 1_000;
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-const IN_TIME: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 /// A generous timeout, so that a slow machine still produces a measurement.
-const PATIENCE: Duration = Duration::from_mins(10);
+const TIMEOUT: Duration = Duration::from_mins(10);
 const NAMESPACE: &str = "many";
 
 /// Reads counters from the controller's metrics endpoint on this port.
@@ -60,7 +60,7 @@ impl Counts {
         })
     }
 
-    fn passes(&self) -> usize {
+    fn reconciles(&self) -> usize {
         self.sum(|series| {
             series.starts_with("covenant_reconcile_seconds_count") && series.contains("kind=\"PostgreSQL")
         })
@@ -68,11 +68,11 @@ impl Counts {
 }
 
 /// Polls until `holds` returns true. Returns an error on timeout.
-fn within(patience: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
+fn within(timeout: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
     let begun = Instant::now();
     while !holds() {
-        if begun.elapsed() > patience {
-            return Err(format!("not within {} s", patience.as_secs()));
+        if begun.elapsed() > timeout {
+            return Err(format!("not within {} s", timeout.as_secs()));
         }
         std::thread::sleep(Duration::from_millis(50));
     }
@@ -98,7 +98,7 @@ fn processor_time(cluster: &Cluster) -> Duration {
     pids.filter(is_part).chain([std::process::id()]).map(cpu).sum()
 }
 
-fn make(cluster: &Cluster) {
+fn create_tenants(cluster: &Cluster) {
     let tenants = collection(Kind::PostgreSQLTenant, NAMESPACE);
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}});
     let user = |user: usize| {
@@ -128,11 +128,12 @@ fn many(_: &Rig) -> Outcome {
             until_leading(port);
             eventually("it has seen everything", || ask(port, "/readyz").filter(|(code, _)| *code == 200));
             let counts = Counts(port);
-            let (writes, passes, asked) = (counts.writes(), counts.passes(), requests(cluster));
+            let (writes, reconciles, requests_before) =
+                (counts.writes(), counts.reconciles(), requests(cluster));
             let (begun, worked) = (Instant::now(), processor_time(cluster));
-            make(cluster);
+            create_tenants(cluster);
             let made = begun.elapsed();
-            let all = within(PATIENCE, || counts.bound() == TENANTS);
+            let all = within(TIMEOUT, || counts.bound() == TENANTS);
             let (took, worked) = (begun.elapsed(), processor_time(cluster).saturating_sub(worked));
             let writes = counts.writes() - writes;
             let figure = format!(
@@ -141,10 +142,10 @@ fn many(_: &Rig) -> Outcome {
                 took.as_secs_f64(),
                 made.as_secs_f64(),
                 worked.as_secs_f64(),
-                requests(cluster) - asked,
-                counts.passes() - passes,
+                requests(cluster) - requests_before,
+                counts.reconciles() - reconciles,
             );
-            Outcome::of(all.is_ok() && took <= IN_TIME && writes <= 6 * TENANTS, figure)
+            Outcome::of(all.is_ok() && took <= TIME_LIMIT && writes <= 6 * TENANTS, figure)
         });
         outcome
     })

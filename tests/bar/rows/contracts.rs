@@ -68,7 +68,7 @@ fn secret(name: &str, user: &str) -> Value {
 }
 
 /// Creates every `USERS`th Secret and SecretContract, starting at index `user`, so that several clients can share the work.
-async fn make(cluster: &Cluster, user: usize) {
+async fn create_objects(cluster: &Cluster, user: usize) {
     for number in (user..NAMESPACES * FOREIGN).step_by(USERS) {
         let (namespace, number) = (namespace(number / FOREIGN), number % FOREIGN);
         let foreign = secret(&format!("other-{number}"), "other");
@@ -136,11 +136,11 @@ fn listening(port: u16) -> u32 {
     let flag = format!("--metrics-listen=127.0.0.1:{port}");
     let processes = std::fs::read_dir("/proc").unwrap();
     let mut pids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
-    let is_told = |pid: &u32| {
+    let has_flag = |pid: &u32| {
         let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
         String::from_utf8_lossy(&line).contains(&flag)
     };
-    pids.find(is_told).expect("it runs")
+    pids.find(has_flag).expect("it runs")
 }
 
 /// Counts the SecretContract reconciles that were queued for at most `bound` seconds. `bound` must be an `le` label of the
@@ -159,7 +159,7 @@ fn many(_: &Rig) -> Outcome {
         for number in 0..NAMESPACES {
             cluster.namespace(&namespace(number));
         }
-        cluster.wait(join_all((0..USERS).map(|user| make(cluster, user))));
+        cluster.wait(join_all((0..USERS).map(|user| create_objects(cluster, user))));
         let (outcome, _) = with_controller_at(cluster, "warn", |port| {
             until_leading(port);
             let pid = listening(port);

@@ -28,7 +28,7 @@ pub(super) fn rows() -> Vec<Row> {
             id: "B2",
             class: Class::Quick,
             pass_line: "12 kinds of bad material: the last good pair stays in use, one log line each, and it recovers alone",
-            check: bad_material,
+            check: bad_certificates,
         },
         Row {
             name: "idle-connections",
@@ -111,7 +111,7 @@ fn swaps(rig: &Rig) -> Outcome {
 }
 
 /// Returns invalid certificate and key files, as (description, certificate PEM, key PEM).
-fn materials(rig: &Rig) -> Vec<(&'static str, String, String)> {
+fn bad_pairs(rig: &Rig) -> Vec<(&'static str, String, String)> {
     let (good, other) = (rig.leaf(NAME), rig.leaf(NAME));
     let now = covenant::process::clock::now();
     let hour = SignedDuration::from_hours(1);
@@ -148,13 +148,13 @@ fn materials(rig: &Rig) -> Vec<(&'static str, String, String)> {
     all
 }
 
-fn bad_material(rig: &Rig) -> Outcome {
+fn bad_certificates(rig: &Rig) -> Outcome {
     let (webhook, _) = Webhook::start(rig, &[]);
     let endpoint = Endpoint::new(rig, webhook.admission);
     let first = served(rig, &endpoint);
-    let materials = materials(rig);
-    let (mut lines, count) = (0, materials.len());
-    for (what, certificate, key) in materials {
+    let bad_pairs = bad_pairs(rig);
+    let (mut lines, count) = (0, bad_pairs.len());
+    for (what, certificate, key) in bad_pairs {
         rig.write("tls.crt", &certificate);
         rig.write("tls.key", &key);
         let begun = Instant::now();
@@ -172,7 +172,7 @@ fn bad_material(rig: &Rig) -> Outcome {
         lines += 1;
     }
     let log = std::fs::read_to_string(&webhook.log).unwrap();
-    let said = log.matches("keeping the certificate in use").count();
+    let logged = log.matches("keeping the certificate in use").count();
     let pair = rig.leaf(NAME);
     rig.serve(&pair);
     let (begun, new) = (Instant::now(), pem::parse(pair.cert_pem).unwrap().into_contents());
@@ -184,11 +184,11 @@ fn bad_material(rig: &Rig) -> Outcome {
     }
     // Allow up to two log lines per case. The certificate and the key are written separately, and a reload between the two
     // writes logs an extra error.
-    let holds = count == 12 && (lines..=2 * lines).contains(&said) && !log.contains("PRIVATE KEY");
+    let holds = count == 12 && (lines..=2 * lines).contains(&logged) && !log.contains("PRIVATE KEY");
     let recovered = begun.elapsed().as_secs_f64();
     Outcome::of(
         holds,
-        format!("{lines} of {count} kept out, {said} log lines, recovered in {recovered:.1} s"),
+        format!("{lines} of {count} kept out, {logged} log lines, recovered in {recovered:.1} s"),
     )
 }
 

@@ -60,7 +60,7 @@ fn stop(rig: &Rig) -> Outcome {
         Webhook::start(rig, &["--log-level=warn", "--drain-delay=3s", "--drain-timeout=10s"]);
     let one = Endpoint::new(rig, webhook.admission);
     let begun = Instant::now();
-    let (body_answered, asked, told) = rig.runtime.block_on(async {
+    let (body_answered, asked, sent_close) = rig.runtime.block_on(async {
         let mut idle = one.connect().await.unwrap();
         idle.ask(&good()).await.unwrap();
         let _silent = one.tls().await.unwrap();
@@ -81,7 +81,7 @@ fn stop(rig: &Rig) -> Outcome {
         // While the webhook drains, it must still answer on existing and new connections, and send `Connection: close`.
         let (_, review) = good().review();
         let kept = idle.post(review).await;
-        let told = kept
+        let sent_close = kept
             .as_ref()
             .is_ok_and(|answer| answer.headers.get("connection").is_some_and(|value| value == "close"));
         let new = one.once(&good()).await.is_ok();
@@ -91,7 +91,7 @@ fn stop(rig: &Rig) -> Outcome {
         let mut answer = Vec::new();
         let _ = tokio::time::timeout(PATIENCE, slow.read_to_end(&mut answer)).await;
         let body_answered = String::from_utf8_lossy(&answer).contains("\"allowed\":true");
-        (body_answered, [kept.is_ok(), new], told)
+        (body_answered, [kept.is_ok(), new], sent_close)
     });
     let code = webhook.wait(PATIENCE);
     let took = begun.elapsed();
@@ -105,13 +105,13 @@ fn stop(rig: &Rig) -> Outcome {
     let holds = code == Some(0)
         && body_answered
         && asked == [true; 2]
-        && told
+        && sent_close
         && took <= PATIENCE
         && at_once <= Duration::from_secs(1);
     Outcome::of(
         holds,
         format!(
-            "mid-body answered: {body_answered}; kept, new answered: {asked:?}; told to close: {told}; exit {code:?} after {:.1} s; \
+            "mid-body answered: {body_answered}; kept, new answered: {asked:?}; told to close: {sent_close}; exit {code:?} after {:.1} s; \
              second signal {:.2} s",
             took.as_secs_f64(),
             at_once.as_secs_f64()
@@ -120,7 +120,7 @@ fn stop(rig: &Rig) -> Outcome {
 }
 
 /// Whether `openssl s_client` completes a handshake with these options.
-fn shakes(webhook: &Webhook, options: &[&str]) -> bool {
+fn handshake_succeeds(webhook: &Webhook, options: &[&str]) -> bool {
     let output = Command::new("openssl")
         .args(["s_client", "-connect", &webhook.admission.to_string(), "-servername", NAME])
         .args(options)
@@ -137,7 +137,7 @@ fn tls(rig: &Rig) -> Outcome {
     }
     let (webhook, _) = Webhook::start(rig, &["--log-level=warn"]);
     let old = "DEFAULT@SECLEVEL=0";
-    let spoken: [(&[&str], bool); 6] = [
+    let cases: [(&[&str], bool); 6] = [
         (&["-tls1_3"], true),
         (&["-tls1_2"], true),
         (&["-tls1_1", "-cipher", old], false),
@@ -148,9 +148,9 @@ fn tls(rig: &Rig) -> Outcome {
         ),
         (&["-tls1_2", "-cipher", "ECDHE-ECDSA-AES128-GCM-SHA256"], true),
     ];
-    let wrong: Vec<String> = spoken
+    let wrong: Vec<String> = cases
         .iter()
-        .filter(|(options, expected)| shakes(&webhook, options) != *expected)
+        .filter(|(options, expected)| handshake_succeeds(&webhook, options) != *expected)
         .map(|(options, _)| options.join(" "))
         .collect();
     Outcome::of(wrong.is_empty(), format!("{} of 6 as they should be; wrong: {wrong:?}", 6 - wrong.len()))

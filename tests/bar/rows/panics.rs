@@ -43,7 +43,7 @@ pub(super) fn rows() -> Vec<Row> {
 /// stops it.
 pub(super) fn serve_with(
     rig: &Rig,
-    judge: Judge,
+    evaluate: Judge,
     limits: Limits,
     (liveness, readiness): (&Checks, &Checks),
 ) -> (SocketAddr, CancellationToken) {
@@ -56,7 +56,7 @@ pub(super) fn serve_with(
     let pair =
         ServingPair::from_pem(pair.cert_pem.as_bytes(), pair.key_pem.pem().as_bytes(), &places).unwrap();
     let server = Server {
-        router: handler.with_judge(judge).with_health(liveness, readiness).router(),
+        router: handler.with_judge(evaluate).with_health(liveness, readiness).router(),
         tls: Tls::new(Some(Arc::new(tls_config(&pair, None))).into()),
         connections: 1024,
         timeouts,

@@ -39,7 +39,7 @@ const CONNECTIONS: usize = 2;
 /// How often the controller's metrics are polled. Keep this slow: each scrape uses controller CPU time, which inflates the
 /// cost per Tenant.
 const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
-const PATIENCE: Duration = Duration::from_mins(10);
+const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Builds the `psql` script that creates one role and its database. The script connects as the administrator, and ends with
 /// a test login as the new role.
@@ -160,7 +160,7 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
             std::thread::sleep(SCRAPE_INTERVAL);
             (ready() == all).then_some(())
         };
-        eventually_within(PATIENCE, "all Tenants are Ready", are_ready, String::new);
+        eventually_within(TIMEOUT, "all Tenants are Ready", are_ready, String::new);
         let (took, after, count) = (begun.elapsed(), cpu_times(cluster), u32::try_from(count).unwrap());
         (took, after[0].saturating_sub(controller) / count, after[1].saturating_sub(api_server) / count)
     };
@@ -194,6 +194,6 @@ fn neighbour_waits(cluster: &Cluster) -> Duration {
         let tenant = cluster.wait(cluster.rest.get(&path)).success("the Tenant");
         (tenant["status"]["phase"] == "Ready").then_some(())
     };
-    eventually_within(PATIENCE, "the neighbour is Ready", is_ready, String::new);
+    eventually_within(TIMEOUT, "the neighbour is Ready", is_ready, String::new);
     begun.elapsed()
 }

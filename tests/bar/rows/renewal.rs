@@ -59,9 +59,9 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
 }
 
 /// The certificate issuer, running as a child process so that the check can suspend it with SIGSTOP.
-struct Sleeper(Child);
+struct Issuer(Child);
 
-impl Sleeper {
+impl Issuer {
     fn start(lab: &Lab) -> Self {
         let kubeconfig = lab.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
@@ -75,7 +75,7 @@ impl Sleeper {
     }
 }
 
-impl Drop for Sleeper {
+impl Drop for Issuer {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -110,7 +110,7 @@ fn check(_: &Rig) -> Outcome {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);
-    let sleeper = Sleeper::start(&lab);
+    let issuer = Issuer::start(&lab);
     lab.until_ready();
     lab.until_strict();
     let (mut asked, mut running) = (Asked::default(), callers(&lab));
@@ -119,7 +119,7 @@ fn check(_: &Rig) -> Outcome {
         let former = lab.value(LEAF, "tls.crt");
         let mut since = None;
         match number {
-            CA_SLEEPS => since = Some(while_ca_sleeps(&sleeper)),
+            CA_SLEEPS => since = Some(while_ca_sleeps(&issuer)),
             WEBHOOK_SLEEPS => {
                 asked.add(&lab, std::mem::take(&mut running));
                 since = Some(while_webhook_sleeps(&lab));
@@ -162,11 +162,11 @@ fn check(_: &Rig) -> Outcome {
 
 /// Suspends the issuer from before a renewal is due until a quarter of the renewal window has passed. Returns the time at
 /// which it was resumed.
-fn while_ca_sleeps(sleeper: &Sleeper) -> Instant {
+fn while_ca_sleeps(issuer: &Issuer) -> Instant {
     std::thread::sleep(LIFE / 2);
-    sleeper.signal("STOP");
+    issuer.signal("STOP");
     std::thread::sleep(LIFE / 4);
-    sleeper.signal("CONT");
+    issuer.signal("CONT");
     Instant::now()
 }
 

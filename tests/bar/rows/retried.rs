@@ -27,7 +27,7 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 /// How many times the webhook has validated an object whose name starts with `again`. Requests that got a 429 do not count.
-static JUDGED: AtomicUsize = AtomicUsize::new(0);
+static VALIDATED: AtomicUsize = AtomicUsize::new(0);
 /// Set when the slow review starts. The webhook is limited to one review at a time, so it is then at capacity.
 static IS_FULL: AtomicBool = AtomicBool::new(false);
 
@@ -38,7 +38,7 @@ fn slow(review: &Review, installation: &Installation, stores: &View) -> Decision
         std::thread::sleep(Duration::from_secs(2));
     }
     if review.name.starts_with("again") {
-        JUDGED.fetch_add(1, Ordering::Relaxed);
+        VALIDATED.fetch_add(1, Ordering::Relaxed);
     }
     validate(review, installation, stores)
 }
@@ -50,9 +50,9 @@ fn retried(rig: &Rig) -> Outcome {
         let (address, stop) = serve_with(rig, slow, limits, health);
         cluster.covenant.configure("Fail", address.port(), &rig.authority.cert_pem());
         cluster.until("the full webhook is asked", &good_contract("again"), |answer| {
-            answer.code == 201 && JUDGED.load(Ordering::Relaxed) > 0
+            answer.code == 201 && VALIDATED.load(Ordering::Relaxed) > 0
         });
-        let before = JUDGED.load(Ordering::Relaxed);
+        let before = VALIDATED.load(Ordering::Relaxed);
         let post = async |name: &str| {
             let object = good_contract(name);
             let begun = Instant::now();
@@ -76,12 +76,12 @@ fn retried(rig: &Rig) -> Outcome {
         let (least, most) =
             (others.iter().map(|(_, took)| *took).min(), others.iter().map(|(_, took)| *took).max());
         let (least, most) = (least.unwrap_or_default(), most.unwrap_or_default());
-        let judged = JUDGED.load(Ordering::Relaxed) - before;
+        let validated = VALIDATED.load(Ordering::Relaxed) - before;
         // The slow review blocks the webhook for about 1.5 seconds after these requests start. Require at least one second,
         // to prove that each of them got a 429 first.
         let holds = slow.0.code == 201
             && passed == 3
-            && judged == 3
+            && validated == 3
             && least >= Duration::from_secs(1)
             && most <= Duration::from_secs(5);
         let wrong: Vec<&str> = others
@@ -92,7 +92,7 @@ fn retried(rig: &Rig) -> Outcome {
         Outcome::of(
             holds,
             format!(
-                "{passed} of 3 passed after {:.1} to {:.1} s, judged {judged} times; wrong: {wrong:?}",
+                "{passed} of 3 passed after {:.1} to {:.1} s, judged {validated} times; wrong: {wrong:?}",
                 least.as_secs_f64(),
                 most.as_secs_f64()
             ),

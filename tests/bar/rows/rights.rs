@@ -107,12 +107,12 @@ fn rights(_: &Rig) -> Outcome {
         for account in ["covenant-webhook", "covenant-controller"] {
             for namespace in [SYSTEM, "default"] {
                 // Subtract the permissions that every service account has.
-                let anybody = actual_permissions(cluster, "default", namespace);
-                let told = &actual_permissions(cluster, account, namespace) - &anybody;
-                let written = shipped_permissions(account, namespace);
-                counts.push(told.len());
-                wrong.extend(told.difference(&written).map(|right| format!("{account} may too: {right}")));
-                wrong.extend(written.difference(&told).map(|right| format!("{account} may not: {right}")));
+                let baseline = actual_permissions(cluster, "default", namespace);
+                let actual = &actual_permissions(cluster, account, namespace) - &baseline;
+                let expected = shipped_permissions(account, namespace);
+                counts.push(actual.len());
+                wrong.extend(actual.difference(&expected).map(|right| format!("{account} may too: {right}")));
+                wrong.extend(expected.difference(&actual).map(|right| format!("{account} may not: {right}")));
             }
         }
         // Exercise the webhook and the controller under their service accounts, then search the audit log for forbidden

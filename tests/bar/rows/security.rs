@@ -40,7 +40,7 @@ pub(super) fn rows() -> Vec<Row> {
             id: "C5",
             class: Class::Quick,
             pass_line: "system calls of the webhook under load, the look at its certificate apart: 0 open, connect or execve",
-            check: purity,
+            check: system_calls,
         },
         Row {
             name: "pod-security",
@@ -170,7 +170,7 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "data": values,
         "metadata": {"name": "web", "annotations": {"secrets.codepop.tech/rotated-at": CANARY}}});
     let contracts = crate::cluster::collection(Kind::SecretContract, &namespace);
-    let (told, log) = with_controller(cluster, |port| {
+    let (outputs, log) = with_controller(cluster, |port| {
         let secrets = format!("/api/v1/namespaces/{namespace}/secrets");
         cluster.wait(cluster.rest.post(&secrets, &secret)).success("a Secret");
         cluster.wait(cluster.rest.post(&contracts, &contract)).success("a contract");
@@ -189,8 +189,8 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
     });
     let events = cluster.covenant.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;
     vec![
-        ("the status", told.0),
-        ("the controller's metrics", told.1),
+        ("the status", outputs.0),
+        ("the controller's metrics", outputs.1),
         ("the controller's log", log),
         ("Events", events),
     ]
@@ -198,10 +198,10 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
 
 fn canaries(rig: &Rig) -> Outcome {
     on_cluster(|cluster| {
-        let mut told = webhook_output(rig);
-        told.extend(controller_output(cluster));
+        let mut outputs = webhook_output(rig);
+        outputs.extend(controller_output(cluster));
         let mut hits = Vec::new();
-        for (place, text) in &told {
+        for (place, text) in &outputs {
             hits.extend(
                 traces()
                     .iter()
@@ -210,15 +210,15 @@ fn canaries(rig: &Rig) -> Outcome {
             );
         }
         let empty: Vec<&str> =
-            told.iter().filter(|(_, text)| text.len() < 100).map(|(place, _)| *place).collect();
-        let bytes: usize = told.iter().map(|(_, text)| text.len()).sum();
+            outputs.iter().filter(|(_, text)| text.len() < 100).map(|(place, _)| *place).collect();
+        let bytes: usize = outputs.iter().map(|(_, text)| text.len()).sum();
         let figure =
-            format!("{} places, {} KiB read, found: {hits:?}, empty: {empty:?}", told.len(), bytes / 1024);
+            format!("{} places, {} KiB read, found: {hits:?}, empty: {empty:?}", outputs.len(), bytes / 1024);
         Outcome::of(hits.is_empty() && empty.is_empty(), figure)
     })
 }
 
-fn purity(rig: &Rig) -> Outcome {
+fn system_calls(rig: &Rig) -> Outcome {
     if Command::new("strace").arg("-V").output().is_err() {
         return Outcome::skip("there is no strace on this machine");
     }

@@ -55,7 +55,7 @@ fn check(_: &Rig) -> Outcome {
         wrong.push("unsafe code is not forbidden".to_owned());
     }
     let locked = locked(&mut wrong);
-    let judged = match licences() {
+    let licence_summary = match licences() {
         Ok((count, bad)) => {
             wrong.extend(bad);
             format!("{count} under licences of the list")
@@ -84,7 +84,7 @@ fn check(_: &Rig) -> Outcome {
         None => "size not seen, no release is built".to_owned(),
     };
     let figure = format!(
-        "{locked} locked, {judged}, image {size}; not seen here: advisories (`cargo deny check`), the list of crates in \
+        "{locked} locked, {licence_summary}, image {size}; not seen here: advisories (`cargo deny check`), the list of crates in \
          each binary (.ci/image), two builds compared (.ci/reproducible); wrong: {wrong:?}"
     );
     Outcome::of(wrong.is_empty(), figure)
@@ -124,17 +124,17 @@ fn licences() -> Result<(usize, Vec<String>), String> {
     let text = String::from_utf8_lossy(&output.stdout);
     let packages: std::collections::BTreeSet<&str> = text.lines().filter(|line| !line.is_empty()).collect();
     let bad =
-        packages.iter().filter(|line| !line.split_once('\t').is_some_and(|(_, licence)| is_free(licence)));
+        packages.iter().filter(|line| !line.split_once('\t').is_some_and(|(_, licence)| is_allowed(licence)));
     Ok((packages.len(), bad.map(|line| format!("licence: {}", line.replace('\t', " "))).collect()))
 }
 
 /// Whether an SPDX licence expression can be satisfied with [`LICENCES`]. Accepts `A/B` as an old spelling of `A OR B`.
-fn is_free(expression: &str) -> bool {
+fn is_allowed(expression: &str) -> bool {
     let mut text = expression.replace('/', " OR ");
     while let Some(end) = text.find(')') {
         let Some(start) = text.split(')').next().and_then(|head| head.rfind('(')) else { return false };
         let inner: String = text.chars().skip(start + 1).take(end - start - 1).collect();
-        let word = if is_free(&inner) { LICENCES[0] } else { "none" };
+        let word = if is_allowed(&inner) { LICENCES[0] } else { "none" };
         text = text.replacen(&format!("({inner})"), word, 1);
     }
     text.split(" OR ").any(|side| side.split(" AND ").all(|licence| LICENCES.contains(&licence.trim())))

@@ -74,7 +74,7 @@ nameSuffix: -1
 }
 
 #[test]
-fn encrypted_files_and_templates_are_told_from_syntax_errors() {
+fn encrypted_files_and_templates_are_not_reported_as_syntax_errors() {
     assert_outline(
         "
 == built/kustomization.yaml

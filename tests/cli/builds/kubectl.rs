@@ -64,7 +64,7 @@ fn one_base_under_two_prefixes_is_as_in_kustomize() {
 }
 
 #[test]
-fn what_kustomize_refuses_is_a_problem() {
+fn builds_that_fail_in_kustomize_also_fail_here() {
     for fields in [
         "resources: [web.yaml, web.yaml]",
         "resources: web.yaml",

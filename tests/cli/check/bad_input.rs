@@ -68,9 +68,9 @@ fn unreadable_document_is_one_finding_with_its_line() {
         }
         let people = check_input(&["-o", "text"], text);
         let lines: Vec<_> = people.out.lines().collect();
-        let is_told =
+        let is_reported =
             lines[1].starts_with("  -:") && lines[1].contains(": error: ") && (4..=6).contains(&lines.len());
-        assert!(is_told && lines.iter().all(|line| line.len() <= 110), "{text:?}: {}", people.out);
+        assert!(is_reported && lines.iter().all(|line| line.len() <= 110), "{text:?}: {}", people.out);
     }
 }
 
@@ -160,10 +160,10 @@ fn a_file_of_a_gigabyte_is_refused_unread() {
 
 #[test]
 fn documents_of_a_long_stream_have_their_numbers_and_lines() {
-    let strangers =
+    let other_objects =
         format!("---\napiVersion: v1\nkind: ConfigMap\ndata: {{a: {}}}\n", "x".repeat(2_000)).repeat(500);
     let text = format!(
-        "{strangers}---\nbroken: [\n{strangers}---\n{}",
+        "{other_objects}---\nbroken: [\n{other_objects}---\n{}",
         contract("web", "{secretRef: {name: Bad_Name}}")
     );
     let run = check_input(&["-o", "json"], &text);
@@ -199,8 +199,8 @@ fn more_than_a_hundred_mebibytes_are_refused_together() {
     folder.file("a.yaml", format!("{GOOD}{comment}")).file("b.yaml", format!("{GOOD}{comment}"));
     assert_eq!(folder.check(&["-q", "a.yaml"]).code, 0);
     let run = folder.check(&["-q", "."]);
-    let told = "covenant: all manifests together are larger than 100 MiB; check them in parts\n";
-    assert_eq!((run.code, run.out.as_str(), run.err.as_str()), (2, "", told));
+    let expected = "covenant: all manifests together are larger than 100 MiB; check them in parts\n";
+    assert_eq!((run.code, run.out.as_str(), run.err.as_str()), (2, "", expected));
 }
 
 #[test]

@@ -95,8 +95,8 @@ fn external_secret_is_evaluated_from_the_input() {
         let run = check_input(&["-o", "json"], &input.join("---\n"));
         let report = run.json();
         let condition = &report["results"][0]["conditions"][2];
-        let said = (condition["status"].as_str().unwrap(), condition["reason"].as_str().unwrap());
-        assert_eq!((said, run.code), (expected, code), "{input:#?}");
+        let actual = (condition["status"].as_str().unwrap(), condition["reason"].as_str().unwrap());
+        assert_eq!((actual, run.code), (expected, code), "{input:#?}");
         assert_eq!(report["summary"]["skipped"], 0);
     }
 }
@@ -180,10 +180,10 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     let there = keys("{name: token, minLength: 900}, {name: made}, {name: may, required: false}");
     assert_eq!(conditions(&there, &[sealed]), (unknown(), unknown(), json!([])));
     let run = check_input(&["-"], &[&there, sealed].map(str::to_owned).join("---\n"));
-    let told = "Secret \"web\" is part of the input only in encrypted form: its keys are known, every required one is among them \
+    let message = "Secret \"web\" is part of the input only in encrypted form: its keys are known, every required one is among them \
                 → values are not checked";
     let words = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(run.code == 0 && words.contains(told), "{}", run.out);
+    assert!(run.code == 0 && words.contains(message), "{}", run.out);
     let missing = keys("{name: token}, {name: absent}");
     assert_eq!(
         conditions(&missing, &[sealed]),
@@ -253,23 +253,23 @@ fn input_workload_is_evaluated_and_its_findings_are_listed() {
         )
     };
     let reference = "{name: TOKEN, valueFrom: {secretKeyRef: {name: web, key: token}}}";
-    let judged = |documents: &[&str]| {
+    let evaluate = |documents: &[&str]| {
         let run = check_input(&["-o", "json", "-"], &documents.join("---\n"));
         let entry = run.json()["results"][0].clone();
         let condition = &entry["conditions"][3];
-        let said = format!("{} {}", condition["status"], condition["reason"]).replace('"', "");
-        (run.code, said, entry["workloadFindings"].clone())
+        let actual = format!("{} {}", condition["status"], condition["reason"]).replace('"', "");
+        (run.code, actual, entry["workloadFindings"].clone())
     };
-    let (code, said, findings) = judged(&[&contract, SECRET, &deployment("{name: TOKEN, value: fixed}")]);
-    assert_eq!((code, said.as_str()), (1, "False ReferenceMissing"));
+    let (code, actual, findings) = evaluate(&[&contract, SECRET, &deployment("{name: TOKEN, value: fixed}")]);
+    assert_eq!((code, actual.as_str()), (1, "False ReferenceMissing"));
     let finding = &findings[0];
     assert_eq!(
         json!([finding["kind"], finding["name"], finding["container"], finding["key"], finding["reason"]]),
         json!(["Deployment", "shop", "app", "token", "ReferenceMissing"])
     );
-    let consumed = judged(&[&contract, SECRET, &deployment(reference)]);
+    let consumed = evaluate(&[&contract, SECRET, &deployment(reference)]);
     assert_eq!(consumed, (0, "True WorkloadsReferenceSecret".to_owned(), json!([])));
-    assert_eq!(judged(&[&contract, SECRET]).1, "Unknown NotInInput");
+    assert_eq!(evaluate(&[&contract, SECRET]).1, "Unknown NotInInput");
 }
 
 #[test]

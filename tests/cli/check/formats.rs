@@ -27,7 +27,7 @@ fn sarif(text: &str) -> Value {
 }
 
 #[test]
-fn sarif_has_the_standards_form_and_points_at_fields() {
+fn sarif_matches_the_schema_and_points_at_fields() {
     let folder = Folder::new("sarif");
     everything(&folder);
     let run = folder.check(&["-o", "sarif", "."]);
@@ -36,7 +36,7 @@ fn sarif_has_the_standards_form_and_points_at_fields() {
     assert_eq!(log["runs"][0]["invocations"], json!([{"executionSuccessful": false}]));
     let results = log["runs"][0]["results"].as_array().unwrap();
     let rules = log["runs"][0]["tool"]["driver"]["rules"].as_array().unwrap();
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     for result in results {
         assert_eq!(
             rules[usize::try_from(result["ruleIndex"].as_u64().unwrap()).unwrap()]["id"],
@@ -44,7 +44,7 @@ fn sarif_has_the_standards_form_and_points_at_fields() {
         );
         let place = &result["locations"][0]["physicalLocation"];
         assert_eq!(place["artifactLocation"]["uriBaseId"], "%SRCROOT%");
-        told.push(json!([
+        reported.push(json!([
             result["level"],
             result["ruleId"],
             place["artifactLocation"]["uri"],
@@ -62,7 +62,7 @@ fn sarif_has_the_standards_form_and_points_at_fields() {
         ("warning", "DuplicateObject", "deploy/state.yaml", 32),
     ] {
         let wanted = json!([level, rule, file, line]);
-        assert!(told.contains(&wanted), "{wanted} is not in {}", json!(told));
+        assert!(reported.contains(&wanted), "{wanted} is not in {}", json!(reported));
     }
     let keys = results.iter().find(|result| result["ruleId"] == "KeysInvalid").unwrap();
     let related = &keys["relatedLocations"][0];
@@ -93,7 +93,7 @@ fn fingerprints_stay_when_lines_move_and_differ_between_findings() {
 }
 
 #[test]
-fn github_gets_its_own_fingerprint_where_its_action_does_not_make_one() {
+fn sarif_has_a_line_hash_only_outside_github_actions() {
     for (workspace, has_one) in [("", true), ("/checkout", false)] {
         let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.args(["check", "-o", "sarif", "-"]).env("GITHUB_WORKSPACE", workspace);
@@ -109,8 +109,9 @@ fn exceeding_the_github_annotation_limit_adds_a_notice() {
         let keys: Vec<String> = (0..count).map(|key| format!("{{name: k{key}, envName: 9}}")).collect();
         contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{}]}}", keys.join(", ")))
     };
-    let told = |count| check_input(&["-o", "github"], &keys(count)).out.contains("only the first 10 errors");
-    assert!(!told(10) && told(11));
+    let reported =
+        |count| check_input(&["-o", "github"], &keys(count)).out.contains("only the first 10 errors");
+    assert!(!reported(10) && reported(11));
 }
 
 #[test]
@@ -214,10 +215,10 @@ fn names_are_escaped_in_every_format() {
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": name, "namespace": name, "labels": {hostile: hostile}},
         "spec": {"secretRef": {"name": name}, hostile: 1, "requiredKeys": [{"name": name, "envName": name, "pattern": "("}]}});
-    let stranger = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": name});
+    let unknown_kind = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": name});
     let folder = Folder::new("hostile");
     let file = "::error::f%0A,:]]>\n\"'<.yaml";
-    folder.file(file, format!("{contract}\n{stranger}\n"));
+    folder.file(file, format!("{contract}\n{unknown_kind}\n"));
     for format in ["text", "json", "sarif", "junit", "github"] {
         let run = folder.check(&["-o", format, "."]);
         assert_eq!((run.code, run.err.as_str()), (1, ""), "{format}");

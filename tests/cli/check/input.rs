@@ -16,9 +16,9 @@ fn an_input_without_a_single_document_is_unusable() {
             );
         }
     }
-    for strangers in ["kind: List\nitems: []\n", "apiVersion: v1\nkind: ConfigMap\n"] {
-        let run = check_input(&["-"], strangers);
-        assert_eq!((run.code, run.err.as_str()), (0, ""), "{strangers:?}");
+    for other_objects in ["kind: List\nitems: []\n", "apiVersion: v1\nkind: ConfigMap\n"] {
+        let run = check_input(&["-"], other_objects);
+        assert_eq!((run.code, run.err.as_str()), (0, ""), "{other_objects:?}");
     }
     let folder = Folder::new("empty");
     folder.file("good.yaml", GOOD).file("empty.yaml", "").file("docs/notes.txt", "words\n");
@@ -101,8 +101,11 @@ fn list_items_are_validated_at_their_own_lines() {
     let run = check_input(&["-o", "github", "-"], &list(&items, "SecretContractList"));
     for (name, line) in [("bad", 12), ("typed", 15)] {
         let start = format!("title=SecretContract default/{name}%3A FieldValueInvalid::spec.secretRef.name");
-        let found =
-            run.out.lines().find(|told| told.contains(&start)).unwrap_or_else(|| panic!("{}", run.out));
+        let found = run
+            .out
+            .lines()
+            .find(|output_line| output_line.contains(&start))
+            .unwrap_or_else(|| panic!("{}", run.out));
         assert!(found.starts_with("::error title="), "{found}");
         let text = check_input(&["-"], &list(&items, "SecretContractList")).out;
         assert!(text.contains(&format!("-:{line}: error: spec.secretRef.name: ")), "{text}");
@@ -277,7 +280,7 @@ fn nothing_that_resembles_a_covenant_object_is_skipped() {
 }
 
 #[test]
-fn a_file_may_be_named_as_for_kubectl() {
+fn files_can_be_passed_with_the_filename_flag() {
     let folder = Folder::new("filename");
     folder.file("good.yaml", GOOD).file("bad.yaml", SEVEN);
     let expected = folder.check(&["good.yaml", "bad.yaml"]);

@@ -34,11 +34,16 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
         for arguments in [&["."][..], &["base/all.yaml", "overlays/prod/replicas.yaml"]] {
             let run = folder.check(arguments);
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
-            let told = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
-            assert!(told.contains("contracts: 1 Ready") && !told.contains("given twice"), "{}", run.out);
+            let output = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
+            assert!(output.contains("contracts: 1 Ready") && !output.contains("given twice"), "{}", run.out);
             // `check` builds the kustomizations in a folder itself. Only for individually named files does it suggest piping
             // in `kubectl kustomize`.
-            assert_eq!(told.contains("overlays/prod | covenant check -"), arguments != ["."], "{}", run.out);
+            assert_eq!(
+                output.contains("overlays/prod | covenant check -"),
+                arguments != ["."],
+                "{}",
+                run.out
+            );
         }
     }
 }
@@ -62,9 +67,9 @@ fn templates_of_a_chart_are_left_to_helm() {
     folder.file("web/templates/whole.yaml", GOOD);
     let run = folder.check(&["."]);
     assert_eq!(run.code, 0, "{}", run.out);
-    let told = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(told.contains("check what Helm builds: helm template ./web | covenant check -"), "{}", run.out);
-    assert!(told.contains("1 object: 1 admitted") && !told.contains("service.yaml"), "{}", run.out);
+    let output = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.contains("check what Helm builds: helm template ./web | covenant check -"), "{}", run.out);
+    assert!(output.contains("1 object: 1 admitted") && !output.contains("service.yaml"), "{}", run.out);
     folder.file("deploy/contract.yaml", template);
     assert_eq!(folder.check(&["deploy"]).code, 2, "no chart, so nobody else fills it in");
 }

@@ -225,7 +225,9 @@ fn existing_error_is_ratcheted_and_a_new_one_is_not() {
 fn report_and_exit_code_survive_a_broken_stderr() {
     let folder = Folder::new("stderr");
     folder.file("seven.yaml", SEVEN);
-    for (arguments, told) in [(&["check", "nowhere.yaml", "seven.yaml"][..], "1 refused"), (&["chekc"], "")] {
+    for (arguments, expected_part) in
+        [(&["check", "nowhere.yaml", "seven.yaml"][..], "1 refused"), (&["chekc"], "")]
+    {
         let run = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"))
             .args(arguments)
             .current_dir(&folder.0)
@@ -234,19 +236,23 @@ fn report_and_exit_code_survive_a_broken_stderr() {
             .output()
             .unwrap();
         let out = String::from_utf8(run.stdout).unwrap();
-        assert!(run.status.code() == Some(2) && out.contains(told), "{arguments:?}: {:?} {out}", run.status);
+        assert!(
+            run.status.code() == Some(2) && out.contains(expected_part),
+            "{arguments:?}: {:?} {out}",
+            run.status
+        );
     }
 }
 
 #[test]
-fn a_field_is_found_whatever_its_name_holds() {
+fn field_with_dots_or_brackets_in_its_name_gets_the_right_line() {
     let text = contract(
         "web",
         "\n  secretRef: {name: web}\n  policy:\n    requireRotationPolicy: false\n    a.b: 1\n    c[0]: 2",
     );
     let run = check_input(&["-"], &text);
-    for told in ["-:8: error: spec.policy.a.b: ", "-:9: error: spec.policy.c[0]: "] {
-        assert!(run.out.contains(told), "{}", run.out);
+    for expected_part in ["-:8: error: spec.policy.a.b: ", "-:9: error: spec.policy.c[0]: "] {
+        assert!(run.out.contains(expected_part), "{}", run.out);
     }
 }
 

@@ -23,7 +23,7 @@ fn every_workload_is_reported_and_each_container_once() {
                     envFrom: [{secretRef: {name: web}}]}, {name: sidecar}]}}}\n";
     let input = [&web, SECRET, workload].join("---\n");
     let run = check_input(&["-"], &input);
-    let told = words(&run.out);
+    let message = words(&run.out);
     for part in [
         "-:8: error: ReferenceMissing: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
          \"web\" reaches neither ",
@@ -31,7 +31,7 @@ fn every_workload_is_reported_and_each_container_once() {
          to covenant check",
         "; 1 error, 0 warnings",
     ] {
-        assert!(told.contains(part), "{part:?} is not in {}", run.out);
+        assert!(message.contains(part), "{part:?} is not in {}", run.out);
     }
     let report = check_input(&["-o", "json", "-"], &input).json();
     assert_eq!(
@@ -51,9 +51,9 @@ fn mistyped_workload_is_reported_even_if_ready_ignores_it() {
     assert!(!check_input(&["-"], &alone).out.contains("wbe"), "nobody has given a workload");
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[&alone, workload].join("---\n"));
-    let told = words(&run.out);
-    assert!(told.contains("-:4: unknown: Deployment \"wbe\" is not part of the input"), "{}", run.out);
-    assert!(run.code == 0 && told.contains("1 Ready, 0 not Ready"), "{}", run.out);
+    let message = words(&run.out);
+    assert!(message.contains("-:4: unknown: Deployment \"wbe\" is not part of the input"), "{}", run.out);
+    assert!(run.code == 0 && message.contains("1 Ready, 0 not Ready"), "{}", run.out);
 }
 
 #[test]
@@ -88,11 +88,11 @@ fn conflicting_objects_point_at_each_other() {
     };
     let folder = Folder::new("taken");
     folder.file("a.yaml", tenant("one", "one")).file("b.yaml", [GOOD, &tenant("two", "two")].join("---\n"));
-    let told = words(&folder.check(&["."]).out);
+    let message = words(&folder.check(&["."]).out);
     let taken = "Duplicate value: \"orders\": is taken on this Instance by another claim → choose another name → \
                  PostgreSQLTenant";
-    assert!(told.contains(&format!("{taken} shop/two has it, at ./b.yaml:6")), "{told}");
-    assert!(told.contains(&format!("{taken} shop/one has it, at ./a.yaml:1")), "{told}");
+    assert!(message.contains(&format!("{taken} shop/two has it, at ./b.yaml:6")), "{message}");
+    assert!(message.contains(&format!("{taken} shop/one has it, at ./a.yaml:1")), "{message}");
 }
 
 #[test]
@@ -102,13 +102,13 @@ fn malformed_sealed_secret_is_reported() {
             "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {{name: web}}\nspec:\n  encryptedData:\n{keys}"
         )
     };
-    for (keys, fault) in [
+    for (keys, error) in [
         ("  - token: AgB\n", "-:11: error: spec.encryptedData is no map"),
         ("    token: 5\n", "-:11: error: the value of \"token\" in spec.encryptedData is no text"),
     ] {
         let run = check_input(&["-"], &[GOOD, &sealed(keys)].join("---\n"));
         assert_eq!(run.code, 2, "{}", run.out);
-        assert!(run.out.contains(fault) && !run.out.contains("is missing"), "{}", run.out);
+        assert!(run.out.contains(error) && !run.out.contains("is missing"), "{}", run.out);
         assert!(
             run.out.contains("SealedSecret \"web\" cannot be read\n    → mend it on line 6"),
             "{}",
@@ -143,12 +143,12 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: API_TOKEN}, {name: url}]}");
     let typed = SECRET.replace("token", "API_TOKN");
     let run = check_input(&["-"], &[web.as_str(), &typed].join("---\n"));
-    let told = "-:4: error: KeysInvalid: \"API_TOKEN\" is missing\n    → is \"API_TOKN\" meant, on line 9? Give it the same name ";
-    assert!(run.out.contains(told) && !run.out.contains("CANARY"), "{}", run.out);
+    let message = "-:4: error: KeysInvalid: \"API_TOKEN\" is missing\n    → is \"API_TOKN\" meant, on line 9? Give it the same name ";
+    assert!(run.out.contains(message) && !run.out.contains("CANARY"), "{}", run.out);
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
-    let told = "→ one of this name is in namespace shop, on line 6; give both the same namespace";
-    assert!(words(&run.out).contains(told), "{}", run.out);
+    let message = "→ one of this name is in namespace shop, on line 6; give both the same namespace";
+    assert!(words(&run.out).contains(message), "{}", run.out);
 }
 
 #[test]
@@ -157,15 +157,15 @@ fn external_secret_in_another_version_is_not_called_broken() {
     let web = contract("web", &format!("{{secretRef: {{name: web}}, {reference}}}"));
     let external = "apiVersion: external-secrets.io/v1alpha1\nkind: ExternalSecret\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[web.as_str(), SECRET, external].join("---\n"));
-    let told = "ExternalSecret \"web\" is in another version than those that are read → name its version with \
+    let message = "ExternalSecret \"web\" is in another version than those that are read → name its version with \
                 --external-secret-api-version, or change it on line 11";
-    assert!(words(&run.out).contains(told), "{}", run.out);
+    assert!(words(&run.out).contains(message), "{}", run.out);
 }
 
 #[test]
 fn invalid_uri_is_reported_with_the_usual_cause() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: token, format: URI}]}");
-    let told = |value: &str| {
+    let message = |value: &str| {
         let secret = format!(
             "apiVersion: v1\nkind: Secret\nmetadata: {{name: web}}\nstringData: {{token: {value}}}\n"
         );
@@ -174,9 +174,9 @@ fn invalid_uri_is_reported_with_the_usual_cause() {
         words(&run.out)
     };
     let encode = "\"token\" is not an absolute URI → percent-encode / ? # % @ and spaces in its user name and password";
-    assert!(told("'postgresql://lf:Zk?9%w;1x@db.example.test:5432/lf'").contains(encode));
+    assert!(message("'postgresql://lf:Zk?9%w;1x@db.example.test:5432/lf'").contains(encode));
     let line_break = "\"token\" is not an absolute URI: it ends in a line break → encode it without one";
-    assert!(told("\"https://example.test/Zk\\n\"").contains(line_break));
+    assert!(message("\"https://example.test/Zk\\n\"").contains(line_break));
 }
 
 #[test]
@@ -189,13 +189,13 @@ fn notes_are_shown_for_a_ready_contract() {
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web}}, {secretRef: {name: other}}]}]}}}\n";
     let run = check_input(&["-"], &[&web, secret, workload].join("---\n"));
-    let told = words(&run.out);
+    let message = words(&run.out);
     for part in [
         "would be Ready -:4: note: RulesSatisfied: a line break ends the value of \"token\"",
         "-:4: note: WorkloadsReferenceSecret: Deployment \"web\", container \"app\": a later source",
         "1 Ready",
     ] {
-        assert!(told.contains(part), "{part:?} is not in {}", run.out);
+        assert!(message.contains(part), "{part:?} is not in {}", run.out);
     }
     assert!(run.code == 0 && !run.out.contains("CANARY"), "{}", run.out);
 }

@@ -3,7 +3,7 @@
 use super::harness::{GOOD, SECRET, check_input, contract};
 
 /// Runs `covenant check` on the documents. Returns its exit code, and its output joined into one line.
-fn told(documents: &[&str]) -> (i32, String) {
+fn output(documents: &[&str]) -> (i32, String) {
     let run = check_input(&["-"], &documents.join("---\n"));
     assert!(!run.out.contains("CANARY"), "{}", run.out);
     (run.code, run.out.split_whitespace().collect::<Vec<_>>().join(" "))
@@ -27,42 +27,42 @@ fn mistyped_secret_field_or_kind_gets_a_suggestion() {
         ),
         (": v1", ": V1", "-:6: error: apiVersion \"V1\" does not exist: is \"v1\" meant?"),
     ] {
-        let (code, told) = told(&[GOOD, &SECRET.replace(right, wrong)]);
-        let told = told.replace(" → ", ": ");
-        assert!(code == 2 && told.contains(expected), "{wrong}: {told}");
+        let (code, output) = output(&[GOOD, &SECRET.replace(right, wrong)]);
+        let output = output.replace(" → ", ": ");
+        assert!(code == 2 && output.contains(expected), "{wrong}: {output}");
     }
     for other in ["kind: Service", "kind: ServiceAccount", "kind: Event", "kind: ConfigMap"] {
-        let (code, told) = told(&[GOOD, &SECRET.replace("kind: Secret", other)]);
-        assert!(code == 0 && told.ends_with("1 other object skipped"), "{other}: {told}");
+        let (code, output) = output(&[GOOD, &SECRET.replace("kind: Secret", other)]);
+        assert!(code == 0 && output.ends_with("1 other object skipped"), "{other}: {output}");
     }
 }
 
 #[test]
-fn a_mistyped_name_of_a_secret_that_is_there_is_recognised() {
+fn mistyped_secret_name_gets_a_suggestion() {
     let web = contract("web", "{secretRef: {name: backned}, requiredKeys: [{name: token}]}");
-    let (code, told) = told(&[&web, &SECRET.replace("{name: web}", "{name: backend}")]);
+    let (code, output) = output(&[&web, &SECRET.replace("{name: web}", "{name: backend}")]);
     let expected = "-:4: unknown: Secret \"backned\" is not part of the input, so nothing is known of it → is \"backend\" meant, \
                     on line 6?";
-    assert!(code == 0 && told.contains(expected), "{told}");
+    assert!(code == 0 && output.contains(expected), "{output}");
 }
 
 #[test]
-fn a_forgotten_separator_is_named() {
-    let (code, told) = told(&[&[GOOD, SECRET].concat()]);
-    assert!(code == 2 && told.contains("begins on line 5, put --- before it"), "{told}");
+fn missing_document_separator_is_reported() {
+    let (code, output) = output(&[&[GOOD, SECRET].concat()]);
+    assert!(code == 2 && output.contains("begins on line 5, put --- before it"), "{output}");
 }
 
 #[test]
-fn characters_that_look_like_others_are_named() {
+fn lookalike_characters_are_reported() {
     for (name, expected) in [
         ("“web”", "a curly quote stands where a straight one is meant; type it again"),
         ("web\u{a0}", "a no-break space stands where a plain one is meant; type it again"),
     ] {
-        let (code, told) = told(&[&contract("web", &format!("{{secretRef: {{name: {name}}}}}"))]);
-        assert!(code == 1 && told.contains(expected), "{told}");
+        let (code, output) = output(&[&contract("web", &format!("{{secretRef: {{name: {name}}}}}"))]);
+        assert!(code == 1 && output.contains(expected), "{output}");
     }
-    let (code, told) = told(&[&contract("web", "\n  secretRef:\n    name:web")]);
-    assert!(code == 1 && told.contains("→ a space is missing after the colon"), "{told}");
+    let (code, output) = output(&[&contract("web", "\n  secretRef:\n    name:web")]);
+    assert!(code == 1 && output.contains("→ a space is missing after the colon"), "{output}");
 }
 
 #[test]
@@ -75,12 +75,12 @@ fn kustomize_generated_name_is_recognised() {
     let generated = SECRET.replace("{name: web}", "{name: web-tbdk9tf7c9}");
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web-tbdk9tf7c9}}]}]}}}\n";
-    let (code, text) = told(&[&web, &generated, workload]);
+    let (code, text) = output(&[&web, &generated, workload]);
     let expected = "-:4: error: SecretNotFound: Secret \"web\" does not exist → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
                     made";
     assert!(code == 1 && text.contains(expected) && text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");
     // A Secret with an ordinary suffix is not mistaken for a generated one.
-    let (code, text) = told(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);
+    let (code, text) = output(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);
     assert!(code == 0 && text.contains("not part of the input"), "{text}");
 }

@@ -152,7 +152,7 @@ fn flux() -> String {
 
 /// Fails if the files in `manifests/recipes` are out of date. Set `COVENANT_UPDATE=1` to regenerate them.
 #[test]
-fn the_committed_recipes_follow_the_reasons() {
+fn committed_recipes_are_up_to_date() {
     for (name, generated) in [("argo-cd.yaml", argo_cd()), ("flux.yaml", flux())] {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes").join(name);
         if std::env::var_os("COVENANT_UPDATE").is_some() {

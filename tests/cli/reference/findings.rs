@@ -14,7 +14,7 @@ use crate::roots::GIT_ENVIRONMENT;
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
 /// them.
-const OF_A_CLUSTER: [(ScanReason, &str); 2] = [
+const CLUSTER_ONLY: [(ScanReason, &str); 2] = [
     (ScanReason::StalePods, "Restart the workload, as the note says."),
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
 ];
@@ -29,7 +29,7 @@ fn findings() {
     for reason in ScanReason::ALL {
         let meaning = reason.explain().split_whitespace().collect::<Vec<_>>().join(" ");
         page.block(&format!("## {reason}\n\n{meaning}"));
-        if let Some((_, remedy)) = OF_A_CLUSTER.iter().find(|(known, _)| known == reason) {
+        if let Some((_, remedy)) = CLUSTER_ONLY.iter().find(|(known, _)| known == reason) {
             page.block(&format!("It is a note of `--server`. {remedy}"));
             continue;
         }

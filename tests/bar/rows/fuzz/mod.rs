@@ -37,7 +37,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use mutate::{Mutant, Seed, mutant};
 
-/// The argument that starts this program as the fuzz worker: `fuzz FIRST COUNT [FILE]`.
+/// The argument that starts this program as the fuzz worker: `fuzz FIRST LENGTH [FILE]`.
 pub(crate) const MARK: &str = "fuzz";
 
 /// The random seed of the first review. It is fixed, so that failures are reproducible.
@@ -82,11 +82,11 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 fn check(rig: &Rig, length: &str) -> Outcome {
-    let under_way = rig.path("under-way");
+    let in_flight = rig.path("under-way");
     let program = std::env::current_exe().unwrap();
     let output = Command::new(program)
         .args([MARK, &FIRST.to_string(), length])
-        .arg(&under_way)
+        .arg(&in_flight)
         .stdin(Stdio::null())
         .output()
         .unwrap();
@@ -94,7 +94,7 @@ fn check(rig: &Rig, length: &str) -> Outcome {
     let figure = if let (Some(_), Some(last)) = (output.status.code(), told.lines().last()) {
         last.to_owned()
     } else {
-        let bytes = std::fs::read(&under_way).unwrap_or_default();
+        let bytes = std::fs::read(&in_flight).unwrap_or_default();
         let numbers = bytes.as_chunks::<8>().0.iter().map(|bytes| u64::from_le_bytes(*bytes));
         let numbers: Vec<u64> = numbers.collect();
         format!("the process ended with {}; under way were the numbers {numbers:?}", output.status)
@@ -130,19 +130,19 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
         next: AtomicU64::new(first),
         end: first.saturating_add(most),
         until: Instant::now().checked_add(time),
-        under_way: std::fs::File::create(file).unwrap(),
+        in_flight: std::fs::File::create(file).unwrap(),
     });
     if most == 1 {
         println!("{}", String::from_utf8_lossy(&mutant(&work.seeds, first).body));
     }
     let begun = Instant::now();
-    let Found { faults, answers, slowest } = runtime.block_on(async {
+    let Results { failures, answers, slowest } = runtime.block_on(async {
         let mut lanes = JoinSet::new();
         for lane in 0..LANES {
             let work = work.clone();
             lanes.spawn(async move { work.lane(lane).await });
         }
-        lanes.join_all().await.into_iter().fold(Found::default(), Found::and)
+        lanes.join_all().await.into_iter().fold(Results::default(), Results::and)
     });
     let done = work.next.load(Ordering::Relaxed).min(work.end) - first;
     let panics = metrics.panics.get();
@@ -151,10 +151,10 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
         begun.elapsed().as_secs_f64(),
         millis(slowest.0),
         slowest.1,
-        faults.len(),
-        faults.iter().take(REPORTED).collect::<Vec<_>>()
+        failures.len(),
+        failures.iter().take(REPORTED).collect::<Vec<_>>()
     );
-    ExitCode::from(u8::from(!faults.is_empty() || panics > 0))
+    ExitCode::from(u8::from(!failures.is_empty() || panics > 0))
 }
 
 /// The state that the fuzzing tasks share: the router under test and the range of reviews still to run.
@@ -164,26 +164,26 @@ struct Work {
     next: AtomicU64,
     end: u64,
     until: Option<Instant>,
-    under_way: std::fs::File,
+    in_flight: std::fs::File,
 }
 
 impl Work {
     /// Runs one fuzzing task, which sends reviews until the count or the time is used up.
-    async fn lane(&self, lane: usize) -> Found {
-        let mut found = Found::default();
+    async fn lane(&self, lane: usize) -> Results {
+        let mut found = Results::default();
         while self.until.is_none_or(|until| Instant::now() < until) {
             let number = self.next.fetch_add(1, Ordering::Relaxed);
             if number >= self.end {
                 break;
             }
-            let _ = self.under_way.write_all_at(&number.to_le_bytes(), lane as u64 * 8);
+            let _ = self.in_flight.write_all_at(&number.to_le_bytes(), lane as u64 * 8);
             let mutant = mutant(&self.seeds, number);
-            match self.judge(&mutant).await {
+            match self.run_one(&mutant).await {
                 Ok((answer, took)) => {
                     *found.answers.entry(answer).or_default() += 1;
                     found.slowest = found.slowest.max((took, number));
                 }
-                Err(fault) => found.faults.push(format!("number {number}: {fault}")),
+                Err(failure) => found.failures.push(format!("number {number}: {failure}")),
             }
         }
         found
@@ -191,9 +191,9 @@ impl Work {
 
     /// Sends one mutated review. Returns the response's category and latency, or an error if the response is wrong or too
     /// slow.
-    async fn judge(&self, mutant: &Mutant) -> Result<(&'static str, Duration), String> {
+    async fn run_one(&self, mutant: &Mutant) -> Result<(&'static str, Duration), String> {
         let (answer, mut took) = ask(&self.app, mutant.path, &mutant.body).await;
-        let kind = right(&answer, mutant.uid.as_deref())?;
+        let kind = check_response(&answer, mutant.uid.as_deref())?;
         // Retry a slow review up to three times and keep the best time, so that a busy machine does not cause a false
         // failure.
         let mut body = mutant.body.clone();
@@ -203,8 +203,8 @@ impl Work {
                 took = took.min(ask(&self.app, mutant.path, &body).await.1);
             }
         }
-        let is_judged = !cfg!(debug_assertions);
-        if is_judged && took > SLOW { Err(format!("took {took:?}")) } else { Ok((kind, took)) }
+        let enforces_latency = !cfg!(debug_assertions);
+        if enforces_latency && took > SLOW { Err(format!("took {took:?}")) } else { Ok((kind, took)) }
     }
 }
 
@@ -221,17 +221,17 @@ async fn ask(app: &Router, path: &str, body: &[u8]) -> (Answer, Duration) {
 
 /// The results of a fuzzing run.
 #[derive(Default)]
-struct Found {
-    faults: Vec<String>,
+struct Results {
+    failures: Vec<String>,
     /// The number of responses per category: allowed, refused or unreadable.
     answers: BTreeMap<&'static str, u64>,
     /// The highest latency, and the seed of the review that had it.
     slowest: (Duration, u64),
 }
 
-impl Found {
+impl Results {
     fn and(mut self, other: Self) -> Self {
-        self.faults.extend(other.faults);
+        self.failures.extend(other.failures);
         for (answer, count) in other.answers {
             *self.answers.entry(answer).or_default() += count;
         }
@@ -242,7 +242,7 @@ impl Found {
 
 /// Checks that the response is either a complete AdmissionReview with the expected uid, or an HTTP 400. Returns its
 /// category: allowed, refused or unreadable.
-fn right(answer: &Answer, uid: Option<&str>) -> Result<&'static str, String> {
+fn check_response(answer: &Answer, uid: Option<&str>) -> Result<&'static str, String> {
     match (answer.status.as_u16(), uid) {
         (200, _) => {
             let uid = uid.map_or_else(|| own_uid(&answer.body), str::to_owned);

@@ -14,7 +14,7 @@ use crate::support::rest::{APPLY, JSON, MERGE, Rest};
 use crate::support::{claims, eventually};
 
 /// The resource to leave out of the comparison. Leases change all the time, for leader election and API server identity.
-const RESTLESS: &str = "leases";
+const IGNORED_RESOURCE: &str = "leases";
 
 /// Lists every object in the cluster except Leases. Maps each object's resource, namespace and name to its resourceVersion.
 async fn everything(rest: &Rest) -> BTreeMap<String, String> {
@@ -36,7 +36,7 @@ async fn everything(rest: &Rest) -> BTreeMap<String, String> {
             let name = resource["name"].as_str().unwrap_or_default();
             let can_list =
                 resource["verbs"].as_array().is_some_and(|verbs| verbs.iter().any(|verb| verb == "list"));
-            if name.contains('/') || name == RESTLESS || !can_list {
+            if name.contains('/') || name == IGNORED_RESOURCE || !can_list {
                 continue;
             }
             let list = rest.get(&format!("{group}/{name}")).await.success("a list");
@@ -51,7 +51,7 @@ async fn everything(rest: &Rest) -> BTreeMap<String, String> {
 }
 
 /// Builds one valid object of each Covenant kind.
-fn right(name: &str) -> Vec<(Kind, Value)> {
+fn valid_objects(name: &str) -> Vec<(Kind, Value)> {
     Kind::ALL
         .into_iter()
         .map(|kind| {
@@ -71,7 +71,7 @@ fn right(name: &str) -> Vec<(Kind, Value)> {
 }
 
 /// Sends every kind of create, update, patch and delete as a dry run, and counts the HTTP status codes in `codes`.
-async fn rehearse(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &mut BTreeMap<u16, usize>) {
+async fn dry_run_all(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &mut BTreeMap<u16, usize>) {
     let all = collection(kind, "default");
     let name = stored["metadata"]["name"].as_str().unwrap();
     let path = format!("{all}/{name}");
@@ -96,7 +96,7 @@ async fn rehearse(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes: &
 }
 
 /// Reads two counts from the webhook's metrics: the reviews that were not dry runs, and all reviews.
-fn counted(cluster: &Cluster) -> (u64, u64) {
+fn review_counts(cluster: &Cluster) -> (u64, u64) {
     let (_, text) = cluster.covenant.webhook_health("/metrics").expect("the webhook runs");
     let series: Vec<&str> =
         text.lines().filter(|line| line.starts_with("covenant_webhook_reviews_total{")).collect();
@@ -110,28 +110,30 @@ fn counted(cluster: &Cluster) -> (u64, u64) {
 pub(super) fn check(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let mut stored = Vec::new();
-        for (kind, object) in right("rehearsed") {
+        for (kind, object) in valid_objects("rehearsed") {
             let answer = cluster.wait(cluster.rest.post(&collection(kind, "default"), &object));
             stored.push((kind, answer.success("a right object")));
         }
         // Wait until the changes caused by the new objects have settled.
         let before = eventually("the store is at rest", || {
-            let look = cluster.wait(everything(&cluster.rest));
+            let snapshot = cluster.wait(everything(&cluster.rest));
             std::thread::sleep(std::time::Duration::from_secs(2));
-            (look == cluster.wait(everything(&cluster.rest))).then_some(look)
+            (snapshot == cluster.wait(everything(&cluster.rest))).then_some(snapshot)
         });
-        let (real, all) = counted(cluster);
+        let (real, all) = review_counts(cluster);
         let mut codes = BTreeMap::new();
         for (kind, old) in &stored {
             let faulty = faulty::selection().into_iter().filter(|faulty| faulty.kind == *kind);
-            let news =
-                right("rehearsed-too").into_iter().filter(|(of, _)| of == kind).map(|(_, object)| object);
+            let news = valid_objects("rehearsed-too")
+                .into_iter()
+                .filter(|(of, _)| of == kind)
+                .map(|(_, object)| object);
             for new in news.chain(faulty.map(|faulty| faulty.named("rehearsed-too"))) {
-                cluster.wait(rehearse(&cluster.rest, *kind, old, &new, &mut codes));
+                cluster.wait(dry_run_all(&cluster.rest, *kind, old, &new, &mut codes));
             }
         }
         let after = cluster.wait(everything(&cluster.rest));
-        let (real_after, all_after) = counted(cluster);
+        let (real_after, all_after) = review_counts(cluster);
         let changed: Vec<&String> =
             after.keys().chain(before.keys()).filter(|key| after.get(*key) != before.get(*key)).collect();
         let asked: usize = codes.values().sum();

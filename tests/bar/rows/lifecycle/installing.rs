@@ -22,10 +22,10 @@ use crate::support::{Finished as _, eventually_within, start_control_plane};
 const ROUNDS: usize = 20;
 
 /// A generous timeout that only guards against hangs. It is not a performance limit.
-const PATIENCE: Duration = Duration::from_mins(5);
+const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The time limit for one complete uninstall.
-const GONE: Duration = Duration::from_mins(1);
+const UNINSTALL_LIMIT: Duration = Duration::from_mins(1);
 
 /// The message that kubectl prints when the webhook refuses the invalid SecretContract that is applied along with Covenant.
 const REFUSED: &str =
@@ -78,17 +78,17 @@ struct Round {
 }
 
 pub(super) fn check(_: &Rig) -> Outcome {
-    let ground = match start_control_plane() {
+    let fixture = match start_control_plane() {
         Ok(plane) => Fixture::new(plane),
         Err(why) => return Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " "))),
     };
-    let rounds: Vec<Round> = (0..ROUNDS).map(|number| ground.round(number)).collect();
+    let rounds: Vec<Round> = (0..ROUNDS).map(|number| fixture.round(number)).collect();
     let slowest = |of: fn(&Round) -> Duration| rounds.iter().map(of).max().unwrap_or_default();
     let (strict, gone) = (slowest(|round| round.strict_after), slowest(|round| round.gone_after));
     let asked: usize = rounds.iter().map(|round| round.asked).sum();
     let slipped_in = rounds.iter().filter(|round| round.slipped_in).count();
     let mut wrong: Vec<&String> = rounds.iter().flat_map(|round| &round.wrong).collect();
-    let holds = wrong.is_empty() && gone <= GONE && asked > ROUNDS && slipped_in > 0;
+    let holds = wrong.is_empty() && gone <= UNINSTALL_LIMIT && asked > ROUNDS && slipped_in > 0;
     wrong.truncate(3);
     Outcome::of(
         holds,
@@ -137,8 +137,8 @@ impl Fixture {
 
     /// Calls the closure until it returns `Some`. On timeout, panics with the last line of the controller's log.
     #[track_caller]
-    fn until<T>(&self, what: &str, look: impl FnMut() -> Option<T>) -> T {
-        eventually_within(PATIENCE, what, look, || {
+    fn until<T>(&self, what: &str, poll: impl FnMut() -> Option<T>) -> T {
+        eventually_within(TIMEOUT, what, poll, || {
             let log = std::fs::read_to_string(self.plane.processes().log_file("controller"));
             format!("; the controller: {}", log.unwrap_or_default().lines().last().unwrap_or_default())
         })
@@ -283,7 +283,7 @@ impl Fixture {
     fn uninstall(&self, order: [Part; 3], round: &mut Round) {
         let begun = Instant::now();
         for (number, part) in order.into_iter().enumerate() {
-            self.take_away(part);
+            self.delete_part(part);
             if number == 0 {
                 self.kubectl(&["delete", "namespace", TEAM, "--wait=false"]).success();
                 let held = format!("{}/held", collection(Kind::SecretContract, TEAM));
@@ -312,7 +312,7 @@ impl Fixture {
         self.with_input(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], &self.objects);
     }
 
-    fn take_away(&self, part: Part) {
+    fn delete_part(&self, part: Part) {
         match part {
             Namespace => {
                 self.stop_processes();

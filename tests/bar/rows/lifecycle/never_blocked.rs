@@ -22,7 +22,7 @@ use crate::support::rest::{APPLY, Answer, Rest};
 const TABLE: &str = "COVENANT_BAR_TABLE";
 
 /// How long to wait for the garbage collector or the namespace controller to delete an object.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The webhook's state during an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,7 +97,7 @@ fn cells() -> Vec<Cell> {
 }
 
 /// Returns one warm-up case per kind. Each succeeds only after the garbage collector has discovered its kind.
-fn first_ones() -> impl Iterator<Item = Cell> {
+fn warm_up_cells() -> impl Iterator<Item = Cell> {
     let cell = |(place, kind)| {
         let (state, operation) = (State::Up, Operation::Background);
         Cell { state, kind, is_valid: true, operation, number: 1_000 + place }
@@ -258,17 +258,17 @@ fn passed(answer: Answer) -> Result<Value, String> {
 }
 
 async fn gone(rest: &Rest, path: &str) -> Result<(), String> {
-    let look = || async { (rest.get(path).await.code == 404).then_some(()) };
-    within(PATIENCE, look).await.ok_or_else(|| format!("{path} is still there"))
+    let poll = || async { (rest.get(path).await.code == 404).then_some(()) };
+    within(TIMEOUT, poll).await.ok_or_else(|| format!("{path} is still there"))
 }
 
 /// A test case, its result, and how long it took.
-type Result_ = (Cell, Result<(), String>, Duration);
+type CellResult = (Cell, Result<(), String>, Duration);
 
 pub(super) fn check(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let cells = cells();
-        let first: Vec<Cell> = first_ones().collect();
+        let first: Vec<Cell> = warm_up_cells().collect();
         store(cluster, &[&cells[..], &first[..]].concat());
         // Run the warm-up cases first. The garbage collector discovers new kinds only every 30 seconds, and cannot orphan
         // objects of a kind that it does not know.
@@ -291,7 +291,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
         if std::env::var_os(TABLE).is_some() {
             print(&results);
         }
-        outcome(&results, asked_of_updates(&refusing))
+        outcome(&results, update_reviews(&refusing))
     })
 }
 
@@ -335,7 +335,7 @@ fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
 }
 
 /// Runs the test cases concurrently, and returns their results in order.
-fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<Result_> {
+fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<CellResult> {
     let mut running = JoinSet::new();
     cluster.wait(async {
         for cell in cells {
@@ -354,12 +354,12 @@ fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<Resu
 
 /// Counts the UPDATE reviews that reached the slow stub. It must be zero: the API server should skip the webhook if the spec
 /// is unchanged.
-fn asked_of_updates(probe: &Probe) -> usize {
+fn update_reviews(probe: &Probe) -> usize {
     let calls = probe.calls();
     calls.iter().filter(|call| call.review["request"]["operation"] == "UPDATE").count()
 }
 
-fn outcome(results: &[Result_], asked: usize) -> Outcome {
+fn outcome(results: &[CellResult], asked: usize) -> Outcome {
     let wrong: Vec<String> = results
         .iter()
         .filter_map(|(cell, result, _)| {
@@ -383,7 +383,7 @@ fn outcome(results: &[Result_], asked: usize) -> Outcome {
 }
 
 /// Prints the results as a table, with one line per kind, validity and operation, and one column per webhook state.
-fn print(results: &[Result_]) {
+fn print(results: &[CellResult]) {
     let mut table = format!("{:<20}{:<9}{:<18}", "kind", "stored", "operation");
     for state in STATES {
         let _ = write!(table, "{:<16}", format!("{state:?}"));

@@ -98,7 +98,7 @@ impl Verdict {
 }
 
 /// Builds a valid object of this kind.
-fn right(kind: Kind) -> Value {
+fn valid_object(kind: Kind) -> Value {
     let spec = match kind {
         Kind::SecretContract => json!({"secretRef": {"name": "web"}}),
         Kind::PostgreSQLInstance => claims::instance(json!({})),
@@ -120,7 +120,7 @@ fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
 }
 
 /// Returns a valid item for the spec's list of this name. Inserting it at the front shifts the other items' indexes.
-fn right_item(list: &str) -> Option<Value> {
+fn valid_item(list: &str) -> Option<Value> {
     match list {
         "requiredKeys" => Some(json!({"name": "first-of-all", "envName": "FIRST_OF_ALL"})),
         "workloadRefs" => {
@@ -132,7 +132,7 @@ fn right_item(list: &str) -> Option<Value> {
 
 /// The object before and after an edit, or `None` if the edit does not apply to this error.
 fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
-    let (bad, good) = (faulty.object.clone(), right(faulty.kind));
+    let (bad, good) = (faulty.object.clone(), valid_object(faulty.kind));
     match edit {
         Edit::Introduced => Some((good, bad)),
         Edit::Mended => Some((bad, good)),
@@ -147,7 +147,7 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
             // move.
             bad["spec"][&list][place]["name"].as_str().filter(|name| !name.is_empty())?;
             let mut moved = bad.clone();
-            moved["spec"][&list].as_array_mut()?.insert(0, right_item(&list)?);
+            moved["spec"][&list].as_array_mut()?.insert(0, valid_item(&list)?);
             Some((bad, moved))
         }
         Edit::Worse => {
@@ -229,7 +229,7 @@ pub(super) fn check(rig: &Rig) -> Outcome {
             }
         }
     });
-    wrongs.extend(not_shown(&rows.keys().map(|(rule, _)| rule.clone()).collect()));
+    wrongs.extend(uncovered_rules(&rows.keys().map(|(rule, _)| rule.clone()).collect()));
     wrongs.extend(differs_from_file(&table(&rows)));
     let rules: BTreeSet<&String> = rows.keys().map(|(rule, _)| rule).collect();
     let figure = format!(
@@ -247,7 +247,7 @@ async fn ask(connection: &mut Connection, kind: Kind, old: &Value, new: &Value) 
 }
 
 /// Returns a failure message for each webhook rule that is neither in `shown` nor listed in [`ELSEWHERE`].
-fn not_shown(shown: &BTreeSet<String>) -> Vec<String> {
+fn uncovered_rules(shown: &BTreeSet<String>) -> Vec<String> {
     let mut missing = Vec::new();
     for rule in RuleId::ALL.iter().filter(|rule| rule.layers().contains(&Layer::Webhook)) {
         let is_shown = Kind::ALL.into_iter().any(|kind| shown.contains(&rule.identifier(kind)));

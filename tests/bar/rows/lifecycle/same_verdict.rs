@@ -15,14 +15,14 @@ use crate::support::rest::{APPLY, Answer, JSON, MERGE};
 
 /// The errors of a refusal, as (field, message) pairs. A response without causes gives the single pair (status code,
 /// message).
-type Said = BTreeSet<(String, String)>;
+type Causes = BTreeSet<(String, String)>;
 
-fn said(answer: &Answer) -> Said {
+fn errors(answer: &Answer) -> Causes {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let causes = answer.body["details"]["causes"].as_array().into_iter().flatten();
-    let causes: Said = causes.map(|cause| (text(&cause["field"]), text(&cause["message"]))).collect();
+    let causes: Causes = causes.map(|cause| (text(&cause["field"]), text(&cause["message"]))).collect();
     if causes.is_empty() {
-        Said::from([(answer.code.to_string(), text(&answer.body["message"]))])
+        Causes::from([(answer.code.to_string(), text(&answer.body["message"]))])
     } else {
         causes
     }
@@ -74,7 +74,7 @@ fn merge_patch(old: &Value, new: &Value) -> Value {
 
 /// Submits the invalid object with each kind of create, update and patch. Returns each method's name and the errors that it
 /// got.
-async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Said>)> {
+async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Causes>)> {
     let rest = &cluster.rest;
     let all = collection(faulty.kind, "default");
     let old = before(faulty);
@@ -83,7 +83,7 @@ async fn ways(cluster: &Cluster, faulty: &Faulty) -> Vec<(String, Option<Said>)>
     let apply = "fieldManager=one&force=true";
     let mut ways = Vec::new();
     let mut note = |what: String, answer: &Answer| {
-        ways.push((what, (!is_unreadable(answer)).then(|| said(answer))));
+        ways.push((what, (!is_unreadable(answer)).then(|| errors(answer))));
     };
     for dry in ["", "dryRun=All&"] {
         let word = if dry.is_empty() { "" } else { ", dry run" };
@@ -122,12 +122,12 @@ pub(super) fn check(_: &Rig) -> Outcome {
             let ways = cluster.wait(ways(cluster, &faulty));
             let Some(mut created) = ways[0].1.clone() else { continue };
             created.retain(|cause| cause.0 != IMMUTABLE);
-            for (way, said) in &ways[1..] {
-                let Some(said) = said else { continue };
+            for (way, errors) in &ways[1..] {
+                let Some(errors) = errors else { continue };
                 compared += 1;
-                let said: Said = said.iter().filter(|cause| cause.0 != IMMUTABLE).cloned().collect();
-                if said != created {
-                    let more: Vec<_> = said.symmetric_difference(&created).collect();
+                let errors: Causes = errors.iter().filter(|cause| cause.0 != IMMUTABLE).cloned().collect();
+                if errors != created {
+                    let more: Vec<_> = errors.symmetric_difference(&created).collect();
                     wrong.push(format!("{} by {way}: {more:?}", faulty.what));
                 }
             }

@@ -110,9 +110,9 @@ impl Texts {
     fn ordered(&self, text: &str) -> String {
         let mut lines: Vec<String> = text.lines().map(|line| self.list_in_order(line)).collect();
         // Validation errors are printed as `* ` bullets. Server-side apply prints its own errors as indented field paths.
-        let is_fault = |line: &String| line.starts_with("* ") || line.starts_with("  .");
-        for faults in lines.chunk_by_mut(|one, two| is_fault(one) && is_fault(two)) {
-            faults.sort();
+        let is_error = |line: &String| line.starts_with("* ") || line.starts_with("  .");
+        for error_lines in lines.chunk_by_mut(|one, two| is_error(one) && is_error(two)) {
+            error_lines.sort();
         }
         lines.into_iter().fold(String::new(), |all, line| all + &line + "\n")
     }
@@ -176,10 +176,10 @@ impl Texts {
     /// Returns the errors that the library finds but the API server's response lacks. Returns none if a schema error stopped
     /// validation early.
     fn missing_violations(&self) -> Vec<String> {
-        let told: BTreeSet<String> =
+        let reported: BTreeSet<String> =
             self.causes.iter().map(|(_, (field, message))| format!("{field}: {message}")).collect();
         let is_whole = self.by_webhook || self.faulty.kind != Kind::SecretContract;
-        if !is_whole || told.iter().any(|line| line.contains("some validation rules were not checked")) {
+        if !is_whole || reported.iter().any(|line| line.contains("some validation rules were not checked")) {
             return Vec::new();
         }
         if !self.by_webhook {
@@ -189,7 +189,7 @@ impl Texts {
             let missing = findings.errors().map(|finding| finding.field.to_string());
             return missing.filter(|field| !fields.contains(field.as_str())).collect();
         }
-        self.faulty.lines().into_iter().filter(|line| !told.contains(line)).collect()
+        self.faulty.lines().into_iter().filter(|line| !reported.contains(line)).collect()
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) fn wording(_: &Rig) -> Outcome {
 
 /// Disables the webhook, and creates the invalid SecretContracts that only it would refuse. Returns each test case with its
 /// stored object.
-fn stored_with_old_faults(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Value)> {
+fn store_invalid_contracts(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Value)> {
     let mut stored = Vec::new();
     cluster.namespace(namespace);
     cluster.unasked(|| {
@@ -67,7 +67,7 @@ fn text_of(header: &str) -> String {
 pub(super) fn warnings(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let (mut count, mut longest, mut wrong) = (0, 0, Vec::new());
-        let stored = stored_with_old_faults(cluster, "warnings");
+        let stored = store_invalid_contracts(cluster, "warnings");
         for (faulty, stored) in &stored {
             let answer = edited(cluster, stored);
             if answer.code != 200 {
@@ -76,14 +76,14 @@ pub(super) fn warnings(_: &Rig) -> Outcome {
             }
             let texts: Vec<String> = answer.warnings.iter().map(|warning| text_of(warning)).collect();
             let more = texts.iter().find_map(|text| text.strip_suffix(" more warnings not shown"));
-            let told = match more {
+            let reported = match more {
                 Some(number) => texts.len() - 1 + number.parse::<usize>().unwrap_or_default(),
                 None => texts.len(),
             };
-            let faults =
+            let expected_errors =
                 faulty.findings().errors().filter(|finding| finding.rule != RuleId::FieldUnknown).count();
-            if told != faults {
-                wrong.push(format!("{}: {told} of {faults} faults are told", faulty.what));
+            if reported != expected_errors {
+                wrong.push(format!("{}: {reported} of {expected_errors} faults are told", faulty.what));
             }
             for text in texts {
                 count += 1;
@@ -156,7 +156,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
 }
 
 /// Returns the rules that are not enforced at admission, by either the CRDs or the webhook.
-fn without_answer() -> Vec<&'static str> {
+fn rules_without_layer() -> Vec<&'static str> {
     let answers = |layer: &Layer| *layer != Layer::Controller;
     let silent = RuleId::ALL.iter().filter(|rule| !rule.layers().iter().any(answers));
     silent.map(|rule| rule.as_str()).collect()
@@ -165,23 +165,23 @@ fn without_answer() -> Vec<&'static str> {
 pub(super) fn each_fault_once(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let mut wrong: Vec<String> =
-            without_answer().into_iter().map(|rule| format!("{rule} has no layer")).collect();
-        let (mut by_webhook, mut by_definition, mut told) = (0, 0, 0);
+            rules_without_layer().into_iter().map(|rule| format!("{rule} has no layer")).collect();
+        let (mut by_webhook, mut by_definition, mut reported) = (0, 0, 0);
         let all = faulty::all();
         for faulty in &all {
             let path = format!("{}?dryRun=All&fieldValidation=Strict", collection_of(&faulty.object));
             let answer = cluster.wait(cluster.rest.post(&path, &faulty.object));
-            let said = Said::of(&answer);
-            told += said.causes.len();
-            if said.by_webhook {
+            let refusal = Refusal::of(&answer);
+            reported += refusal.causes.len();
+            if refusal.by_webhook {
                 by_webhook += 1;
             } else {
                 by_definition += 1;
             }
-            wrong.extend(said.compare(faulty).into_iter().map(|why| format!("{}: {why}", faulty.what)));
+            wrong.extend(refusal.compare(faulty).into_iter().map(|why| format!("{}: {why}", faulty.what)));
         }
         let figure = format!(
-            "{} rules, {} objects ({by_definition} refused by the definitions, {by_webhook} by the webhook), {told} faults told; \
+            "{} rules, {} objects ({by_definition} refused by the definitions, {by_webhook} by the webhook), {reported} faults told; \
              wrong: {:?}",
             RuleId::ALL.len(),
             all.len(),
@@ -192,7 +192,7 @@ pub(super) fn each_fault_once(_: &Rig) -> Outcome {
 }
 
 /// The API server's response to a request that creates an invalid object.
-struct Said {
+struct Refusal {
     code: u16,
     message: String,
     causes: Vec<(String, String)>,
@@ -200,7 +200,7 @@ struct Said {
     by_webhook: bool,
 }
 
-impl Said {
+impl Refusal {
     fn of(answer: &Answer) -> Self {
         let message = answer.body["message"].as_str().unwrap_or_default().to_owned();
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
