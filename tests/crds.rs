@@ -16,7 +16,7 @@ use covenant::api::{Kind, crd};
 use covenant::cli::crds;
 use serde_json::Value;
 
-/// Calls `check` with the path of every schema node below `node`, itself included.
+/// Calls `check` for `node` and every schema node below it, with each node's path.
 fn visit(node: &Value, path: &str, check: &mut impl FnMut(&str, &Value)) {
     check(path, node);
     for (name, child) in node["properties"].as_object().into_iter().flatten() {
@@ -35,7 +35,7 @@ fn each_node(kind: Kind, mut check: impl FnMut(&str, &Value)) {
     visit(&schema(kind), kind.as_str(), &mut check);
 }
 
-/// With `COVENANT_UPDATE=1` the files are written instead of compared.
+/// Set `COVENANT_UPDATE=1` to regenerate the files in `manifests/crds`.
 #[test]
 fn committed_files_are_what_the_code_prints() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/crds");
@@ -178,12 +178,12 @@ fn the_defaults_are_the_fixed_ones() {
     );
 }
 
-/// The expression without its text literals.
+/// Returns a CEL expression with the contents of its string literals removed.
 fn code(expression: &str) -> String {
     expression.replace("\\'", "").split('\'').step_by(2).collect::<Vec<_>>().join("''")
 }
 
-/// Whether the expression calls a function that can raise an error, or indexes a list or map.
+/// Whether a CEL expression can raise an error, because it calls a conversion function or indexes a list or map.
 fn can_fail(expression: &str) -> bool {
     let code = code(expression);
     let part_of_name = |character: char| character.is_alphanumeric() || character == '_';
@@ -197,7 +197,8 @@ fn can_fail(expression: &str) -> bool {
     call || index
 }
 
-/// A CEL rule must never raise an error, and one on the root or on `spec` must exempt stored values.
+/// No CEL rule may be able to raise an error. A rule on the whole object or on `spec` must also use `oldSelf`, so that an
+/// invalid stored object can still be updated.
 #[test]
 fn no_cel_rule_can_block_a_stored_object() {
     assert!(can_fail("duration(self) > duration('0s')") && can_fail("self.list[0] == 1"));

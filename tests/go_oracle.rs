@@ -1,8 +1,8 @@
-//! Compares our Go semantics with a real Go on generated input. Needs `go` 1.25 or later on the PATH, so these tests run only
-//! with `--ignored`, as in `.ci/run`.
+//! Compares our implementations of Go's regular expressions, durations, quoting, JSON and time parsing with real Go, on
+//! generated input. These tests need `go` 1.25 or later on the PATH, so they run only with `--ignored`, as in `.ci/run`.
 //!
-//! The generated input avoids known differences between Go releases and the specified version (syntax of Go 1.27, Unicode 16).
-//! The generator gives the reason for each.
+//! We implement Go 1.27 with Unicode 16. The generated input avoids cases where other Go releases behave differently;
+//! `generate.rs` explains each.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
@@ -29,7 +29,7 @@ fn patterns() {
     let (mut compared, mut refused) = (0, 0);
     for ((pattern, values), answer) in cases.iter().zip(answers) {
         match Program::compile(pattern) {
-            // Limits that Go does not have.
+            // Skip patterns that exceed our size limits, because Go does not have those limits.
             Err(fault) if matches!(fault.code(), PatternCode::TooLarge | PatternCode::TooLong) => {}
             Err(fault) => {
                 assert_eq!(answer.error, fault.to_string(), "{pattern:?}");
@@ -100,7 +100,8 @@ fn json_syntax() {
 #[ignore = "needs Go"]
 fn times() {
     let oracle = Oracle::get();
-    // Go accepts more than RFC 3339: a one-digit hour, or a comma before the fraction.
+    // Go also accepts times that are not RFC 3339, such as a one-digit hour or a comma before the fraction. We must reject
+    // those, so only use Go's result for input that matches this grammar.
     let grammar = r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$";
     let grammar = regex::bytes::RegexBuilder::new(grammar).unicode(false).build().unwrap();
     let texts = generate::times(5_000);
@@ -108,7 +109,7 @@ fn times() {
     let mut valid = 0;
     for (text, answer) in texts.iter().zip(oracle.ask(&questions)) {
         let parsed = rfc3339::parse(text).map(|instant| {
-            // Go counts nanoseconds forwards from the second, before 1970 too.
+            // Use Euclidean division, because Go's nanosecond part is never negative, even before 1970.
             let whole = instant.as_nanosecond();
             format!("{}.{:09}", whole.div_euclid(1_000_000_000), whole.rem_euclid(1_000_000_000))
         });

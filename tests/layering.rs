@@ -1,7 +1,7 @@
-//! Enforces the dependency direction between layers, the purity of the pure modules, and the limit on file size.
+//! Checks the structure of `src`: modules use only lower layers, pure modules have no I/O, and files stay within the size
+//! limit.
 //!
-//! It reads the source as text, so it also sees code behind disabled features. Each failure says which dependency is
-//! banned and why.
+//! The tests read the source as text, so they also see code behind disabled features.
 
 #![allow(
     clippy::unwrap_used,
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-/// What each module of the library may use of the others.
+/// Each top-level module, with the modules that it may depend on.
 const MAY_USE: &[(&str, &[&str])] = &[
     ("go", &[]),
     ("format", &["go"]),
@@ -31,7 +31,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("cli", &["cluster", "process", "pki", "controlplane", "status", "rules", "api", "format", "go"]),
 ];
 
-/// The folders that compile without any feature: facts in, findings or steps out.
+/// The folders whose code must be pure: no I/O, clock, logging or randomness.
 const PURE: &[&str] = &[
     "go",
     "format",
@@ -44,10 +44,10 @@ const PURE: &[&str] = &[
     "controller/database/provision",
     "controller/database/rotation",
 ];
-/// The I/O modules inside the planners' folders, which are exempt from purity.
+/// Subfolders of `PURE` that execute plans, and so may do I/O.
 const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
 
-/// What a pure module must not name, and why.
+/// Strings that must not appear in a pure module, each with an explanation.
 const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("tokio", "a rule does not wait"),
     ("axum", "a rule does not know HTTP"),
@@ -66,13 +66,13 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("static mut", "a rule has no memory"),
 ];
 
-/// The most lines per file, without and with its unit tests.
+/// The maximum number of lines in a file, not counting its unit tests.
 const LINES: usize = 400;
 const LINES_WITH_TESTS: usize = 600;
 
 struct Source {
     path: PathBuf,
-    /// The top-level module, or `lib` or `bin`.
+    /// The top-level module that the file belongs to, or `lib` or `bin`.
     module: String,
     text: String,
 }
@@ -105,7 +105,7 @@ fn sources() -> Vec<Source> {
     found
 }
 
-/// The lines of code: comments and the unit tests at the end of a file left out.
+/// Returns the file's lines with their numbers, skipping comments and unit tests.
 fn code(source: &Source) -> impl Iterator<Item = (usize, &str)> {
     let is_test_file = source.path.file_stem().is_some_and(|stem| {
         let stem = stem.to_str().unwrap();
@@ -188,7 +188,7 @@ fn provisioning_and_delivery_do_not_know_the_reconciler() {
     for source in
         sources().iter().filter(|source| outside.iter().any(|folder| source.path.starts_with(folder)))
     {
-        // In a folder's mod.rs, `super` is the database controller.
+        // In the `mod.rs` of one of these folders, `super::` also refers to `controller::database`.
         let parent = if source.path.ends_with("mod.rs") && source.path.iter().count() == 4 {
             "super"
         } else {

@@ -1,4 +1,4 @@
-//! The webhook over HTTP without a socket: one review in, one answer out, every text as the API server gets it.
+//! Tests the webhook's HTTP handler in process, without a socket, including the exact responses that the API server gets.
 
 #![cfg(feature = "webhook")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing)]
@@ -38,7 +38,7 @@ impl Answer {
     }
 }
 
-/// A long timeout, so that a busy machine does not fail the tests.
+/// Timeouts that allow two minutes per review, so that a busy machine does not fail the tests.
 fn patient() -> Timeouts {
     Timeouts { review: Duration::from_mins(2), ..Timeouts::default() }
 }
@@ -169,7 +169,8 @@ async fn a_name_that_is_yet_to_be_generated_is_named_by_its_prefix() {
     assert_eq!(response["status"]["details"]["name"], json!("web-"));
 }
 
-/// Without a verdict `failurePolicy` decides, so that nothing becomes undeletable.
+/// A review that the webhook cannot process must get an HTTP error, so that the API server applies `failurePolicy`. A denial
+/// could make an object impossible to delete.
 #[tokio::test]
 async fn unprocessable_review_is_an_http_error_not_a_refusal() {
     let limits = Limits { body_bytes: 64 * 1024, ..Limits::default() };
@@ -208,7 +209,8 @@ async fn validation_panic_or_timeout_gives_no_verdict() {
     let short = Timeouts { review: Duration::from_millis(50), ..Timeouts::default() };
     for (judge, timeouts, status) in [(panics, patient(), 500), (hangs, short, 504)] {
         let app = handler(Limits::default(), timeouts).with_judge(judge).router();
-        // A body this large is validated on its own thread. The test's runtime has only one.
+        // Pad the body so that the webhook validates it on a separate thread. Otherwise validation would block the test's
+        // single-threaded runtime, and the timeout could not fire.
         let body = format!("{}{}", review("CREATE", contract(good()), Value::Null), " ".repeat(64 * 1024));
         let answer = post(&app, "/validate", body).await;
         assert_eq!(answer.status.as_u16(), status, "{}", answer.text);

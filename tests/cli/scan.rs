@@ -1,4 +1,4 @@
-//! `covenant scan` over files: its findings, its formats, and the contracts that it writes.
+//! Tests `covenant scan` on files: its findings, its output formats, and the contracts that `--contracts` generates.
 
 use std::path::Path;
 
@@ -19,7 +19,7 @@ pub fn scan(flags: &[&str], objects: &[Value]) -> Run {
     run
 }
 
-/// Severity and reason of each finding.
+/// Scans `objects`, and returns the severity and reason of each finding as a comma-separated list.
 pub fn found(flags: &[&str], objects: &[Value]) -> String {
     let run = scan(&[flags, &["-o", "json"]].concat(), objects);
     let report = run.json();
@@ -38,7 +38,8 @@ pub fn external(name: &str, key: &str, target: Value) -> Value {
         "spec": {"target": target, "data": [{"secretKey": key}]}})
 }
 
-/// A pod spec whose container takes these keys; one that ends in `?` is optional.
+/// A Pod spec whose container reads these keys of `secret` into environment variables. A trailing `?` marks a key as
+/// optional.
 pub fn taking(secret: &str, keys: &[&str]) -> Value {
     let variable = |key: &&str| {
         let reference =

@@ -1,4 +1,5 @@
-//! What `covenant scan` says about the values of Secrets, and about paths into their mounts.
+//! Tests the warnings of `covenant scan` about implausible Secret values, and about file paths that a Secret volume does not
+//! provide.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -28,7 +29,7 @@ fn taking_whole(name: &str) -> Value {
     web(json!({"containers": [{"name": "app", "envFrom": [{"secretRef": {"name": name}}]}]}))
 }
 
-/// A self-signed certificate that is valid until the start of `year`, and its key.
+/// Returns a self-signed certificate that expires at the start of `year`, and its key, both as PEM.
 fn certificate(year: i32) -> (String, String) {
     let key = rcgen::KeyPair::generate().unwrap();
     let mut parameters = rcgen::CertificateParams::default();

@@ -1,4 +1,4 @@
-//! Starting with something wrong: one clear line that names it and the remedy, exit code 2, and nothing half-started.
+//! Tests startup errors. Each program must print one line with the problem and its remedy, and exit with code 2.
 
 #![cfg(all(feature = "webhook", feature = "controller", feature = "demo"))]
 
@@ -12,7 +12,7 @@ const WEBHOOK: &str = env!("CARGO_BIN_EXE_covenant-webhook");
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
-/// A folder for one test, removed at its end.
+/// A temporary folder that is deleted on drop.
 struct Folder(PathBuf);
 
 impl Folder {
@@ -28,7 +28,7 @@ impl Folder {
         path
     }
 
-    /// A matching certificate and key, and an unrelated key.
+    /// Writes a certificate, its key and an unrelated key, and returns their paths in that order.
     fn certificates(&self) -> (PathBuf, PathBuf, PathBuf) {
         let now = covenant::process::clock::now();
         let hour = jiff::SignedDuration::from_hours(1);
@@ -65,7 +65,8 @@ fn run(program: &str, arguments: &[&str]) -> Output {
         .unwrap()
 }
 
-/// Exit code 2, nothing on standard output, one line on standard error that holds all of `expected`.
+/// Asserts that the program exits with code 2, prints nothing to stdout, and prints one line to stderr that contains every
+/// string in `expected`.
 #[track_caller]
 fn refuses(program: &str, arguments: &[&str], expected: &[&str]) {
     let output = run(program, arguments);

@@ -1,4 +1,4 @@
-//! The commands that explain: `covenant explain`, `completions`, `man`, `--version`, and the name as a plugin of kubectl.
+//! Tests `covenant explain`, `completions`, `man` and `--version`, and running the binary as a kubectl plugin.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -62,7 +62,7 @@ fn the_program_alone_shows_its_help() {
 #[test]
 fn lines_are_as_wide_as_the_terminal() {
     for width in [40, 200] {
-        // `script` (util-linux) gives the command a terminal.
+        // Run the command under `script` (from util-linux), which gives it a pseudo-terminal.
         let line =
             format!("stty rows 40 cols {width}; {} explain KeysInvalid", env!("CARGO_BIN_EXE_covenant"));
         let output = Command::new("script").args(["-qec", &line, "/dev/null"]).output().unwrap();
@@ -102,7 +102,7 @@ fn every_shell_gets_completions_for_every_command() {
             assert!(script.contains(word), "{shell}: {word}");
         }
     }
-    // bash itself reads them, and completes with them.
+    // Check that a real bash can load the generated script and complete a command with it.
     let folder = folder("completions");
     std::fs::write(folder.join("covenant.bash"), text(&["completions", "bash"])).unwrap();
     let script = "set -e; source covenant.bash; COMP_WORDS=(covenant expl); COMP_CWORD=1; COMP_LINE='covenant expl'; _covenant covenant expl covenant; echo ${COMPREPLY[0]}";

@@ -1,4 +1,4 @@
-//! `covenant check -o json`, the real binary.
+//! Runs the corpus through the real binary, with `covenant check -o json`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -35,7 +35,7 @@ fn the_command_line_passes_every_case() {
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 
-/// Runs one case and says what differs.
+/// Runs `covenant check` on one case, and returns the differences from the expected results.
 fn check(case: &Case, folder: &Path) -> Vec<String> {
     std::fs::create_dir_all(folder).unwrap();
     let write = |name: String, object: &Value| -> PathBuf {
@@ -85,14 +85,14 @@ fn check(case: &Case, folder: &Path) -> Vec<String> {
     differ("verdict", &[text(entry, "verdict")], &[verdict(refused)], &mut differences);
     let ready = &expected.conditions["Ready"].is;
     differ("ready", &[text(entry, "ready")], &[status(ready)], &mut differences);
-    // A ratcheted error does not fail the command, although it keeps the contract from being Ready.
+    // An error that the old contract already had makes Ready false with `InvalidSpec`, but does not fail the command.
     let code = i32::from(refused || (ready.starts_with("False ") && !ready.ends_with(" InvalidSpec")));
     differ("exit code", &[output.status.code()], &[Some(code)], &mut differences);
     differences.extend(Outcome::of_status(entry).differences(&expected));
     differences
 }
 
-/// The schema that the program itself prints.
+/// The JSON Schema of the report, as printed by `covenant check --print-schema`.
 fn schema() -> &'static Value {
     static SCHEMA: OnceLock<Value> = OnceLock::new();
     SCHEMA.get_or_init(|| {

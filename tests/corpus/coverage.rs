@@ -8,11 +8,11 @@ use covenant::rules::id::RuleId;
 
 use crate::case::{Case, Place};
 
-/// Rules that no file can break, each with the reason.
+/// Rules that no test case can violate, each with an explanation.
 const UNBREAKABLE: [(RuleId, &str); 1] =
     [(RuleId::FieldPattern, "the schema of a contract has no patterns: texts are the webhook's to judge")];
 
-/// Every rule that applies to contracts.
+/// The identifiers of all rules that a SecretContract can violate.
 fn rules() -> BTreeSet<String> {
     let of_contracts = RuleId::ALL.iter().filter(|rule| {
         let id = rule.as_str();
@@ -26,7 +26,8 @@ fn words<T: ToString>(all: &[T]) -> BTreeSet<String> {
     all.iter().map(ToString::to_string).collect()
 }
 
-/// The rules that a case violates: rule identifiers, fields of key rules and reasons of workload findings.
+/// The names of the rules that a case expects to be violated: rule identifiers, key constraints such as `minLength`, and
+/// reasons of workload findings.
 fn broken(case: &Case) -> BTreeSet<String> {
     let expect = &case.expect;
     let faults = expect.faults.iter().map(|fault| fault.rule.clone());

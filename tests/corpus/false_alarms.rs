@@ -1,4 +1,5 @@
-//! Real values get no note: 10,000 random passwords, tokens, scripts and certificates.
+//! Checks for false positives: 10,000 random but realistic passwords, tokens, scripts and certificates must not be reported
+//! as implausible.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,7 @@ use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
 use serde_json::json;
 
-/// How many values of each of the four kinds are tried.
+/// The number of samples for each of passwords, tokens, scripts and certificates.
 const EACH: usize = 2_500;
 
 fn assert_no_note(type_: &str, data: &[(&str, &str)]) {
@@ -67,7 +68,7 @@ fn passwords_tokens_and_scripts_get_no_note() {
 #[test]
 fn certificates_with_their_own_keys_get_no_note() {
     let quick = [&rcgen::PKCS_ECDSA_P256_SHA256, &rcgen::PKCS_ECDSA_P384_SHA384, &rcgen::PKCS_ED25519];
-    // An RSA key takes much longer to generate.
+    // Test only ten RSA keys, because they are much slower to generate.
     let algorithms = [&rcgen::PKCS_RSA_SHA256; 10].into_iter().chain(quick.into_iter().cycle());
     for algorithm in algorithms.take(EACH) {
         let key = rcgen::KeyPair::generate_for(algorithm).unwrap();

@@ -1,5 +1,6 @@
-//! Runs one corpus of contracts through the library's rules, the webhook over HTTPS and the CLI. The API server tests
-//! run it through the controller. All share the expectations in `secret-contract/<case>/case.yaml`.
+//! Runs the corpus, a shared set of SecretContract test cases, through the library, the webhook and the CLI.
+//! `tests/apiserver` runs the same cases through the controller. Each case and its expected results are in
+//! `secret-contract/<case>/case.yaml`.
 
 #![cfg(all(feature = "webhook", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]

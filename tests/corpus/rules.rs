@@ -51,7 +51,8 @@ fn the_rules_pass_every_case() {
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 
-/// Returns the admission findings after ratcheting, and the object's own SHAPE findings.
+/// Validates the case's contract. Returns the findings as admission reports them, where errors of the old contract are only
+/// warnings, and the findings for the new contract alone.
 fn faults(case: &Case) -> (Vec<Fault>, Findings) {
     let installation = Installation::default();
     let judge = |object: &Value| -> Findings {
@@ -121,7 +122,7 @@ fn found<T>(given: Option<&Given>, offline: bool, read: impl Fn(&Value) -> T) ->
     }
 }
 
-/// A Secret as the API server would store it.
+/// Converts a Secret manifest to `SecretFacts`, merging `stringData` into `data` as the API server does.
 fn secret_facts(manifest: &Value) -> SecretFacts {
     let texts = |value: &Value| -> Vec<(String, String)> {
         let entries = value.as_object().cloned().unwrap_or_default();

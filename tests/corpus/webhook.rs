@@ -1,4 +1,4 @@
-//! Runs the corpus through a webhook process, over HTTPS like the API server.
+//! Runs the corpus through a webhook process, calling it over HTTPS as the API server would.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::case::{Case, Fault, NAMESPACE, Place, differ};
 
-/// The longest warning, in characters: Kubernetes cuts longer ones.
+/// The maximum length of an admission warning, in characters. The webhook truncates longer ones.
 const WARNING: usize = 250;
 const SERVICE: &str = "covenant-webhook.covenant-system.svc";
 
@@ -91,7 +91,7 @@ fn cut(line: &str) -> String {
     format!("{}…", line.chars().take(WARNING - 1).collect::<String>())
 }
 
-/// The webhook's process.
+/// A running webhook process, killed on drop.
 struct Webhook {
     child: Child,
     folder: PathBuf,
@@ -113,7 +113,8 @@ impl Webhook {
         std::fs::write(&certificate, &pair.cert_pem).unwrap();
         std::fs::write(&key, pair.key_pem.pem()).unwrap();
 
-        // No API server listens there, so the caches stay empty. Validating contracts does not need them.
+        // This kubeconfig points at a closed port, so the webhook's caches stay empty. Validating a contract does not need
+        // them.
         let kubeconfig = folder.join("kubeconfig");
         let nowhere = "{apiVersion: v1, kind: Config, current-context: c, \
             clusters: [{name: c, cluster: {server: \"https://127.0.0.1:1\"}}], users: [{name: c, user: {}}], \
@@ -167,11 +168,11 @@ impl Drop for Webhook {
     }
 }
 
-/// One connection, kept for all reviews as the API server keeps one.
+/// A TLS connection to the webhook. All reviews reuse it, as they would from the API server.
 struct Connection(rustls::StreamOwned<rustls::ClientConnection, TcpStream>);
 
 impl Connection {
-    /// Sends one review and returns its `response`.
+    /// Sends an AdmissionReview and returns the `response` field of the reply.
     fn ask(&mut self, review: &Value) -> Value {
         let body = review.to_string();
         let head = format!(
@@ -195,7 +196,7 @@ impl Connection {
     }
 }
 
-/// The body of an HTTP response, once all of it has arrived.
+/// Returns the body of an HTTP response, or `None` if the response is still incomplete.
 fn complete(answer: &[u8]) -> Option<&[u8]> {
     let end = answer.windows(4).position(|window| window == b"\r\n\r\n")?;
     let head = std::str::from_utf8(&answer[..end]).unwrap().to_lowercase();

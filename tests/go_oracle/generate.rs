@@ -11,7 +11,7 @@ fn samples<T: std::fmt::Debug>(count: usize, strategy: &BoxedStrategy<T>) -> Vec
     (0..count).map(|_| strategy.new_tree(&mut runner).unwrap().current()).collect()
 }
 
-/// Pieces that make a valid pattern most of the time.
+/// Regular expression fragments that usually form a valid pattern when concatenated.
 const PIECES: &[&str] = &[
     "a",
     "b",
@@ -118,11 +118,11 @@ const PIECES: &[&str] = &[
     "{",
 ];
 
-/// Repetition operators to append to a piece.
+/// Repetition operators to append to a fragment from `PIECES`.
 const REPEATS: &[&str] =
     &["*", "+", "?", "*?", "+?", "??", "{2}", "{0,2}", "{1,}", "{0}", "{2}?", "{0,0}", "{01}", "{1,3}"];
 
-/// Pieces that mostly make a pattern wrong.
+/// Regular expression fragments that usually make a pattern invalid.
 const SHARDS: &[&str] = &[
     "(",
     ")",
@@ -203,7 +203,7 @@ const SHARDS: &[&str] = &[
     "\n",
 ];
 
-/// Script names that Go accepts only since 1.27.
+/// Character classes with multi-word Unicode script names, which Go accepts only since 1.27.
 const LONG_NAMES: &[&str] = &[
     r"\p{Old_Italic}",
     r"\p{old italic}",
@@ -213,8 +213,10 @@ const LONG_NAMES: &[&str] = &[
     r"\PN",
 ];
 
-/// What values are made of. Code points whose category changed after Unicode 15, or whose folding did (U+FB05), are
-/// left out, and so are lone surrogates in patterns: Go matches `^\x{D800}` with U+FFFD by mistake.
+/// Fragments of the values that patterns are matched against.
+///
+/// Code points whose category or case folding (U+FB05) changed after Unicode 15 are omitted, because Go releases disagree on
+/// them. Lone surrogates are omitted from patterns, because Go wrongly matches `^\x{D800}` against U+FFFD.
 const BYTES: &[&[u8]] = &[
     b"a",
     b"b",
@@ -270,7 +272,7 @@ const BYTES: &[&[u8]] = &[
     b"a.b",
 ];
 
-/// Patterns, each with values to match against it.
+/// Generates valid and invalid regular expressions, each with values to match against it.
 pub fn patterns(count: usize, long_names: bool) -> Vec<(String, Vec<Vec<u8>>)> {
     let names = if long_names { LONG_NAMES } else { &["x"] };
     let piece = prop_oneof![12 => select(PIECES), 1 => select(names)];
@@ -288,7 +290,7 @@ pub fn patterns(count: usize, long_names: bool) -> Vec<(String, Vec<Vec<u8>>)> {
     samples(count, &(pattern, values).boxed())
 }
 
-/// Texts that are or look like durations.
+/// Generates valid and nearly valid Go durations.
 pub fn durations(count: usize) -> Vec<String> {
     let number = prop_oneof![
         4 => "[0-9]{1,4}",
@@ -303,12 +305,13 @@ pub fn durations(count: usize) -> Vec<String> {
     let term = (number, unit).prop_map(|(number, unit)| format!("{number}{unit}"));
     let text = (select(&["", "", "", "-", "+", "--", " "][..]), prop::collection::vec(term, 0..4))
         .prop_map(|(sign, terms)| format!("{sign}{}", terms.concat()))
-        // Longer texts are cut in our messages and not in Go's.
+        // Skip long input: our error messages truncate it and Go's do not.
         .prop_filter("short", |text| text.chars().count() <= 64);
     samples(count, &text.boxed())
 }
 
-/// Texts of all kinds of characters, but for those assigned after Unicode 15: whether they are printable differs.
+/// Generates strings of arbitrary characters. Omits characters assigned after Unicode 15, because Go releases disagree on
+/// whether they are printable.
 pub fn texts(count: usize) -> Vec<String> {
     let old = regex::Regex::new(r"^\p{Age=15.0}$").unwrap();
     let never = regex::Regex::new(r"^\p{Cn}$").unwrap();
@@ -324,14 +327,15 @@ pub fn texts(count: usize) -> Vec<String> {
     samples(count, &prop::collection::vec(known, 0..12).prop_map(String::from_iter).boxed())
 }
 
-/// Whether Unicode 17 assigns the character, which 16 does not know.
+/// Whether the character may have been added in Unicode 17. The `regex` crate has Unicode 16, and treats those as
+/// unassigned.
 fn is_newly_assigned(character: char) -> bool {
-    // The planes and blocks that Unicode 17 added to, widely.
+    // These ranges are wider than necessary, and cover all blocks that Unicode 17 extended.
     matches!(u32::from(character), 0x0870..=0x08FF | 0x0C00..=0x0CFF | 0x1AB0..=0x1AFF | 0x20A0..=0x2BFF | 0xA700..=0xA7FF
         | 0xFB00..=0xFDFF | 0x1_0900..=0x1_1FFF | 0x1_6D00..=0x1_8DFF | 0x1_CC00..=0x1_CEFF | 0x1_E600..=0x1_FBFF | 0x3_1350..=0x3_3479)
 }
 
-/// Texts that are or look like JSON.
+/// Generates valid and nearly valid JSON.
 pub fn json(count: usize) -> Vec<String> {
     let leaf = prop_oneof![
         4 => select(&["null", "true", "0", "-1.5e3", "1e400", r#""a""#, r#""\u00e9\n""#, r#""\ud800""#, "{}", "[ ]", "\"é\u{2028}\""][..]),
@@ -352,7 +356,8 @@ pub fn json(count: usize) -> Vec<String> {
     samples(count, &text.boxed())
 }
 
-/// Valid and nearly valid times. The year 9999 is left out, because we clamp times beyond our maximum timestamp.
+/// Generates valid and nearly valid RFC 3339 times. Omits the year 9999, because our parser clamps times beyond its maximum
+/// timestamp.
 pub fn times(count: usize) -> Vec<String> {
     let two = prop_oneof![8 => (0_u8..=31).prop_map(|n| format!("{n:02}")), 1 => (0_u8..=99).prop_map(|n| format!("{n:02}")), 1 => "[0-9]{0,3}"];
     let year = prop_oneof![8 => (0_u16..=9998).prop_map(|n| format!("{n:04}")), 1 => "[0-9]{0,5}"]

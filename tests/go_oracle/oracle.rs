@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-/// One question for Go.
+/// One input for the Go program to evaluate, such as a pattern or a duration.
 pub struct Question(serde_json::Value);
 
 impl Question {
@@ -22,7 +22,7 @@ impl Question {
     }
 }
 
-/// Go's answer. Fields that do not apply to the kind of question are empty.
+/// The Go program's result for one `Question`. Fields that do not apply to that kind of question are empty.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Answer {
@@ -39,15 +39,15 @@ struct Version {
     go: String,
 }
 
-/// A real Go.
+/// The compiled Go program, whose results the tests treat as correct.
 pub struct Oracle {
     program: PathBuf,
-    /// Go's minor version.
+    /// The minor version of the Go toolchain: 25 for Go 1.25.
     minor: u32,
 }
 
 impl Oracle {
-    /// Builds the program once.
+    /// Returns the shared oracle, building the Go program on first use.
     pub fn get() -> &'static Self {
         static ORACLE: OnceLock<Oracle> = OnceLock::new();
         ORACLE.get_or_init(|| {
@@ -81,12 +81,12 @@ impl Oracle {
         Ok(oracle)
     }
 
-    /// Go 1.25 and 1.26 refuse every script name of several words; 1.27 takes them.
+    /// Whether this Go accepts multi-word Unicode script names, such as `\p{Old_Italic}`. Go 1.25 and 1.26 do not.
     pub fn knows_long_script_names(&self) -> bool {
         self.minor >= 27
     }
 
-    /// Asks all questions and waits for all answers.
+    /// Runs the Go program on all `questions`, and returns the answers in the same order.
     pub fn ask(&self, questions: &[Question]) -> Vec<Answer> {
         let (_, answers) = self.run(questions);
         assert_eq!(answers.len(), questions.len(), "Go stopped before it had answered everything");
@@ -99,7 +99,7 @@ impl Oracle {
         let mut input = child.stdin.take().unwrap();
         let output = BufReader::new(child.stdout.take().unwrap());
         let (version, answers) = std::thread::scope(|scope| {
-            // Write from another thread, or both sides would deadlock on full pipes.
+            // Write from another thread. Otherwise this process and the Go program would deadlock when the pipes fill up.
             scope.spawn(move || {
                 for question in questions {
                     writeln!(input, "{}", question.0).unwrap();

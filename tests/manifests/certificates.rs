@@ -1,4 +1,5 @@
-//! The tree holds no private key, and every certificate variant uses the Service's name.
+//! Checks the ways to provide the webhook's certificate (cert-manager, self-managed, script), and that no private key is
+//! committed.
 
 use std::fs;
 
@@ -11,7 +12,7 @@ const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
 #[test]
 fn no_private_key_is_kept_in_the_tree() {
-    // Split in two, so that this file does not match itself.
+    // Build the PEM marker from two parts, so that a search for private keys does not match this file.
     let mark = ["PRIVATE", "KEY-----"].join(" ");
     for folder in ["manifests", "webhook-certs", ".ci"] {
         for path in files_below(&repository().join(folder)) {
@@ -63,7 +64,8 @@ fn the_self_managed_overlay_starts_both_processes_for_the_secrets_of_its_roles()
         strings(webhook, &format!("{container}/args")),
         [format!("--tls-secret=covenant-system/{}", names::WEBHOOK_SECRET)]
     );
-    // Nothing is mounted: a Pod would wait for a Secret that is empty at first.
+    // The overlay removes the TLS volume. The Secret starts empty, so a Pod that mounted it would have to wait for the
+    // certificate.
     assert_eq!(
         webhook.pointer("/spec/template/spec/volumes"),
         Some(&json!([{"name": "tls", "$patch": "delete"}]))
@@ -86,8 +88,8 @@ fn the_self_managed_overlay_starts_both_processes_for_the_secrets_of_its_roles()
     assert_eq!(secrets, [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET], "both are there from the start");
 }
 
-/// Runs the script in an empty folder and checks the pair with openssl, then again for a renewal. The script reports a
-/// missing openssl itself.
+/// Runs `make-certificate.sh` twice, to issue and then renew a certificate, and verifies the result with openssl. If openssl
+/// is not installed, only checks that the script exits with code 2.
 #[test]
 fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
     use std::process::Command;

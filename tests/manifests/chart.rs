@@ -1,4 +1,5 @@
-//! The chart installs what the overlays do, and its values reach the objects. `tests/node` installs it.
+//! Checks that the Helm chart renders the same objects as the kustomize overlays, and that its values take effect.
+//! `tests/node` installs the chart on a real cluster.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -10,10 +11,10 @@ use serde_json::{Value, json};
 
 use crate::support::{list, repository, strings, text};
 
-/// By `KIND/NAME`.
+/// Kubernetes objects, keyed by `KIND/NAME`.
 type Objects = BTreeMap<String, Value>;
 
-/// The folders of `manifests/` that the templates read.
+/// The folders of `manifests/` that are copied into `chart/base.generated.yaml` for the chart's templates to read.
 const BUNDLED: [&str; 13] = [
     "controller",
     "crds",
@@ -81,7 +82,8 @@ pub(crate) fn kustomize(folders: &[&str]) -> Objects {
     folders.iter().flat_map(|folder| objects(&build(folder))).collect()
 }
 
-/// Compares all but what the chart does differently on purpose.
+/// Asserts that the chart renders `expected` with these values. First adjusts `expected` for the chart's intended
+/// differences: no Namespace, a name label on every object, and `failurePolicy: Fail`.
 #[track_caller]
 fn assert_same(mut expected: Objects, mut values: Value) {
     values["crds"] = json!({"keep": false});
@@ -103,7 +105,8 @@ fn webhooks(objects: &mut Objects) -> &mut [Value] {
     objects.get_mut("ValidatingWebhookConfiguration/covenant").unwrap()["webhooks"].as_array_mut().unwrap()
 }
 
-/// Links to the files would need no generator, but are lost in archives and in clones on Windows.
+/// The chart contains a generated copy of the manifests. Symlinks would avoid the copy, but they break in archives and in
+/// Git clones on Windows.
 #[test]
 fn the_bundle_has_the_files_that_kustomize_installs() {
     const UPDATE: &str = "COVENANT_UPDATE=1 cargo test --test manifests bundle";

@@ -1,4 +1,5 @@
-//! The image, the Deployments and the crate agree. `.ci/image` builds the image and runs its binaries.
+//! Checks that the Dockerfile, the Deployments and the binaries are consistent. The image itself is built and run by
+//! `.ci/image`.
 
 use std::fs;
 
@@ -35,8 +36,8 @@ fn certificates_stay_out_of_the_build() {
     assert!(taken.is_some() && taken < left, "the last line that matches decides");
 }
 
-/// Each process is started with the flags and variables of its Deployment and `--help`, which answers only if it knows
-/// all of them.
+/// Runs each binary with its Deployment's arguments plus `--help`, which fails on an unknown flag. The help text must also
+/// mention each environment variable that the Deployment sets.
 #[test]
 fn the_processes_know_the_flags_that_the_deployments_pass() {
     for deployment in installed("").iter().filter(|document| document.kind() == "Deployment") {

@@ -1,11 +1,11 @@
-//! `kubectl apply -k` includes every file.
+//! Checks that the kustomizations list every manifest file, so that `kubectl apply -k` misses none.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::support::{files_below, installed, kustomization, manifests, strings};
 
-/// Folders that are kustomizations of their own and not part of their parent's.
+/// Folders that are applied separately, so the top-level kustomization does not list them.
 const APART: [&str; 13] = [
     "gitops",
     "injection",
@@ -22,7 +22,7 @@ const APART: [&str; 13] = [
     "warnings",
 ];
 
-/// The certificate variants.
+/// The overlays, one for each way to provide the webhook's certificate.
 const OVERLAYS: [&str; 3] = ["overlays/cert-manager", "overlays/files", "overlays/self-managed"];
 
 fn relative(path: &Path) -> String {

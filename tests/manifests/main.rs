@@ -1,8 +1,8 @@
 //! Static checks of the manifests: names are stable, permissions are minimal, and no file is left out. `tests/apiserver`
 //! applies the same files to a real API server.
 //!
-//! Each check maps documents to errors. The shipped files must have none, and deliberately broken copies must have one,
-//! which proves that the check can fail.
+//! Several checks are functions that return a list of errors. The shipped files must give none. Deliberately broken copies
+//! must give at least one, which proves that the check can fail.
 #![cfg(feature = "cli")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

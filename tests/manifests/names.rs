@@ -1,4 +1,4 @@
-//! The installation has exactly the expected objects, under the names that tools and people rely on.
+//! Checks that the default installation has exactly the expected objects. Users and tools rely on their names.
 
 use std::collections::BTreeSet;
 

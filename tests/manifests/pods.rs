@@ -1,10 +1,10 @@
-//! Both Deployments meet Pod Security level "restricted", plus further hardening.
+//! Checks that both Deployments meet the Pod Security level "restricted" and our additional hardening rules.
 
 use serde_json::{Value, json};
 
 use crate::support::{Document, installed, list, strings, text, with, without};
 
-/// Everything that is wrong with a Pod template, one sentence each.
+/// Returns a message for each hardening rule that a Pod template violates.
 fn faults(template: &Value) -> Vec<String> {
     let mut faults = Vec::new();
     let spec = &template["spec"];

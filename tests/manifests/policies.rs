@@ -1,4 +1,5 @@
-//! The admission policies are enforced, and have the form that was tested on a real API server.
+//! Checks that the ValidatingAdmissionPolicies are bound, deny requests, and have the expected structure. `tests/apiserver`
+//! tests their behaviour.
 
 use serde_json::{Value, json};
 
@@ -16,7 +17,7 @@ const NAMES: [&str; 6] = [
 fn policies(kind: &str) -> Vec<Document> {
     let mut found: Vec<_> =
         documents("policies").into_iter().filter(|document| document.kind() == kind).collect();
-    // This policy only warns. tests/node covers it.
+    // Skip `covenant-uninstall`, which warns instead of denying. `tests/node` tests it.
     found.retain(|document| document.name() != "covenant-uninstall");
     found.sort_by(|one, other| one.name().cmp(other.name()));
     found

@@ -1,4 +1,4 @@
-//! Every role has least privilege, and only the two processes have bindings.
+//! Checks that every role has least privilege, and that roles are bound only to the webhook and the controller.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use crate::support::{Document, documents, installed, list, strings, text, with};
 
 const READ: [&str; 3] = ["get", "list", "watch"];
 
-/// Everything that is wrong with a set of roles and bindings, one sentence each.
+/// Returns a message for each least-privilege violation in these roles and bindings.
 fn faults(documents: &[Document]) -> Vec<String> {
     let mut faults = Vec::new();
     let roles: Vec<&Document> = documents.iter().filter(|each| each.kind().ends_with("Role")).collect();
@@ -60,7 +60,8 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
             faults.push(format!("grants {verb}"));
         }
     }
-    // The virtual verbs may only be granted on our own kind, and only by the listed roles.
+    // Covenant's custom verbs `bind` and `reopen` may be granted only on `postgresqldatabases`, and only by the roles listed
+    // here.
     for (verb, holders) in [
         ("bind", ["covenant-controller", "covenant-database-repair"].as_slice()),
         ("reopen", &["covenant-controller", "covenant-resource-admin"]),
@@ -78,7 +79,8 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
         faults.push("a name cannot limit create or deletecollection".to_owned());
     }
     let reads_only = verbs.iter().all(|verb| READ.contains(&verb.as_str()));
-    // The controller deletes a Tenant's ExternalSecret with the Tenant, but only where this role is bound.
+    // The `-secrets` role is read-only, with one exception: the controller deletes a Tenant's ExternalSecret when the Tenant
+    // is deleted.
     let removes_deliveries = holder == "covenant-controller-secrets"
         && resources == ["externalsecrets"]
         && verbs == ["get", "list", "watch", "delete"];
@@ -123,7 +125,8 @@ fn faults_of_binding(binding: &Document, roles: &[&Document]) -> Vec<String> {
     if binding.name() != role {
         faults.push(format!("{} is not named after {role}", binding.name()));
     }
-    // A process's role is bound only to that process. Other roles are not bound.
+    // The webhook's roles may be bound only to its service account, and likewise for the controller. Roles meant for users
+    // must not be bound at all.
     let process =
         if role.starts_with("covenant-webhook") { "covenant-webhook" } else { "covenant-controller" };
     let expected = json!([{"kind": "ServiceAccount", "name": process, "namespace": "covenant-system"}]);
@@ -150,7 +153,8 @@ fn rbac_is_defined_nowhere_else() {
     }
 }
 
-/// Every permission of both processes. A change here changes what users must trust Covenant with.
+/// Lists every permission that the webhook and the controller have by default. Review changes carefully: users must trust
+/// Covenant with each of these.
 #[test]
 fn processes_have_exactly_these_permissions() {
     let mut rights = BTreeSet::new();

@@ -1,7 +1,7 @@
-//! Every sample states its expected result, in a form that other tests read.
+//! Checks that every sample manifest states its expected result in a header comment, which other tests parse.
 //!
 //! The first line is `# Accepted…`, `# Refused by the webhook…` or `# Refused by the schema…`. In a refused sample, the
-//! following `#   <field path>` lines list every field in the error.
+//! following `#   <field path>` lines list the invalid fields.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -73,7 +73,7 @@ fn samples_can_be_applied_side_by_side() {
     }
 }
 
-/// The field and message of each validation error in a Covenant object.
+/// Validates a Covenant object, and returns the field path and message of each error.
 fn faults(document: &Document) -> Vec<(String, String)> {
     let kind = Kind::of(text(&document.value, "/apiVersion"), document.kind()).expect("a kind of ours");
     shape(kind, &document.value, &Installation::default())
@@ -85,7 +85,8 @@ fn faults(document: &Document) -> Vec<(String, String)> {
         .collect()
 }
 
-/// An accepted sample has no findings. A refused one has those in its comment, and no others if the webhook refuses it.
+/// An accepted sample must have no errors. A refused sample must have an error for each field in its header comment. If the
+/// header says that the webhook refuses it, no other field may have an error.
 #[test]
 fn the_rules_find_in_every_sample_what_its_comment_says() {
     for (path, _) in samples("accepted") {
@@ -109,7 +110,8 @@ fn the_rules_find_in_every_sample_what_its_comment_says() {
     assert_eq!(faults(&seven[0]).len(), 7, "two of the schema and five beyond it: {:#?}", faults(&seven[0]));
 }
 
-/// If a sample includes its Secret, `covenant check` agrees with its comment about Ready.
+/// For each sample that includes its Secret, `covenant check` must report the `Ready=` status from the sample's header
+/// comment.
 #[test]
 fn accepted_contracts_are_as_ready_as_their_comment_says() {
     let mut judged = 0;

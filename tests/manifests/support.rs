@@ -1,11 +1,11 @@
-//! Reading the files and walking their values.
+//! Helpers to load the manifests, and to read and edit their fields by JSON pointer.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-/// One YAML document and its file, relative to `manifests/`.
+/// One YAML document, with the path of its file relative to `manifests/`.
 #[derive(Clone, Debug)]
 pub(crate) struct Document {
     pub file: String,
@@ -30,7 +30,8 @@ pub(crate) fn manifests() -> PathBuf {
     repository().join("manifests")
 }
 
-/// Every file below a folder, sorted, without those that git ignores (certificates made on this machine).
+/// Lists all files below `folder`, sorted. Skips the `certificates` folders that hold locally generated certificates, which
+/// Git ignores.
 pub(crate) fn files_below(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
@@ -49,7 +50,7 @@ pub(crate) fn files_below(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Every document of the YAML files below a folder of `manifests/`, kustomizations left out.
+/// Parses all YAML files below `manifests/<folder>`, except `kustomization.yaml` files.
 pub(crate) fn documents(folder: &str) -> Vec<Document> {
     files_below(&manifests().join(folder))
         .into_iter()
@@ -59,7 +60,7 @@ pub(crate) fn documents(folder: &str) -> Vec<Document> {
         .collect()
 }
 
-/// The documents of one file.
+/// Parses all YAML documents in one file.
 pub(crate) fn documents_of(path: &Path) -> Vec<Document> {
     let file = path.strip_prefix(manifests()).unwrap_or(path).display().to_string();
     let content = fs::read_to_string(path).unwrap_or_else(|error| panic!("{file}: {error}"));
@@ -68,14 +69,15 @@ pub(crate) fn documents_of(path: &Path) -> Vec<Document> {
     values.into_iter().map(|value| Document { file: file.clone(), value }).collect()
 }
 
-/// A kustomization file.
+/// Parses the `kustomization.yaml` in `folder`.
 pub(crate) fn kustomization(folder: &Path) -> Value {
     let path = folder.join("kustomization.yaml");
     let content = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     serde_saphyr::from_str(&content).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// What `kubectl apply -k` of a folder applies: its resources, folders followed, before patches.
+/// Returns the objects that the kustomization in `manifests/<folder>` lists, including those of nested kustomizations.
+/// Patches are not applied.
 pub(crate) fn installed(folder: &str) -> Vec<Document> {
     let folder = manifests().join(folder);
     let mut found = Vec::new();
@@ -93,22 +95,22 @@ pub(crate) fn installed(folder: &str) -> Vec<Document> {
     found
 }
 
-/// The text at a JSON pointer, or nothing.
+/// Returns the string at a JSON pointer, or `""` if there is none.
 pub(crate) fn text<'value>(value: &'value Value, pointer: &str) -> &'value str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// The list at a JSON pointer, or nothing.
+/// Returns the array at a JSON pointer, or an empty slice if there is none.
 pub(crate) fn list<'value>(value: &'value Value, pointer: &str) -> &'value [Value] {
     value.pointer(pointer).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
 }
 
-/// The list of texts at a JSON pointer.
+/// Returns the strings in the array at a JSON pointer.
 pub(crate) fn strings(value: &Value, pointer: &str) -> Vec<String> {
     list(value, pointer).iter().filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
-/// A copy with one value set. The parent must exist.
+/// Returns a copy of `value` with `new` set at a JSON pointer. The pointer's parent must exist.
 pub(crate) fn with(value: &Value, pointer: &str, new: Value) -> Value {
     let mut copy = value.clone();
     let (parent, last) = pointer.rsplit_once('/').expect("a pointer");
@@ -124,7 +126,7 @@ pub(crate) fn with(value: &Value, pointer: &str, new: Value) -> Value {
     copy
 }
 
-/// A copy with one value taken away.
+/// Returns a copy of `value` without the field at a JSON pointer.
 pub(crate) fn without(value: &Value, pointer: &str) -> Value {
     let mut copy = value.clone();
     let (parent, last) = pointer.rsplit_once('/').expect("a pointer");

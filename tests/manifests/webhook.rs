@@ -1,4 +1,5 @@
-//! The webhook configuration matches only Covenant's kinds. A wider one could block unrelated objects.
+//! Checks that the ValidatingWebhookConfiguration matches only Covenant's kinds. If it matched more, it could block
+//! unrelated objects.
 
 use serde_json::{Value, json};
 
@@ -8,7 +9,7 @@ const CONTRACT: &str = "contract.secrets.codepop.tech";
 const CLAIM: &str = "claim.database.ayatori.ddupan.top";
 const PROTECT: &str = "protect.database.ayatori.ddupan.top";
 
-/// The path, operations, group and resources that an entry may have.
+/// Returns the URL path, operations, API group and resources that the webhook named `entry` must have.
 fn allowed(
     entry: &str,
 ) -> Option<(&'static str, &'static [&'static str], &'static str, &'static [&'static str])> {
@@ -30,7 +31,7 @@ fn allowed(
     }
 }
 
-/// Everything that is wrong with a webhook configuration, one sentence each.
+/// Returns a message for each way in which a webhook configuration differs from the intended one.
 fn faults(configuration: &Value) -> Vec<String> {
     let mut faults = Vec::new();
     if text(configuration, "/metadata/name") != "covenant" {
@@ -72,7 +73,8 @@ fn faults_of_entry(entry: &Value) -> Vec<String> {
     expect("/timeoutSeconds", json!(5));
     expect("/namespaceSelector", Value::Null);
     expect("/objectSelector", Value::Null);
-    // An unchanged spec must pass while the webhook is down. A deletion has no new spec to compare.
+    // An update that does not change the spec must skip the webhook, so that it succeeds during an outage. `/protect`
+    // handles only deletions, so it needs no such condition.
     let condition = "request.operation != 'UPDATE' || object.?spec != oldObject.?spec";
     let conditions = json!([{"name": "spec-changes", "expression": condition}]);
     expect("/matchConditions", if path == "/validate" { conditions } else { Value::Null });

@@ -1,4 +1,4 @@
-//! A steady stream of calls through the API server to the webhook.
+//! Sends a steady stream of requests through the API server, to check that the webhook stays available during a disruption.
 
 use std::time::{Duration, Instant};
 
@@ -8,14 +8,14 @@ use tokio::task::JoinSet;
 const INVALID: &str = include_str!("objects/invalid-contract.json");
 const DRY_RUN: &str = "/apis/secrets.codepop.tech/v1alpha1/namespaces/default/secretcontracts?dryRun=All";
 
-/// Creates 20 contracts a second as dry runs while `work` runs. Every second one is invalid, so a call that the webhook has
-/// not seen shows even under `failurePolicy: Ignore`.
+/// Dry-run creates 20 contracts per second while `work` runs, and asserts that each gets the right response. Every other
+/// contract is invalid, so a request that bypasses the webhook is detected even with `failurePolicy: Ignore`.
 #[track_caller]
 pub fn none_fails_during(what: &str, work: fn()) {
     no_call_fails_during(what, |client, number| call(client, number.is_multiple_of(2)), work);
 }
 
-/// The same for any call, which gets its number.
+/// Runs `call` 20 times per second while `work` runs, and asserts that it never fails. `call` receives a sequence number.
 #[track_caller]
 pub fn no_call_fails_during<F>(what: &str, call: fn(Client, usize) -> F, work: fn())
 where

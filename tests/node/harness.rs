@@ -1,4 +1,4 @@
-//! Runs a test inside a cluster of its own, and runs commands there as a person types them.
+//! Runs each test in its own single-node cluster, and runs shell commands against that cluster.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -8,14 +8,15 @@ use std::{env, panic, thread};
 
 use covenant::controlplane::postgresql::{self, Options, PostgreSql};
 
-/// The address at which Pods reach what a test has started.
+/// The IP address at which Pods reach servers that the test process starts.
 pub const ADDRESS: &str = "10.88.78.1";
 
-/// A timeout against hangs, not a performance limit.
+/// The timeout for commands and polling. It only guards against hangs.
 const PATIENCE: Duration = Duration::from_mins(4);
 
-/// Re-runs the calling test under `tests/node/cluster` and calls `test` there, so that everything it starts is in the
-/// cluster's network and ends with the cluster. Inside `tests/node/cluster bash`, it uses that cluster.
+/// Runs `test` in a new cluster. To do so, it re-executes the calling test under the script `tests/node/cluster`, so that
+/// every process the test starts shares the cluster's network and stops with it. In a shell started with `tests/node/cluster
+/// bash`, it uses the existing cluster.
 pub fn on_node(test: fn()) {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock();
@@ -26,7 +27,7 @@ pub fn on_node(test: fn()) {
         }
         return;
     }
-    // Fetch now, because the cluster has no outside network.
+    // Download PostgreSQL now, because the cluster has no internet access.
     postgresql::obtain(postgresql::newest()).unwrap();
     let status = Command::new("tests/node/cluster")
         .env("COVENANT_TEST_BINARIES", binaries())
@@ -50,19 +51,19 @@ fn describe_cluster() {
     eprintln!("{text}");
 }
 
-/// Runs a shell script in the repository, with `kubectl`, `helm` and Covenant's programs on the `PATH`. Returns its standard
-/// output, or all its output if a command fails.
+/// Runs a shell script in the repository, with `kubectl`, `helm` and Covenant's programs on the `PATH`. Returns its stdout,
+/// or stdout and stderr as the error if a command fails.
 pub fn try_sh(script: &str) -> Result<String, String> {
     run(script, "")
 }
 
-/// The same for a script that must succeed.
+/// Like [`try_sh`], but panics if the script fails.
 #[track_caller]
 pub fn sh(script: &str) -> String {
     try_sh(script).unwrap_or_else(|output| panic!("{script}\n{output}"))
 }
 
-/// Runs a script until it succeeds.
+/// Retries a shell script until it succeeds, and returns its stdout. Panics on a timeout.
 #[track_caller]
 pub fn eventually(script: &str) -> String {
     let begun = Instant::now();
@@ -75,7 +76,7 @@ pub fn eventually(script: &str) -> String {
     }
 }
 
-/// Applies YAML or JSON.
+/// Runs `kubectl apply` on YAML or JSON manifests.
 #[track_caller]
 pub fn apply(objects: &str) {
     run("kubectl apply -f -", objects).unwrap();
@@ -97,19 +98,19 @@ fn run(script: &str, input: &str) -> Result<String, String> {
     if output.status.success() { Ok(stdout.trim().to_owned()) } else { Err(stdout + &stderr) }
 }
 
-/// Applies an overlay, and waits until its Pods run and the webhook is in force.
+/// Applies a kustomize overlay, and waits until its Pods are running and the webhook rejects invalid objects.
 pub fn install(overlay: &str) {
     sh(&format!("kubectl apply -k {overlay}; kubectl -n covenant-system rollout status deployment"));
     wait_until_enforced();
 }
 
-/// Waits until the new Pods of a namespace are available and the old ones are gone.
+/// Waits until all Deployments in `namespace` are rolled out and no old Pod is still terminating.
 pub fn wait_for_rollout(namespace: &str) {
     sh(&format!("kubectl -n {namespace} rollout status deployment"));
     eventually(&format!("kubectl -n {namespace} get pods | (! grep Terminating)"));
 }
 
-/// Waits until the webhook refuses an invalid contract under `failurePolicy: Fail`.
+/// Waits until the webhook has `failurePolicy: Fail` and rejects an invalid contract.
 pub fn wait_until_enforced() {
     sh(
         "kubectl wait validatingwebhookconfiguration/covenant --for 'jsonpath={.webhooks[0].failurePolicy}=Fail' --timeout 3m",
@@ -128,7 +129,8 @@ pub fn start_postgresql() -> PostgreSql {
     server
 }
 
-/// Registers a server as the Instance `main`, for a controller in `namespace`.
+/// Registers `server` as the PostgreSQLInstance `main`. Its admin Secret goes into `namespace`, which must be the
+/// controller's.
 pub fn register(server: &PostgreSql, namespace: &str) {
     let PostgreSql { port, authority, administrator, administrator_password, .. } = server;
     apply(&format!(

@@ -1,4 +1,4 @@
-//! The chart.
+//! Tests installing, upgrading and uninstalling the Helm chart on a real cluster.
 
 use std::time::Instant;
 
@@ -6,7 +6,8 @@ use crate::calls::none_fails_during;
 use crate::harness::{eventually, on_node, sh, start_postgresql, wait_for_rollout, wait_until_enforced};
 use crate::{team, uninstall};
 
-/// Installs into another namespace than the overlays do.
+/// Installs the chart and waits until it is ready. Uses the namespace `platform`, to check that nothing depends on
+/// `covenant-system`.
 pub fn install(options: &str) {
     let begun = Instant::now();
     sh(&format!("helm -n platform install covenant manifests/chart --create-namespace {options}"));
@@ -56,7 +57,7 @@ fn no_call_fails_while_the_webhook_pods_are_moved() {
     on_node(|| {
         install("");
         none_fails_during("node drained", || {
-            // The disruption budget keeps the second Pod.
+            // The drain must time out, because the PodDisruptionBudget blocks the eviction of the second webhook Pod.
             eventually("(! kubectl drain node-1 --timeout 20s 2>&1) | grep 'disruption budget'");
             sh("kubectl uncordon node-1");
             wait_for_rollout("platform");
@@ -68,7 +69,8 @@ fn no_call_fails_while_the_webhook_pods_are_moved() {
         sh("helm -n platform upgrade covenant manifests/chart --set webhook.flags.drain-delay=40s");
         wait_for_rollout("platform");
         none_fails_during("both Pods deleted on a cordoned node", || {
-            // Longer than the kubelet takes to find a Pod unready.
+            // Keep the node cordoned for 15 seconds, which is long enough for the kubelet to mark the terminating Pods as
+            // not ready.
             sh("kubectl cordon node-1
                 kubectl -n platform delete pods -l app.kubernetes.io/component=webhook --wait=false
                 sleep 15

@@ -1,4 +1,4 @@
-//! Injected variables reach real containers. Each container prints what it has.
+//! Tests that injected environment variables reach real containers. Each container prints its variables to its log.
 
 use serde_json::{Value, json};
 
@@ -41,14 +41,14 @@ fn api_version(kind: &str) -> &'static str {
     if kind == "CronJob" { "batch/v1" } else { "apps/v1" }
 }
 
-/// What a container of the workload's first Pod has printed.
+/// Returns the log of `container` in the first Pod of the workload `name`, waiting until it is not empty.
 fn printed(name: &str, container: &str) -> String {
     eventually(&format!(
         "kubectl logs $(kubectl get pods -l app={name} -o name | sed -n 1p) -c {container} | grep ."
     ))
 }
 
-/// Creates a Pod of the StatefulSet `db` as a dry run, and expects its variable.
+/// Dry-run creates a Pod for the StatefulSet `db`, and fails unless the webhook injected the Secret reference.
 async fn create_pod(client: kube::Client) -> Result<(), String> {
     let mut pod = workload("StatefulSet", "db")["spec"]["template"].take();
     pod["metadata"]["generateName"] = json!("db-");

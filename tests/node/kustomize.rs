@@ -1,4 +1,4 @@
-//! The overlay as it is shipped.
+//! Tests installing, upgrading and uninstalling the shipped kustomize overlay on a real cluster.
 
 use crate::calls::none_fails_during;
 use crate::harness::{
@@ -11,7 +11,7 @@ pub const OVERLAY: &str = "manifests/overlays/self-managed";
 #[test]
 fn an_earlier_installation_is_upgraded_restarted_and_removed() {
     on_node(|| {
-        // The overlay of that commit, with today's image.
+        // Start from an older installation: the manifests of commit 597d864, with the current image.
         sh(concat!(
             "sed s/covenant:0.1.0/covenant:",
             env!("CARGO_PKG_VERSION"),
@@ -25,7 +25,7 @@ fn an_earlier_installation_is_upgraded_restarted_and_removed() {
         });
         eventually("kubectl get events -A --field-selector reason=DriftCorrected | grep failurePolicy");
 
-        // The old controller keeps working if the new image does not exist.
+        // Roll out a controller image that does not exist. The old controller Pod must keep working.
         sh("kubectl -n covenant-system set image deployment/covenant-controller controller=covenant:missing");
         eventually("kubectl -n covenant-system get pods | grep ImagePull");
         let server = start_postgresql();
@@ -42,7 +42,7 @@ fn an_earlier_installation_is_upgraded_restarted_and_removed() {
 #[ignore = "slow"]
 fn pods_that_cannot_reach_the_api_server_say_so() {
     on_node(|| {
-        // What a network plugin does with a port that the NetworkPolicy does not list.
+        // Drop traffic from Pods to the API server, as a network plugin would if the NetworkPolicy did not allow that port.
         let rule = "INPUT --in-interface pods0 --protocol tcp --dport 6443 --jump DROP";
         sh(&format!("iptables --insert {rule}; kubectl apply -k {OVERLAY}"));
         for component in ["webhook", "controller"] {

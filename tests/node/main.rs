@@ -1,4 +1,5 @@
-//! Covenant as people install it, on a cluster with a real kubelet and real Pods. Needs root: `cargo test --test node`.
+//! End-to-end tests that install Covenant on a cluster with a real kubelet and real Pods. Run `cargo test --test node` as
+//! root.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -1,4 +1,5 @@
-//! A changed Secret reaches real Pods. Each container prints the password with which it started.
+//! Tests that the controller restarts real Pods when their Secret changes. Each container prints the password that it
+//! started with.
 
 use std::collections::HashSet;
 
@@ -6,13 +7,15 @@ use serde_json::{Value, json};
 
 use crate::harness::{eventually, on_node, register, sh, start_postgresql, try_sh};
 
-/// Takes a few seconds to shut down, so a wait that overlooks terminating Pods would see the old password.
+/// The containers' shell script. It takes three seconds to shut down, so that a test sees the old password if `covenant
+/// status --wait` ignores terminating Pods.
 const PROGRAM: &str =
     "echo $password; [ $password != crashes ] || exit 1; trap 'sleep 3; exit' TERM; sleep 99999 & wait";
 
 const KILL_CONTROLLER: &str = "kill -KILL $(cat $TMPDIR/controller.pid)";
 
-/// Runs the controller as a process under its service account, and starts it again at once whenever it is killed.
+/// Runs the controller as a local process with its service account's token, in a loop that restarts it whenever it is
+/// killed.
 fn start_controller() {
     sh("for part in namespace crds rbac policies restarts; do kubectl apply -k manifests/$part; done
         until kubectl get sctr,pgi,pgdb,pgt; do sleep 0.5; done
@@ -53,11 +56,11 @@ fn contract(secret: &str, kinds: &[&str], name: &str) -> Value {
 
 fn apply_all(objects: impl IntoIterator<Item = Value>) {
     let objects: String = objects.into_iter().map(|object| object.to_string()).collect();
-    // Client-side apply would take minutes for 200 objects.
+    // Use server-side apply, because client-side apply would take minutes for 200 objects.
     sh(&format!("kubectl apply --server-side --validate=false -f - <<'END'\n{objects}\nEND"));
 }
 
-/// Waits as a person would, and returns what all Pods have printed at that moment.
+/// Runs `covenant status --wait`, then returns the password that each running Pod has printed.
 fn passwords_after_wait() -> Vec<String> {
     let script = "covenant status sctr --wait 3m >&2
         for pod in $(kubectl get pods --field-selector status.phase=Running -o name); do
@@ -77,7 +80,7 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
         let kinds = ["Deployment", "StatefulSet", "DaemonSet"];
         let mut workloads = kinds.map(|kind| workload(kind, "web", "web"));
         workloads[0]["spec"]["replicas"] = json!(2);
-        // The Pods wait for their Secret.
+        // Create the workloads before their Secret, so that the Pods cannot start yet.
         apply_all(workloads.iter().cloned().chain([contract("web", &kinds, "web")]));
         eventually("kubectl get pods | grep CreateContainerConfigError");
         apply_all([secret("web", "canary-1")]);
@@ -98,7 +101,7 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
         apply_all(workloads.clone());
         assert_eq!(generations(), "2 2 2", "the owner's apply leaves the annotation alone");
 
-        // The controller dies whenever it has written the status.
+        // Kill the controller after each write to the contract's status. The workloads must still restart exactly once.
         let killer = sh(&format!(
             "kubectl get sctr --watch-only -o name 2>&1 | while read -r; do {KILL_CONTROLLER} || true; done &>/dev/null & echo $!"
         ));
@@ -110,7 +113,8 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
             sh(&format!("kill {killer}; grep -c 'starts as' $TMPDIR/controller.log"))
         );
 
-        // A new fingerprint key changes the fingerprint, but must not count as a content change.
+        // Replace the key that the controller hashes Secret contents with. The fingerprint in the status changes, but no Pod
+        // may restart.
         let fingerprint = "kubectl get sctr/web -o jsonpath={.status.content.fingerprint} | cut -d: -f2";
         let before = sh(fingerprint);
         let key = serde_json::json!({"stringData": {"key": "k".repeat(32)}});

@@ -1,4 +1,4 @@
-//! What a rotation costs applications that log in to a real PostgreSQL server all the time.
+//! Measures failed logins during password rotations, with Pods that continuously log in to a real PostgreSQL server.
 
 use std::{env, fs};
 
@@ -11,7 +11,8 @@ use crate::helm;
 const SECRET: &str = "main-orders-postgresql";
 const ROTATE: &str = "database.ayatori.ddupan.top/rotate";
 
-/// Logs in again and again, and appends the time and the result of each attempt to `/logins/$NAME`.
+/// The containers' shell script. It logs in to PostgreSQL in a loop, and appends the time and result of each attempt to
+/// `/logins/$NAME`.
 const PROGRAM: &str = r#"
     trap exit TERM
     httpd -p 8080 -h /probes
@@ -28,11 +29,12 @@ const PROGRAM: &str = r#"
         sleep 0.2
     done"#;
 
-/// A workload with three replicas of [`PROGRAM`], and its contract.
+/// A workload with three replicas that run [`PROGRAM`], and its SecretContract.
 struct Application {
     name: &'static str,
     kind: &'static str,
-    /// `started`: ready from the first login on. `database`: ready while the last login has succeeded.
+    /// Selects the readiness probe. With `started`, a Pod stays ready after its first successful login. With `database`, it
+    /// is ready only if its latest login succeeded.
     probe: &'static str,
     /// Changes the workload and the contract before they are applied.
     customize: fn(&mut Value, &mut Value),
@@ -44,7 +46,7 @@ const STATEFUL_SET: Application =
     Application { name: "ledger", kind: "StatefulSet", probe: "database", ..DEPLOYMENT };
 const INJECTED: Application = Application { name: "api", customize: use_injection, ..DEPLOYMENT };
 
-/// Takes `DATABASE_URL` out of the workload, and lets the contract inject it.
+/// Removes `DATABASE_URL` from the workload, and configures the contract to inject it instead.
 fn use_injection(workload: &mut Value, contract: &mut Value) {
     let template = &mut workload["spec"]["template"];
     let env = template["spec"]["containers"][0]["env"].as_array_mut().unwrap();
@@ -91,7 +93,7 @@ impl Application {
         apply(&workload.to_string());
     }
 
-    /// The attempts of all replicas so far.
+    /// Returns the login attempts that all replicas have logged so far.
     fn attempts(&self) -> Vec<Attempt> {
         let log = fs::read_to_string(env::temp_dir().join("logins").join(self.name)).unwrap();
         let parse = |line: &str| {
@@ -109,12 +111,12 @@ impl Application {
 }
 
 struct Attempt {
-    /// When it ended, in seconds since the machine's start.
+    /// When the login attempt ended, in seconds since boot.
     uptime: f64,
     error: Option<String>,
 }
 
-/// The longest time in which no replica logged in, in seconds.
+/// Returns the longest interval without a successful login, in seconds.
 fn longest_gap(attempts: &[Attempt]) -> f64 {
     let logins = attempts.iter().filter(|attempt| attempt.error.is_none());
     let mut times: Vec<f64> = logins.map(|login| login.uptime).collect();
@@ -122,7 +124,8 @@ fn longest_gap(attempts: &[Attempt]) -> f64 {
     times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max)
 }
 
-/// Installs the chart with restarts allowed, and starts the applications on the database of the Tenant `orders`.
+/// Installs the chart with restarts enabled, creates the Tenant `orders`, and deploys the applications that use its
+/// database.
 fn start(helm_options: &str, rotation: &Value, applications: &[Application]) -> PostgreSql {
     helm::install(&format!("--set restarts.enabled=true {helm_options}"));
     let server = start_postgresql();
@@ -133,7 +136,8 @@ fn start(helm_options: &str, rotation: &Value, applications: &[Application]) -> 
         tenant["spec"]["rotation"] = rotation.clone();
     }
     apply(&tenant.to_string());
-    // The node has no image with a PostgreSQL client, so Pods mount the server's, with its libraries and their loader.
+    // The node has no image with a PostgreSQL client. Copy `psql`, its libraries and the dynamic loader to a folder that the
+    // Pods mount.
     sh(&format!(
         "cd $TMPDIR; mkdir --mode 777 logins psql; psql={}
          cp $psql $(ldd $psql | grep -o '/[^ ]*') psql
@@ -149,7 +153,7 @@ fn wait_for_pods() {
     sh("covenant status sctr --wait 3m; kubectl rollout status deployments,statefulsets");
 }
 
-/// The user name and the password in the delivered Secret.
+/// Returns the user name and password from the Tenant's Secret.
 fn delivered_login() -> [String; 2] {
     ["username", "password"]
         .map(|key| sh(&format!("kubectl get secret {SECRET} -o jsonpath={{.data.{key}}} | base64 -d")))
@@ -166,7 +170,7 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
         let server = start("", &Value::Null, &[DEPLOYMENT]);
         sh("kubectl get sctr --watch -o json &>$TMPDIR/contracts.json &");
         for round in 1..=2 {
-            // Some logins before the rotation mark where the gap begins.
+            // Include the last three logins before the rotation, so that the measured outage has a start time.
             let (old, before) = (delivered_login(), DEPLOYMENT.attempts().len().saturating_sub(3));
             sh(&format!("kubectl annotate --overwrite pgdb --all {ROTATE}={round}"));
             wait_for_pods();

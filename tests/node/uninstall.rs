@@ -1,4 +1,4 @@
-//! Covenant is removed in right and wrong orders while a team has a contract and a database.
+//! Tests uninstalling Covenant while a contract and a database exist, both in the documented order and in other orders.
 
 use covenant::controlplane::postgresql::PostgreSql;
 
@@ -6,14 +6,15 @@ use crate::harness::{apply, eventually, install, on_node, sh, start_postgresql};
 use crate::kustomize::OVERLAY;
 use crate::{helm, team};
 
-/// The first step of docs/install.md.
+/// Deletes all Tenants, Databases and Instances, which is the first uninstall step in docs/install.md.
 pub const OBJECTS: &str = "kubectl delete pgt --all -A; kubectl delete pgdb --all; kubectl delete pgi --all";
 
-/// What `helm uninstall` leaves.
+/// `kubectl` arguments that select the objects that `helm uninstall` does not delete.
 pub const KEPT: &str =
     "crd,validatingadmissionpolicy,validatingadmissionpolicybinding -l app.kubernetes.io/name=covenant";
 
-/// Without a controller, the garbage collector deletes the delivered Secrets. It finds new kinds only every 30 seconds.
+/// Waits until Kubernetes' garbage collector knows the Tenant kind; it discovers new kinds only every 30 seconds. Once the
+/// controller is gone, the garbage collector has to delete the Tenants' Secrets.
 pub fn wait_for_the_garbage_collector() {
     apply(
         "
@@ -25,15 +26,16 @@ spec: {databaseRef: {name: none}}",
     sh("kubectl delete pgt/probe --cascade=foreground");
 }
 
-/// Runs `kubectl delete`, and then the command that its warning proposes.
+/// Runs `kubectl delete`, and then runs the cleanup command that the resulting admission warning suggests.
 pub fn delete_and_follow_the_warning(what: &str) {
     let output = sh(&format!("kubectl delete {what} --ignore-not-found --wait=false 2>&1"));
     let (_, remedy) = output.lines().find_map(|line| line.split_once(", run: ")).expect(&output);
-    // The controller may still finish with an object or a kind, which fails the command.
+    // The command fails if the controller removes an object or a CRD at the same time, so retry until no CRD is left.
     eventually(&format!("{remedy} || true; test -z \"$(kubectl get crd -o name)\""));
 }
 
-/// Waits until the cluster has nothing of Covenant but the stored password. The database is still there.
+/// Waits until the stored database password is all that remains of Covenant in the cluster, and asserts that the database
+/// still exists.
 pub fn only_the_data_is_left(server: &PostgreSql) {
     eventually(
         "kinds=$(kubectl api-resources --verbs delete -o name | grep -v ^events | paste -sd,)

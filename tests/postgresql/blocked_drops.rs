@@ -1,4 +1,5 @@
-//! Whatever blocks a drop is named, and the statement in the message, run as it stands, lets the drop continue.
+//! Tests drops that PostgreSQL blocks. The message must name the blocker, and running the SQL from the message verbatim must
+//! unblock the drop.
 
 use covenant::api::conditions::DatabaseReason;
 use covenant::api::postgresql_database::ServerIdentity;
@@ -9,7 +10,7 @@ use postgres_protocol::escape::escape_identifier as quoted;
 use crate::server::{Names, Server, servers};
 use crate::statements::statements;
 
-/// A provisioned database. Its administrator is the test's own, so grants to it affect no other test.
+/// A provisioned database with its own administrator role, so that grants to that role do not affect other tests.
 struct Fixture<'a> {
     server: &'a Server,
     names: Names,
@@ -41,7 +42,8 @@ impl<'a> Fixture<'a> {
         self.administrator.drop_renamed_role(&self.names.uid).await
     }
 
-    /// The reason and the message for a step that must have failed.
+    /// Returns the condition reason and message that the controller would report for the failed `step`. Panics if the step
+    /// succeeded.
     async fn report(&self, step: Result<(), PgError>) -> (DatabaseReason, String) {
         let Names { database, role, uid, .. } = &self.names;
         let found = self.administrator.inspect(database, role, uid).await.unwrap();
@@ -115,7 +117,7 @@ async fn objects_and_databases_of_the_role_elsewhere_are_kept() {
 
 #[tokio::test]
 async fn sessions_of_other_roles_have_a_reason_of_their_own() {
-    // The server waits five seconds for such a session, so all cases run at once.
+    // Run all cases concurrently, because PostgreSQL waits five seconds for other sessions to end before it gives up.
     let cases = servers().iter().flat_map(|server| [(server, "analyst", ""), (server, "dba", "SUPERUSER")]);
     futures::future::join_all(cases.map(async |(server, visitor, attribute)| {
         let fixture = Fixture::new(server, visitor).await;

@@ -1,4 +1,5 @@
-//! Certificates as people create them with `openssl`, verified in real handshakes.
+//! Tests the verification of PostgreSQL server certificates in real TLS handshakes, including certificates created with
+//! `openssl`.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,7 +14,8 @@ use jiff::SignedDuration;
 
 use crate::start;
 
-/// The recipes of the PostgreSQL manual. Before OpenSSL 3.2, `x509 -req` without extensions creates X.509 version 1.
+/// A shell script that creates certificates as the PostgreSQL manual describes. With OpenSSL before 3.2, `x509 -req` without
+/// extensions creates X.509 version 1 certificates.
 const RECIPES: &str = r#"
 key="-nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256"
 self_signed() { openssl req -new -x509 -days 9 $key -subj "/CN=$2" -keyout $1.key -out $1.crt; }
@@ -40,7 +42,8 @@ issue by_leaf localhost other_name
 issue outside_limit localhost limited
 "#;
 
-/// Logs in to `localhost` by its name; an error is its message.
+/// Logs in to the server under the host name `localhost`. Returns the message of a certificate error, and panics on any
+/// other error.
 async fn log_in(server: &PostgreSql, ssl_mode: SslMode<'static>, ca: &str) -> Result<Session, String> {
     let endpoint = Endpoint {
         host: "localhost".to_owned(),
@@ -108,7 +111,7 @@ async fn an_expired_ca_is_not_trusted_and_the_expiry_of_a_current_one_is_known()
             .issue(LeafRequest::serving("localhost", in_days(-2), in_days(5)).dns_name("localhost"))
             .unwrap();
         serve(&server, &pair.cert_pem, pair.key_pem.pem());
-        // The second CA is valid for longer, and has not signed anything here.
+        // Also trust an unrelated CA that expires later. It must not hide the expiry of the CA that signed the certificate.
         match log_in(&server, SslMode::VerifyFull, &(ca.cert_pem() + &server.authority)).await {
             Err(message) => assert!(
                 days < 0 && message.contains("the CA of the server's certificate has expired"),

@@ -22,7 +22,7 @@ async fn database_in_use_is_renamed_and_dropped_and_its_names_are_free() {
 
         let successor = Names { uid: "uid-successor".to_owned(), ..Names::of("parked") };
         server.provision(&administrator, &successor).await;
-        // The second time there is nothing to do.
+        // Drop twice, to check that dropping is idempotent.
         for _ in 0..2 {
             administrator.drop_renamed_database(uid).await.unwrap();
             administrator.drop_renamed_role(uid).await.unwrap();
@@ -87,7 +87,7 @@ async fn half_dropped_database_can_still_be_renamed_and_dropped() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, .. } = &Names::of("broken");
         let evidence = server.provision(&administrator, names).await;
-        // This is how PostgreSQL marks an interrupted drop.
+        // Simulate an interrupted `DROP DATABASE`, which PostgreSQL marks with `datconnlimit = -2`.
         let oid = evidence.database_oid;
         server.sql("postgres", &format!("UPDATE pg_database SET datconnlimit = -2 WHERE oid = {oid}"));
 
@@ -120,7 +120,7 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
     for server in servers() {
         server.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'legacy-secret'");
         server.sql("postgres", "CREATE DATABASE \"Legacy\" OWNER legacy");
-        // Its sessions act as a role that may not drop the database.
+        // Make the owner's sessions start as another role, which is not allowed to drop the database.
         server.sql(
             "postgres",
             "CREATE ROLE legacy_group ROLE legacy; ALTER ROLE legacy SET role = legacy_group",

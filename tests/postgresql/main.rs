@@ -1,4 +1,4 @@
-//! Everything that is tested against real PostgreSQL servers.
+//! Tests that run against real PostgreSQL servers.
 //!
 //! `support` selects the versions, and [`PostgreSql::start`] finds or fetches their binaries.
 #![cfg(all(feature = "controller", feature = "demo"))]
@@ -22,7 +22,7 @@ mod support;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 use support::majors;
 
-/// A server of one test's own, with further lines of `postgresql.conf`.
+/// Starts a dedicated server for one test. `settings` is appended to `postgresql.conf`.
 fn start(major: u32, settings: &str) -> PostgreSql {
     let options = Options { settings: settings.to_owned(), ..Options::default() };
     PostgreSql::start(major, options).unwrap_or_else(|error| panic!("{error}"))

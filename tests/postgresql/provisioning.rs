@@ -103,7 +103,7 @@ async fn server_info_describes_the_server_and_its_contents() {
         let role = survey.roles.iter().find(|found| found.name == names.role).unwrap();
         assert_eq!(role.comment, marker(&names.uid));
         assert!(role.is_manageable);
-        // Another role created it, so the administrator cannot manage it.
+        // The superuser created `foreign_role`, so Covenant's administrator cannot manage it.
         let foreign = survey.roles.iter().find(|found| found.name == "foreign_role").unwrap();
         assert!(!foreign.is_manageable);
         assert!(!survey.roles.iter().any(|found| found.name == "postgres"));
@@ -137,7 +137,7 @@ async fn the_servers_log_has_no_password() {
 async fn a_locale_takes_effect_on_a_server_whose_template_uses_icu() {
     for major in majors().into_iter().filter(|major| *major >= 15) {
         let server = Server { major, server: start(major, "") };
-        // The template0 that initdb creates for ICU.
+        // Replace template0 with a database that uses ICU, as if initdb had run with `--locale-provider=icu`.
         server.sql(
             "postgres",
             "CREATE DATABASE icu TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en' IS_TEMPLATE true; \

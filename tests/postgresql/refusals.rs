@@ -1,5 +1,5 @@
-//! The kind of a refusal does not depend on its words. The PostgreSQL of conda-forge has no translations, so fakes stand in for a
-//! server that speaks German.
+//! Checks that login errors are classified without reading their text, which may be translated. conda-forge's PostgreSQL has
+//! no translations, so the tests fake a server that replies in German.
 
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -10,13 +10,14 @@ use covenant::controller::database::provision::Endpoint;
 
 use crate::server::{kind, servers};
 
-/// An ErrorResponse of PostgreSQL's protocol.
+/// Encodes an ErrorResponse message of the PostgreSQL wire protocol.
 fn error_response(code: &str, text: &str) -> Vec<u8> {
     let fields = format!("SFATAL\0C{code}\0M{text}\0\0");
     [&b"E"[..], &u32::try_from(fields.len() + 4).unwrap().to_be_bytes(), fields.as_bytes()].concat()
 }
 
-/// Reads the rest of a message that begins with `head` bytes of type and then its length.
+/// Reads one PostgreSQL protocol message. `head` is the number of bytes before the length field: 1 for the type byte, or 0
+/// for a startup message.
 fn read_message(mut stream: &TcpStream, head: usize) -> Vec<u8> {
     let mut message = vec![0; head + 4];
     stream.read_exact(&mut message).unwrap();
@@ -25,7 +26,7 @@ fn read_message(mut stream: &TcpStream, head: usize) -> Vec<u8> {
     message
 }
 
-/// How a login as `user` fails where `serve` answers.
+/// Tries to log in as `user` to a fake server that `serve` implements, and returns the kind of error.
 async fn refusal(user: &str, serve: impl FnOnce(TcpStream) + Send + 'static) -> PgErrorKind {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();

@@ -1,4 +1,5 @@
-//! One server per major version, shared by all tests. Each test has names of its own.
+//! One PostgreSQL server per major version, shared by all tests. Tests avoid conflicts by using unique database and role
+//! names.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::LazyLock;
@@ -12,7 +13,8 @@ use covenant::controlplane::postgresql::PostgreSql;
 
 use crate::{majors, start};
 
-/// Logs every statement, and lets some roles in by other ways than SCRAM over TLS.
+/// The shared servers. They log every statement, and require SCRAM over TLS except for a few roles that test other
+/// authentication methods.
 static SERVERS: LazyLock<Vec<Server>> = LazyLock::new(|| {
     let settings =
         "log_statement = all\nmax_prepared_transactions = 4\nlisten_addresses = '127.0.0.1, 127.0.0.2'";
@@ -30,7 +32,7 @@ static SERVERS: LazyLock<Vec<Server>> = LazyLock::new(|| {
     majors().into_iter().map(start).collect()
 });
 
-/// The servers of all majors under test.
+/// Returns one running server for each major version under test.
 pub fn servers() -> &'static [Server] {
     &SERVERS
 }
@@ -63,7 +65,8 @@ impl Server {
         Session::open(&self.endpoint(), &Login { user, password, database }).await
     }
 
-    /// Logs in as Covenant does: with a role that may create databases and roles, and is no superuser.
+    /// Logs in as the administrator role that Covenant would use. It has `CREATEDB` and `CREATEROLE`, but is not a
+    /// superuser.
     pub async fn administrator(&self) -> Session {
         self.login(&self.administrator, &self.administrator_password, "postgres").await.unwrap()
     }
@@ -72,14 +75,14 @@ impl Server {
         self.login("postgres", &self.superuser_password, database).await.unwrap()
     }
 
-    /// Runs statements as the superuser and gives back what they print.
+    /// Runs SQL as the superuser and returns psql's output. Panics if the SQL fails.
     pub fn sql(&self, database: &str, statements: &str) -> String {
         let output = self.psql(database, statements);
         assert!(output.is_success(), "{statements}: {}", output.stderr);
         output.stdout.trim().to_owned()
     }
 
-    /// Creates a role and its open database, and returns their identity.
+    /// Creates a role and a database that it can connect to. Returns their OIDs and the server's system identifier.
     pub async fn provision(&self, administrator: &Session, names: &Names) -> ServerIdentity {
         let Names { database, role, uid, password } = names;
         administrator.create_role(role, password, &marker(uid)).await.unwrap();
@@ -94,7 +97,7 @@ impl Server {
     }
 }
 
-/// What belongs to one PostgreSQLDatabase.
+/// The database name, role name, UID and password of one simulated PostgreSQLDatabase.
 pub struct Names {
     pub database: String,
     pub role: String,
@@ -113,7 +116,7 @@ impl Names {
     }
 }
 
-/// The kind of failure that a call ended with.
+/// Returns the kind of the error in `result`. Panics if it is `Ok`.
 pub fn kind<T>(result: Result<T, PgError>) -> PgErrorKind {
     result.err().expect("it succeeded").kind
 }

@@ -26,7 +26,7 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
         session.close().await;
         let session = Session::open(&endpoint, &login).await.expect("its place is free at once");
 
-        // It stops when the last session has ended, and takes no new ones.
+        // SIGTERM starts a smart shutdown: the server refuses new sessions, and stops when the existing ones end.
         let process = server.sql("postgres", "SELECT pg_read_file('postmaster.pid')");
         let stop = Command::new("kill").args(["-TERM", process.lines().next().unwrap()]).status();
         assert!(stop.unwrap().success());

@@ -1,4 +1,4 @@
-//! The servers that the other tests run against are what they promise to be.
+//! Tests the helper that starts PostgreSQL servers for the other tests.
 
 use std::net::TcpStream;
 use std::process::{Command, Stdio};
@@ -10,7 +10,8 @@ use covenant::controlplane::postgresql::{Options, PostgreSql};
 use crate::support::Frozen;
 use crate::{majors, start};
 
-/// Set only for a copy of this test binary, which then holds a server until it is killed.
+/// An environment variable that marks a child copy of this test binary. The child starts a server, writes its port to the
+/// file named by the variable, and waits to be killed.
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
 #[track_caller]
@@ -71,7 +72,7 @@ fn server_can_start_without_tls() {
 fn a_frozen_server_answers_nobody_until_it_is_thawed() {
     let server = start(majors()[0], "");
     std::thread::scope(|scope| {
-        // A session that was there before hangs like a new one.
+        // Open a session before freezing the server, to check that existing sessions hang too.
         let old = scope.spawn(|| server.psql("postgres", "SELECT pg_sleep(4)"));
         let sleeping = "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'";
         while rows(server.psql("postgres", sleeping)) == "0\n" {

@@ -1,20 +1,21 @@
-//! Reads the API server's audit log: who asked for what, when, and what came of it.
+//! Reads the API server's audit log, so that tests can check which requests were made.
 
 use std::collections::BTreeMap;
 
 use covenant::controlplane::ControlPlane;
 use serde::Deserialize;
 
-/// The flags with which kube-apiserver writes the log.
+/// The kube-apiserver flags that enable the audit log.
 pub const FLAGS: [&str; 4] = [
     concat!("--audit-policy-file=", env!("CARGO_MANIFEST_DIR"), "/tests/support/audit-policy.yaml"),
     "--audit-log-path=audit.log",
-    // Log each event before the client gets its response. Log rotation would hide the earliest events.
+    // Log each event before the client gets its response. The large maximum size prevents log rotation, which would hide the
+    // earliest events.
     "--audit-log-mode=blocking",
     "--audit-log-maxsize=1000",
 ];
 
-/// How every event begins.
+/// The prefix of every event in the audit log.
 pub const START: &str = r#"{"kind":"Event","apiVersion":"audit.k8s.io/v1""#;
 
 /// One finished request, as kube-apiserver logs it (`audit.k8s.io/v1`, `Event`).
@@ -23,27 +24,27 @@ pub const START: &str = r#"{"kind":"Event","apiVersion":"audit.k8s.io/v1""#;
 pub struct AuditEvent {
     /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`, or an HTTP method.
     pub verb: String,
-    /// Path and query.
+    /// The request's path and query string.
     #[serde(rename = "requestURI")]
     pub request_uri: String,
-    /// Who asked.
+    /// The user who sent the request.
     #[serde(default)]
     pub user: AuditUser,
-    /// The client's name for itself.
+    /// The request's `User-Agent` header.
     #[serde(default)]
     pub user_agent: String,
     /// The target object; `None` for non-resource paths.
     pub object_ref: Option<AuditObject>,
-    /// How it was answered.
+    /// The status of the response.
     pub response_status: Option<AuditStatus>,
-    /// When it came, RFC 3339.
+    /// When the API server received the request, in RFC 3339 format.
     pub request_received_timestamp: String,
-    /// When it was answered, RFC 3339.
+    /// When the API server responded, in RFC 3339 format.
     pub stage_timestamp: String,
-    /// What admission and authorization noted.
+    /// The audit annotations that admission and authorization added.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
-    /// The answer's body, for writes to Covenant's own kinds.
+    /// The response body. It is logged only for writes to Covenant's kinds.
     pub response_object: Option<serde_json::Value>,
 }
 
@@ -51,31 +52,31 @@ pub struct AuditEvent {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct AuditUser {
-    /// The user, for example `system:serviceaccount:covenant-system:covenant-webhook`.
+    /// The user name, for example `system:serviceaccount:covenant-system:covenant-webhook`.
     pub username: String,
-    /// The groups.
+    /// The groups that the user belongs to.
     pub groups: Vec<String>,
 }
 
-/// What a request was about.
+/// The object or collection that a request targets.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct AuditObject {
-    /// The plural resource.
+    /// The plural resource name, such as `secrets`.
     pub resource: String,
     /// The namespace; empty for cluster-scoped resources.
     pub namespace: String,
-    /// The name; empty for lists and for creations under a generated name.
+    /// The object's name. Empty for a list, and for a create with `generateName`.
     pub name: String,
     /// The API group; empty for the core group.
     pub api_group: String,
-    /// The version.
+    /// The API version, such as `v1`.
     pub api_version: String,
-    /// `status`, `token` and so on; empty for the object itself.
+    /// The subresource, such as `status` or `token`. Empty for the object itself.
     pub subresource: String,
 }
 
-/// How a request was answered.
+/// The status of the response to an audited request.
 #[derive(Clone, Debug, Deserialize)]
 pub struct AuditStatus {
     /// The HTTP status code.
@@ -83,13 +84,13 @@ pub struct AuditStatus {
 }
 
 impl AuditEvent {
-    /// Whether the request was sent with dry run.
+    /// Whether the request was a dry run.
     pub fn is_dry_run(&self) -> bool {
         self.request_uri.contains("dryRun=All")
     }
 
-    /// Whether the request was answered with success and may have changed something in the store. Reviews and token
-    /// requests are created without being stored, so they do not count.
+    /// Whether the request succeeded and may have changed a stored object. Dry runs, token requests, and token and access
+    /// reviews store nothing, so they do not count.
     pub fn is_write(&self) -> bool {
         let verb =
             matches!(self.verb.as_str(), "create" | "update" | "patch" | "delete" | "deletecollection");
@@ -102,18 +103,19 @@ impl AuditEvent {
     }
 }
 
-/// Every request that the API server has answered so far, in the order they were finished.
+/// Returns every request that the API server has completed so far, in order of completion.
 pub fn audit(plane: &ControlPlane) -> Vec<AuditEvent> {
     let bytes = std::fs::read(plane.folder().join("audit.log")).expect("the audit log");
-    // The last line may be half-written, even in the middle of a character.
+    // Decode lossily, because the last line may be half-written and end in the middle of a character.
     events(&String::from_utf8_lossy(&bytes)).expect("audit events")
 }
 
-/// The complete events in a log.
+/// Parses an audit log, ignoring an incomplete last line.
 pub fn events(log: &str) -> Result<Vec<AuditEvent>, String> {
     let complete = log.rsplit_once('\n').map_or("", |(complete, _)| complete);
     let parse = |(index, line): (usize, &str)| {
-        // An API server that is killed can leave half an event, and its successor goes on in the same line.
+        // Parse only the last event in the line. A killed API server can leave a partial event, and after a restart the next
+        // event is appended to the same line.
         let (_, event) = line.split_at(line.rfind(START).unwrap_or(0));
         serde_json::from_str(event).map_err(|error| format!("line {}: {error}", index + 1))
     };

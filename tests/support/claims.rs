@@ -1,4 +1,5 @@
-//! Objects and edits that the CRDs' validation accepts or refuses.
+//! Test cases for the validation of PostgreSQLInstances, PostgreSQLDatabases and PostgreSQLTenants: creates and updates,
+//! each with its expected errors.
 
 mod databases;
 mod instances;
@@ -8,23 +9,23 @@ mod tenants;
 use covenant::api::Kind;
 use serde_json::{Value, json};
 
-/// One line of the table.
+/// One validation test case: an object to create, optionally an update, and the expected errors.
 pub struct Case {
-    /// What is tried, for the message of a failure.
+    /// A description of the case, shown when it fails.
     pub what: &'static str,
     pub kind: Kind,
     /// The object's name. By default it is derived from the case's index.
     pub name: Option<String>,
     pub spec: Value,
-    /// Written to the status before the edit.
+    /// The status to write to the object before `edit` is applied.
     pub status: Value,
-    /// A merge patch for the stored object. Without one, the create itself is tested.
+    /// A merge patch to apply after creating the object. If `None`, the case tests the create itself.
     pub edit: Option<Value>,
-    /// Exactly the expected errors, as field and message substring. Empty if the object is accepted.
+    /// All expected errors, each as a field path and a substring of the message. Empty if the object must be accepted.
     pub faults: Vec<(&'static str, &'static str)>,
 }
 
-/// A valid Instance's spec, changed by a merge patch.
+/// Returns a valid Instance spec with the merge patch `change` applied.
 pub fn instance(change: Value) -> Value {
     let spec = json!({
         "endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"},
@@ -33,7 +34,7 @@ pub fn instance(change: Value) -> Value {
     merged(spec, change)
 }
 
-/// A valid Database's spec, changed by a merge patch.
+/// Returns a valid Database spec with the merge patch `change` applied.
 pub fn database(change: Value) -> Value {
     let spec = json!({
         "instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders_app", "source": "Provision",
@@ -41,7 +42,7 @@ pub fn database(change: Value) -> Value {
     merged(spec, change)
 }
 
-/// A valid Tenant's spec that asks for a new database, changed by a merge patch.
+/// Returns a valid Tenant spec that provisions a new database, with the merge patch `change` applied.
 pub fn tenant(change: Value) -> Value {
     merged(json!({"provision": {"instanceRef": {"name": "main"}}}), change)
 }
@@ -91,13 +92,13 @@ impl Case {
         Self { status, ..self }
     }
 
-    /// The object's name, unique among the cases.
+    /// Returns the name for the case's object: `name` if set, otherwise one derived from the case's index.
     pub fn object_name(&self, place: usize) -> String {
         self.name.clone().unwrap_or_else(|| format!("case{place}"))
     }
 }
 
-/// The whole table.
+/// Returns the test cases for all three kinds.
 pub fn cases() -> Vec<Case> {
     let parts = [
         instances::cases(),

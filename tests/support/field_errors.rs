@@ -1,6 +1,7 @@
-//! Compares our findings' wording with Kubernetes' own field errors for the same error and value.
+//! Compares the wording of our validation errors with Kubernetes' field errors.
 //!
-//! `tests/field_errors.jsonl` was written by the Kubernetes library itself, with the program in `tests/go-oracle/field`.
+//! The program in `tests/go-oracle/field` generated the expected texts in `tests/field_errors.jsonl`, using Kubernetes' own
+//! library.
 
 use covenant::rules::field::FieldPath;
 use covenant::rules::finding::{Finding, Shown};
@@ -38,7 +39,7 @@ fn finding(row: &Value) -> Finding {
     }
 }
 
-/// Compares every row. Returns the number of rows and the differences.
+/// Compares our wording with each row of `field_errors.jsonl`. Returns the number of rows and the mismatches.
 pub fn compare() -> (usize, Vec<String>) {
     let (mut rows, mut wrong) = (0, Vec::new());
     for line in ROWS.lines() {

@@ -1,16 +1,16 @@
-//! Builds the Go programs under `tests/`, which run the libraries of other tools.
+//! Builds the Go programs under `tests/`, which let tests call the Go libraries of other tools.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Builds the module `tests/NAME`, and returns the program.
+/// Builds the Go module `tests/<name>`, and returns the path of the executable.
 pub fn build(name: &str) -> PathBuf {
-    // The test runner captures print macros.
+    // Write to stderr directly, because the test runner captures `eprintln!`.
     let _ = writeln!(std::io::stderr(), "building tests/{name}; only the first time takes minutes");
     let program = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     let built = Command::new("go")
-        // Optimizing would take longer than the program ever runs.
+        // Disable optimizations (`-N -l`): they would cost more build time than they save at run time.
         .args(["build", "-mod=readonly", "-trimpath", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"])
         .arg(&program)
         .arg(".")

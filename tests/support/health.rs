@@ -1,15 +1,15 @@
-//! The health listener of a process on this machine, and a port for one.
+//! Helpers to query the health and metrics endpoints of a local webhook or controller process.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
 
-/// A port that no other test gets.
+/// Returns a free port that no other test will be given.
 pub fn free_port() -> u16 {
     covenant::controlplane::free_port().expect("a port")
 }
 
-/// Sends a GET to the listener. Returns the status and body, or `None` if nothing listens.
+/// Sends an HTTP GET to a local port. Returns the status and body, or `None` if nothing is listening.
 pub fn ask(port: u16, path: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(10))).ok()?;
@@ -20,7 +20,7 @@ pub fn ask(port: u16, path: &str) -> Option<(u16, String)> {
     Some((code, answer.split_once("\r\n\r\n")?.1.to_owned()))
 }
 
-/// The value of one line of the metrics; 0 when there is no such line.
+/// Scrapes `/metrics`, and returns the value of the series `line`, or 0 if the series does not exist.
 #[track_caller]
 pub fn metric(port: u16, line: &str) -> f64 {
     let (_, text) = ask(port, "/metrics").expect("the health listener answers");

@@ -1,5 +1,5 @@
-//! A separate control plane with the shipped manifests and a webhook process under its service account. Other tests share a
-//! control plane without the webhook, so that it cannot block them.
+//! A control plane with the shipped manifests and a running webhook. It is separate from the control plane that other tests
+//! share, so that the webhook cannot reject their objects.
 
 use std::path::Path;
 use std::process::Command;
@@ -14,31 +14,31 @@ use serde_json::{Value, json};
 use crate::support::health::{ask, free_port};
 use crate::support::{Finished as _, eventually, start_control_plane, wait_for_definitions};
 
-/// The name that API servers call the webhook by.
+/// The DNS name that the API server expects in the webhook's certificate.
 pub const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
-/// The control plane with Covenant in it.
+/// A control plane with Covenant's manifests applied and its webhook running.
 pub struct Installation {
     pub plane: ControlPlane,
-    /// Where the webhook listens.
+    /// The webhook's HTTPS port.
     pub port: u16,
     health_port: u16,
-    /// The CA of the webhook's certificate, PEM.
+    /// The CA that signed the webhook's certificate, as PEM.
     pub bundle: String,
 }
 
-/// Shared by all tests of this process.
+/// Returns the installation that all tests in this process share, starting it on first use.
 pub fn installation() -> &'static Installation {
     static SHARED: OnceLock<Installation> = OnceLock::new();
     SHARED.get_or_init(Installation::new)
 }
 
-/// A file of `manifests/`.
+/// Returns the absolute path of `manifests/<path>`.
 pub fn shipped(path: &str) -> String {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests").join(path).display().to_string()
 }
 
-/// Writes the webhook's certificate and key into `folder` and returns the CA, PEM.
+/// Writes the webhook's certificate and key into `folder`, and returns the CA certificate as PEM.
 fn make_certificate(folder: &Path) -> String {
     let now = covenant::process::clock::now();
     let hour = jiff::SignedDuration::from_hours(1);
@@ -51,12 +51,12 @@ fn make_certificate(folder: &Path) -> String {
 }
 
 impl Installation {
-    /// Starts an installation for the caller alone.
+    /// Starts a new control plane that no other test uses, and installs Covenant in it.
     pub fn new() -> Self {
         Self::on(start_control_plane().expect("a control plane"))
     }
 
-    /// Installs into a control plane that the caller has started.
+    /// Installs Covenant in an existing control plane, and waits until the webhook rejects invalid objects.
     pub fn on(plane: ControlPlane) -> Self {
         let (port, health_port) = (free_port(), free_port());
         let bundle = make_certificate(plane.folder());
@@ -69,8 +69,8 @@ impl Installation {
         installation
     }
 
-    /// Applies the shipped configuration with this failurePolicy for CREATE and UPDATE, this port and this CA (PEM). DELETE
-    /// stays at Ignore, as in production. The API server picks it up a moment later.
+    /// Applies the shipped webhook configuration with the given port and CA (PEM). `policy` is the `failurePolicy` for
+    /// CREATE and UPDATE; DELETE keeps `Ignore`, as in production. The API server takes a moment to pick up the change.
     pub fn configure(&self, policy: &str, port: u16, authority: &str) {
         let text = std::fs::read_to_string(shipped("webhook/validating-webhook-configuration.yaml")).unwrap();
         let mut configuration: Value = serde_saphyr::from_str(&text).unwrap();
@@ -85,24 +85,24 @@ impl Installation {
         self.apply(&configuration);
     }
 
-    /// The same with the webhook's own endpoint.
+    /// Like [`configure`](Self::configure), with the port and CA of this installation's webhook.
     pub fn configure_own(&self, policy: &str) {
         self.configure(policy, self.port, &self.bundle);
     }
 
-    /// Starts the webhook as it runs in production: its own process, its own service account.
+    /// Starts the webhook as in production: as a separate process, under its own service account.
     pub fn start_webhook(&self) {
         let kubeconfig =
             self.plane.kubeconfig_for_service_account("covenant-system", "covenant-webhook").unwrap();
         self.start_webhook_with(&kubeconfig);
     }
 
-    /// Starts the webhook with another kubeconfig.
+    /// Starts the webhook with the given kubeconfig.
     pub fn start_webhook_with(&self, kubeconfig: &Path) {
         self.start_webhook_as(kubeconfig, &[]);
     }
 
-    /// Starts the webhook with another kubeconfig and further flags.
+    /// Starts the webhook with the given kubeconfig and extra flags.
     pub fn start_webhook_as(&self, kubeconfig: &Path, flags: &[&str]) {
         let folder = self.plane.folder();
         let mut webhook = Command::new(env!("CARGO_BIN_EXE_covenant-webhook"));
@@ -113,25 +113,26 @@ impl Installation {
             format!("--tls-cert-file={}", folder.join("webhook.crt").display()),
             format!("--tls-key-file={}", folder.join("webhook.key").display()),
             "--drain-delay=0s".to_owned(),
-            // Tests read each review's outcome from the log.
+            // Log at debug level, because tests read each review's outcome from the log.
             "--log-level=debug".to_owned(),
         ]);
         webhook.args(flags);
         self.plane.processes().start("webhook", webhook).unwrap();
     }
 
-    /// Ends the webhook at once.
+    /// Kills the webhook with SIGKILL, and waits for it to exit.
     pub fn kill_webhook(&self) {
         self.plane.processes().signal("webhook", Signal::KILL);
         self.plane.processes().wait("webhook", Duration::from_secs(10)).unwrap();
     }
 
-    /// Waits until an invalid object is refused. Until the webhook answers, failurePolicy Ignore lets it pass.
+    /// Waits until the API server calls the webhook successfully, by retrying an invalid contract until the webhook rejects
+    /// it.
     pub fn wait_until_asked(&self) {
         let faulty = shipped("samples/refused/contract-five-faults.yaml");
         eventually("the webhook is asked", || {
             let output = self.kubectl(&["create", "--dry-run=server", "-f", &faulty]);
-            // Check the message, because the webhook call itself may have failed.
+            // Look for the webhook's message, because kubectl also fails if the API server cannot reach the webhook.
             output.stderr.contains("spec.requiredKeys[0].envName").then_some(())
         });
     }
@@ -154,19 +155,20 @@ impl Installation {
         name.to_owned()
     }
 
-    /// What the webhook's health listener answers; None while nobody listens.
+    /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.
     pub fn webhook_health(&self, path: &str) -> Option<(u16, String)> {
         ask(self.health_port, path)
     }
 
-    /// The lines that the webhook has logged about objects of this name. A line may come later than the answer.
+    /// Returns the webhook's log entries for reviews of objects called `name`. An entry may be written after the response is
+    /// sent, so callers should poll.
     pub fn logged_reviews(&self, name: &str) -> Vec<Value> {
         let log = self.webhook_log();
         let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
         lines.filter(|line| line["message"] == "review" && line["name"] == name).collect()
     }
 
-    /// The log of the webhook's process.
+    /// Returns everything that the webhook has logged so far.
     pub fn webhook_log(&self) -> String {
         std::fs::read_to_string(self.plane.processes().log_file("webhook")).unwrap()
     }

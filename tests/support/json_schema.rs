@@ -1,9 +1,9 @@
-//! Validates a value against a JSON Schema, for the keywords that our schemas use. An unknown keyword fails, so that
-//! nothing passes unchecked.
+//! A minimal JSON Schema validator that supports only the keywords that our schemas use. It panics on any other keyword, so
+//! that no constraint is silently ignored.
 
 use serde_json::Value;
 
-/// The errors in `value`, each with its path. Empty if it is valid.
+/// Validates `value` against `schema`, and returns the errors, each prefixed with its path.
 pub fn faults(schema: &Value, value: &Value) -> Vec<String> {
     let mut found = Vec::new();
     Judge { root: schema, found: &mut found }.judge(schema, value, "");
@@ -23,7 +23,7 @@ impl Judge<'_> {
         };
         for (keyword, wanted) in keywords {
             match keyword.as_str() {
-                // These do not affect validity, or are checked together below.
+                // `fields` checks the last three of these keywords. The others do not affect validity.
                 "$schema"
                 | "$defs"
                 | "title"

@@ -1,13 +1,21 @@
-//! What tests against a real API server share: one control plane for the whole test process, started on first use,
-//! and a namespace of its own for each test.
+//! Helpers for tests against a real API server. All tests in a process share one control plane, which starts on first use
+//! and stops when the process exits. Each test gets its own namespace.
 //!
-//! `COVENANT_TEST_KUBERNETES` chooses the version (`1.34`); without it the one in `KUBEBUILDER_ASSETS` runs, else 1.34. At the
-//! end of the process everything ends by itself.
+//! `COVENANT_TEST_KUBERNETES` selects the Kubernetes version, such as `1.34`. If it is not set, the tests use the binaries
+//! in `KUBEBUILDER_ASSETS`, or else 1.34.
 //!
-//! The modules are helpers for several test crates: an installed Covenant ([`installation`]), certificate tests
-//! ([`certificates`]), misbehaving endpoints and proxies ([`probe`], [`fault`]), raw API requests ([`rest`]), valid and
-//! invalid claims ([`claims`]), health listeners ([`health`]), running the CLI ([`program`]), PostgreSQL versions
-//! ([`postgresql`]), and in-process controllers ([`running`]). They contain no tests.
+//! The submodules contain helpers for several test crates, and no tests:
+//!
+//! - [`installation`]: a control plane with a running webhook
+//! - [`certificates`]: the environment for certificate tests
+//! - [`probe`]: a scripted fake webhook
+//! - [`fault`]: a proxy that injects API server failures
+//! - [`rest`]: raw API requests
+//! - [`claims`]: validation test cases for the PostgreSQL kinds
+//! - [`health`]: health and metrics endpoints
+//! - [`program`]: running the CLI
+//! - [`postgresql`]: the PostgreSQL versions under test
+//! - [`running`]: controllers inside the test process
 
 pub mod audit;
 pub mod certificates;
@@ -47,13 +55,13 @@ pub fn binaries() -> Result<Binaries, String> {
     Binaries::obtain(asked).map_err(|error| error.to_string())
 }
 
-/// Starts a control plane that the caller owns. Most tests use the shared one.
+/// Starts a new control plane for the caller. Most tests should use the shared [`control_plane`] instead.
 pub fn start_control_plane() -> Result<ControlPlane, String> {
     ControlPlane::start(&binaries()?, &audit::FLAGS).map_err(|error| error.to_string())
 }
 
-/// A control plane for one test. The `'static` reference stays valid, but the processes stop on drop, so that they do not slow
-/// later tests.
+/// A dedicated control plane for one test. It is leaked to get a `'static` reference, but its processes stop on drop so that
+/// they do not slow down later tests.
 pub struct OwnControlPlane(&'static ControlPlane);
 
 impl OwnControlPlane {
@@ -84,15 +92,15 @@ pub fn control_plane() -> &'static ControlPlane {
     }
 }
 
-/// A client with the administrator's rights, on the runtime that this is called in.
+/// Creates a client with administrator permissions, tied to the current Tokio runtime.
 pub async fn admin_client(plane: &ControlPlane) -> kube::Client {
     let kubeconfig = Kubeconfig::read_from(plane.kubeconfig()).expect("a kubeconfig");
     let config = kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
     config.expect("a configuration").try_into().expect("a client")
 }
 
-/// Waits until all CustomResourceDefinitions are established and `kubectl` finds their kinds. `kubectl wait` would not do: it
-/// fails on a definition that has no conditions yet, and discovery lags behind the condition.
+/// Waits until API discovery lists the kinds of all CRDs. `kubectl wait` is not enough: it fails on a CRD that has no
+/// conditions yet, and discovery lags behind the `Established` condition.
 #[track_caller]
 pub fn wait_for_definitions(plane: &ControlPlane) {
     let kubectl = |arguments: &[&str]| plane.kubectl(arguments, None).expect("kubectl runs");
@@ -103,7 +111,7 @@ pub fn wait_for_definitions(plane: &ControlPlane) {
     });
 }
 
-/// Makes a namespace for one test and returns its name, which begins with `prefix`.
+/// Creates a namespace for one test and returns its name, which starts with `prefix`.
 pub fn namespace(prefix: &str) -> String {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let name = format!("{prefix}-{}", COUNT.fetch_add(1, Ordering::Relaxed));
@@ -111,8 +119,8 @@ pub fn namespace(prefix: &str) -> String {
     name
 }
 
-/// Writes an executable shell script. A child process writes it: otherwise a concurrent fork could inherit the open file, and
-/// running it would fail with ETXTBSY.
+/// Writes an executable shell script, using a child process. If this process opened the file, a fork in another thread could
+/// inherit the descriptor, and running the script would fail with ETXTBSY.
 pub fn script(path: &Path, text: &str) -> PathBuf {
     let mut command = Command::new("/bin/sh");
     command.args([
@@ -139,11 +147,11 @@ pub fn kubectl_on(plane: &ControlPlane, arguments: &[&str], input: Option<&str>)
     plane.kubectl(arguments, input).expect("kubectl runs").success()
 }
 
-/// Assertions on a finished `kubectl`.
+/// Assertions on the result of a `kubectl` command.
 pub trait Finished {
-    /// Its standard output; fails the test if it did not succeed.
+    /// Asserts that the command succeeded, and returns its stdout.
     fn success(self) -> String;
-    /// Its standard error; fails the test if it succeeded.
+    /// Asserts that the command failed, and returns its stderr.
     fn failure(self) -> String;
 }
 
@@ -161,19 +169,19 @@ impl Finished for Output {
     }
 }
 
-/// Waits until `look` finds something; fails the test when that takes longer than [`PATIENCE`].
+/// Calls `poll` until it returns `Some`, and returns that value. Fails the test after [`PATIENCE`].
 #[track_caller]
 pub fn eventually<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     eventually_or(what, look, String::new)
 }
 
-/// Like [`eventually`]. On a timeout, `instead` describes the actual state.
+/// Like [`eventually`], but on a timeout it calls `instead` to add the actual state to the failure message.
 #[track_caller]
 pub fn eventually_or<T>(what: &str, look: impl FnMut() -> Option<T>, instead: impl FnOnce() -> String) -> T {
     eventually_within(PATIENCE, what, look, instead)
 }
 
-/// Like [`eventually_or`], with another time limit.
+/// Like [`eventually_or`], with a custom timeout.
 #[track_caller]
 pub fn eventually_within<T>(
     limit: Duration,
@@ -188,7 +196,7 @@ pub fn eventually_within<T>(
             return found;
         }
         assert!(Instant::now() < end, "{what}: not within {} s{}", limit.as_secs(), instead());
-        // Polling may run a program, so sleep at least as long as the poll took.
+        // Sleep at least as long as the poll took, so that an expensive poll does not hog the CPU.
         std::thread::sleep(begun.elapsed().max(Duration::from_millis(50)));
     }
 }

@@ -4,7 +4,7 @@
 use std::ops::Deref;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
-/// The pooled resources, which live as long as the process.
+/// A pool of resources that are created on demand and never destroyed.
 pub struct Pool<T: 'static> {
     state: Mutex<State<T>>,
     changed: Condvar,
@@ -12,7 +12,7 @@ pub struct Pool<T: 'static> {
 
 struct State<T: 'static> {
     free: Vec<&'static T>,
-    /// How many may still be made.
+    /// How many more resources may be created before the pool reaches its limit.
     left: usize,
 }
 
@@ -22,11 +22,12 @@ pub struct Taken<T: Sync + 'static> {
     pool: &'static Pool<T>,
 }
 
-/// A permit to create a resource. It is returned if creation fails, so that others do not wait forever.
+/// A permit to create one resource. If creation panics, dropping the permit returns it to the pool, so that other tests do
+/// not wait forever.
 struct Place<T: 'static>(Option<&'static Pool<T>>);
 
 impl<T: Sync + 'static> Pool<T> {
-    /// A pool of at most `most`: more control planes at once would only share the same processors.
+    /// Creates an empty pool that holds at most `most` resources. Keep it small, because control planes compete for the CPU.
     pub const fn new(most: usize) -> Self {
         Self { state: Mutex::new(State { free: Vec::new(), left: most }), changed: Condvar::new() }
     }
@@ -35,7 +36,7 @@ impl<T: Sync + 'static> Pool<T> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Borrows a free resource, creating one if the limit allows it.
+    /// Borrows a free resource. If none is free, creates one with `make`, or blocks if the pool is at its limit.
     pub fn take(&'static self, make: impl FnOnce() -> T) -> Taken<T> {
         let mut state = self.state();
         loop {
@@ -65,7 +66,8 @@ impl<T> Drop for Place<T> {
 }
 
 impl<T: Sync> Taken<T> {
-    /// A `'static` reference to the resource, for the test's cleanup.
+    /// Returns a `'static` reference to the resource. Do not use it after dropping `self`, because another test may then
+    /// borrow the resource.
     pub fn as_static(&self) -> &'static T {
         self.thing
     }

@@ -3,8 +3,9 @@
 use covenant::controlplane::postgresql::{MAJORS, PostgreSql, is_in_reach, newest};
 use rustix::process::{Pid, Signal, kill_process};
 
-/// The major versions that `COVENANT_TEST_POSTGRESQL` names (`15,16,17`). Without it the oldest and the newest supported one,
-/// as far as they are there or can be fetched, else the newest that is there.
+/// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`). The default is the
+/// oldest and the newest supported version, each only if it is installed or can be downloaded. If neither is available, the
+/// newest installed version is used.
 pub fn majors() -> Vec<u32> {
     let asked = std::env::var("COVENANT_TEST_POSTGRESQL").unwrap_or_default();
     if !asked.is_empty() {
@@ -16,12 +17,12 @@ pub fn majors() -> Vec<u32> {
     if ends.is_empty() { vec![newest()] } else { ends }
 }
 
-/// A server that takes connections and answers nothing, until this is dropped.
+/// A guard that keeps a server paused with SIGSTOP until it is dropped. TCP connections still succeed, but get no response.
 #[must_use]
 pub struct Frozen<'a>(&'a PostgreSql);
 
 impl<'a> Frozen<'a> {
-    /// Freezes a running server with all its sessions. On other systems than Linux the sessions go on.
+    /// Pauses a running server and all its sessions. Existing sessions are paused only on Linux.
     pub fn new(server: &'a PostgreSql) -> Self {
         let frozen = Self(server);
         kill_process(frozen.pid().expect("the server runs"), Signal::STOP).expect("the server stops");
@@ -34,7 +35,8 @@ impl<'a> Frozen<'a> {
         Pid::from_raw(lock.lines().next()?.parse().ok()?)
     }
 
-    /// A stopped server reaps no children, so none of these PIDs can have been reused.
+    /// Sends `signal` to the server's child processes. Their PIDs cannot have been reused, because the paused server does
+    /// not reap its children.
     fn signal_sessions(&self, signal: Signal) {
         let Some(server) = self.pid().map(Pid::as_raw_pid) else { return };
         let sessions =

@@ -1,5 +1,5 @@
-//! A scripted admission endpoint over real TLS. It returns the responses that a test gives it and records the requests,
-//! to show how a real API server calls webhooks.
+//! A fake admission webhook, served over real TLS. It returns scripted responses and records the requests, so that tests can
+//! observe how a real API server calls webhooks.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -17,50 +17,50 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
 use tokio_rustls::TlsAcceptor;
 
-/// One recorded request.
+/// One request that the fake webhook received.
 #[derive(Clone, Debug)]
 pub struct Call {
     /// HTTP version of the request.
     pub version: Version,
-    /// Server name of the TLS handshake.
+    /// The server name (SNI) that the client sent in the TLS handshake.
     pub server_name: Option<String>,
     /// The `Host` header.
     pub host: String,
     /// The `User-Agent` header.
     pub user_agent: String,
-    /// Path and query.
+    /// The request's path and query string.
     pub target: String,
-    /// The review that was sent.
+    /// The AdmissionReview in the request body.
     pub review: Value,
 }
 
-/// What the endpoint answers.
+/// The response that the fake webhook sends.
 #[derive(Clone, Debug)]
 pub struct Reply {
     /// HTTP status.
     pub status: u16,
     /// Additional headers.
     pub headers: Vec<(&'static str, &'static str)>,
-    /// The body; `None` builds a review from `response`.
+    /// The raw response body. If `None`, the body is an AdmissionReview that contains `response`.
     pub body: Option<String>,
-    /// The `response` of the review; the uid is filled in where it is missing.
+    /// The `response` field of the AdmissionReview. If it has no `uid`, the request's is used.
     pub response: Value,
-    /// How long to wait first.
+    /// How long to wait before responding.
     pub delay: Duration,
 }
 
 impl Reply {
-    /// A review with this `response`.
+    /// An HTTP 200 reply whose AdmissionReview contains `response`.
     pub fn review(response: Value) -> Self {
         Self { status: 200, headers: Vec::new(), body: None, response, delay: Duration::ZERO }
     }
 
-    /// An HTTP error with these headers.
+    /// A raw HTTP reply with this status, headers and body.
     pub fn http(status: u16, headers: &[(&'static str, &'static str)], body: &str) -> Self {
         Self { status, headers: headers.to_vec(), body: Some(body.to_owned()), ..Self::review(Value::Null) }
     }
 
-    /// Allows the request.
+    /// A reply that admits the request.
     pub fn allow() -> Self {
         Self::review(serde_json::json!({"allowed": true}))
     }
@@ -68,19 +68,19 @@ impl Reply {
 
 type Script = Arc<dyn Fn(&Value, usize) -> Reply + Send + Sync>;
 
-/// The endpoint; it stops with its runtime, which it owns.
+/// A running fake webhook. It has its own Tokio runtime, and stops on drop.
 pub struct Probe {
-    /// Where it listens.
+    /// The address that the fake webhook listens on.
     pub address: SocketAddr,
-    /// The CA that signed its certificate, PEM.
+    /// The CA that signed the fake webhook's certificate, as PEM.
     pub ca_pem: String,
     calls: Arc<Mutex<Vec<Call>>>,
     _runtime: tokio::runtime::Runtime,
 }
 
 impl Probe {
-    /// Starts an endpoint whose certificate names `names` and 127.0.0.1. `script` gets the review and the count of
-    /// calls before this one.
+    /// Starts a fake webhook whose certificate is valid for `names` and 127.0.0.1. `script` computes each reply from the
+    /// AdmissionReview and the number of earlier calls.
     pub fn start(names: &[&str], script: impl Fn(&Value, usize) -> Reply + Send + Sync + 'static) -> Self {
         let now = covenant::process::clock::now();
         let hour = jiff::SignedDuration::from_hours(1);
@@ -112,7 +112,7 @@ impl Probe {
         Self { address, ca_pem: authority.cert_pem(), calls, _runtime: runtime }
     }
 
-    /// Every call so far.
+    /// Returns all requests received so far.
     pub fn calls(&self) -> Vec<Call> {
         self.calls.lock().unwrap().clone()
     }

@@ -1,11 +1,11 @@
-//! A run of the program as a person sees it.
+//! Runs a program and captures its exit code and output.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-/// A run's exit code and output.
+/// The exit code, stdout and stderr of a finished program.
 pub struct Run {
     pub code: i32,
     pub out: String,
@@ -18,11 +18,11 @@ impl Run {
     }
 }
 
-/// Runs `command` to its end with `input` piped in.
+/// Runs `command` with `input` on its stdin, and waits for it to exit.
 pub fn run(command: &mut Command, input: &str) -> Run {
     let mut child =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    // The program does not read its input if the flags are invalid.
+    // Ignore a broken pipe: the program exits without reading its input if the flags are invalid.
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
     let output = child.wait_with_output().unwrap();
     Run {

@@ -1,4 +1,5 @@
-//! The metrics that the source registers. A running process would not do: it omits a metric until that has a series.
+//! Lists Covenant's metrics by parsing the source code. Scraping a running process would miss the metrics that have no
+//! series yet.
 
 use regex::Regex;
 
@@ -27,7 +28,7 @@ fn registered(source: &str) -> Vec<Metric> {
     let call =
         Regex::new(r#"(?:\.register\(|(\w+): add\(\s*registry,)\s*"(covenant_\w+)",\s*"([^"]+)""#).unwrap();
     let metric = |found: regex::Captures<'_>| {
-        // Histograms need their buckets, so only they are registered without `add`.
+        // A metric that is registered without the `add` helper is a histogram, because only histograms need buckets.
         let type_ =
             found.get(1).map_or_else(|| "histogram".to_owned(), |field| type_of(field.as_str(), source));
         let suffix = if type_ == "counter" { "_total" } else { "" };

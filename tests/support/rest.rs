@@ -1,4 +1,4 @@
-//! Requests to the API server with everything that comes back: code, body and warnings.
+//! Raw HTTP requests to the API server, for tests that need the status code, body and warnings of the response.
 
 use covenant::controlplane::ControlPlane;
 use http::{Method, Request};
@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 
 use crate::support::{PATIENCE, admin_client, control_plane};
 
-/// The content types of patches.
+/// The content type of a JSON merge patch. The next two are for JSON patch and server-side apply.
 pub const MERGE: &str = "application/merge-patch+json";
 pub const JSON: &str = "application/json-patch+json";
 pub const APPLY: &str = "application/apply-patch+yaml";
 
-/// What the API server answered.
+/// A response from the API server.
 #[derive(Debug)]
 pub struct Answer {
     pub code: u16,
@@ -22,18 +22,18 @@ pub struct Answer {
     pub warnings: Vec<String>,
 }
 
-/// One cause of a refusal: the field and what is said about it.
+/// One entry in `details.causes` of an error response: the field path and the message.
 pub type Cause = (String, String);
 
 impl Answer {
-    /// The body of a success; fails the test for anything else.
+    /// Asserts that the status code is 2xx, and returns the body.
     #[track_caller]
     pub fn success(self, what: &str) -> Value {
         assert!((200..300).contains(&self.code), "{what}: {self:#?}");
         self.body
     }
 
-    /// The causes of a 422 Invalid response; fails the test for anything else.
+    /// Asserts that the response is 422 Invalid, and returns its causes.
     #[track_caller]
     pub fn causes(&self, what: &str) -> Vec<Cause> {
         assert!(self.code == 422 && self.body["reason"] == "Invalid", "{what}: {self:#?}");
@@ -43,7 +43,7 @@ impl Answer {
     }
 }
 
-/// An administrator's client for a control plane.
+/// An HTTP client for the API server, with administrator permissions.
 #[derive(Clone)]
 pub struct Rest {
     client: Client,
@@ -64,7 +64,7 @@ impl Rest {
         self.send(Method::GET, path, "application/json", None).await
     }
 
-    /// A list as `kubectl get` asks for it: with the printer columns.
+    /// Lists `path` as a Table, like `kubectl get`, and returns the name and priority of each printer column.
     pub async fn columns(&self, path: &str) -> Vec<(String, i64)> {
         let table = self.send(Method::GET, path, "application/json;as=Table;v=v1;g=meta.k8s.io", None).await;
         let table = table.success(path);
@@ -96,7 +96,7 @@ impl Rest {
         self.send(Method::DELETE, path, "application/json", None).await
     }
 
-    /// A deletion that says what becomes of the dependants: `Background`, `Foreground` or `Orphan`.
+    /// Deletes an object with this propagation policy: `Background`, `Foreground` or `Orphan`.
     pub async fn delete_with(&self, path: &str, propagation: &str) -> Answer {
         let options = json!({"kind": "DeleteOptions", "apiVersion": "v1", "propagationPolicy": propagation});
         self.send(Method::DELETE, path, "application/json", Some(("application/json", &options))).await
@@ -118,7 +118,7 @@ impl Rest {
         Answer { code, body, warnings }
     }
 
-    /// Polls until `look` accepts the response; fails the test after [`PATIENCE`].
+    /// GETs `path` until `accept` returns `Some` for the response. Fails the test after [`PATIENCE`].
     pub async fn eventually<T>(
         &self,
         what: &str,

@@ -1,4 +1,5 @@
-//! Parts of the controller inside the test process, with a runtime of their own that can be dropped.
+//! Runs parts of the controller inside the test process. They get their own Tokio runtime, so that a test can simulate a
+//! crash by dropping it.
 
 use std::path::Path;
 
@@ -9,7 +10,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::support::PATIENCE;
 
-/// The running tasks. Dropping this aborts them.
+/// The controller's running tasks. Dropping this value aborts them.
 pub struct Running {
     runtime: Option<Runtime>,
     stop: CancellationToken,
@@ -17,7 +18,8 @@ pub struct Running {
 }
 
 impl Running {
-    /// Runs `begin`, which spawns the tasks and may wait until they are ready.
+    /// Connects with `kubeconfig` and calls `begin` on a new runtime. `begin` spawns the tasks, and may wait until they are
+    /// ready.
     pub fn start(
         kubeconfig: &Path,
         begin: impl AsyncFnOnce(Client, &TaskTracker, &CancellationToken),
@@ -34,12 +36,12 @@ impl Running {
         Self { runtime: Some(runtime), stop, tasks }
     }
 
-    /// Aborts the tasks, like a crash.
+    /// Aborts the tasks, to simulate a crash.
     pub fn kill(self) {
         drop(self);
     }
 
-    /// Shuts down gracefully.
+    /// Cancels the tasks, and waits for them to shut down gracefully.
     pub fn stop(self) {
         self.stop.cancel();
         if let Some(runtime) = &self.runtime {

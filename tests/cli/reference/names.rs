@@ -1,4 +1,4 @@
-//! Annotations, labels and finalizers, from the doc comments of their constants.
+//! Generates the reference page for annotations, labels and finalizers from the doc comments of their constants.
 
 use regex::Regex;
 
@@ -11,7 +11,7 @@ fn annotations_and_labels() {
     let source = read(NAMES);
     let constant = Regex::new(r#"((?:///.*\n)+)pub(?:\(crate\))? const (\w+): &str =\s+"([^"]*)";"#).unwrap();
     let constants: Vec<[&str; 3]> = constant.captures_iter(&source).map(|found| found.extract().1).collect();
-    // A link to another constant stands for its value.
+    // Replace each doc link to another constant with that constant's value.
     let plain = |doc: &str| {
         let resolve =
             |text: String, [_, name, value]: &[&str; 3]| text.replace(&format!("[`{name}`]"), &code(value));

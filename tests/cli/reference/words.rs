@@ -1,10 +1,11 @@
-//! Conditions, reasons, phases and rules, from the list that `covenant explain` uses.
+//! Generates the reference pages for conditions, reasons, phases and rules from the terms that `covenant explain` knows.
 
 use covenant::cli::words::{self, Word};
 
 use super::{Page, code};
 
-/// The words by what they belong to, in the order of their definition.
+/// Groups the terms of `covenant explain` under Markdown headings, in definition order. Returns only the rule identifiers if
+/// `are_rules` is true, and only the other terms otherwise.
 fn groups(are_rules: bool) -> Vec<(String, Vec<Word>)> {
     let mut groups: Vec<(String, Vec<Word>)> = Vec::new();
     for word in words::all().into_iter().filter(|word| word.word.contains('/') == are_rules) {

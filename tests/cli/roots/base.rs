@@ -1,4 +1,4 @@
-//! `scan --base` reports what a change breaks.
+//! Tests `scan --base`, which reports only the findings that are new since a Git revision.
 
 use super::{Repository, deployment, expected, external};
 use crate::check::harness::run;
@@ -112,7 +112,7 @@ fn a_revision_that_cannot_be_read_is_refused_with_the_remedy() {
     let url = format!("file://{}", repository.0.0.display());
     repository.git(&["clone", "-q", "--depth=1", &url, "shallow"]);
     assert!(refusal("shallow", &[".", "--base", "HEAD^"]).contains("git fetch --unshallow"));
-    // Git would fetch the missing file if it were allowed to.
+    // A partial clone lacks old file contents. The scan must report that instead of letting Git download them.
     repository.git(&["clone", "-q", "--filter=blob:none", &url, "partial"]);
     assert!(
         refusal("partial", &[".", "--base", "HEAD^"]).contains("\"prod/mail.yaml\"; clone without --filter")

@@ -1,4 +1,5 @@
-//! `check` builds kustomizations as `scan` does, and lowers nothing.
+//! Tests `check` on kustomizations. It builds them like `scan`, but does not turn errors into warnings when it has to skip a
+//! build step.
 
 use super::{Repository, external};
 use crate::check::harness::{GOOD, SECRET};

@@ -1,4 +1,4 @@
-//! `--exclude` and `.covenant.yaml`.
+//! Tests the `--exclude` flag and the configuration file `.covenant.yaml`.
 
 use super::{Repository, deployment, expected, external};
 

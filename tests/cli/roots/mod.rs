@@ -1,4 +1,7 @@
-//! `scan` and `check` at the root of a repository: which roots share makers, `--base`, and `.covenant.yaml`.
+//! Tests `scan` and `check` on whole Git repositories.
+//!
+//! A *root* is a set of objects that are applied together, such as a kustomize overlay. A *maker* is an object that creates
+//! a Secret, such as an ExternalSecret.
 
 mod base;
 mod check;
@@ -12,7 +15,7 @@ use serde_json::Value;
 use crate::check::harness::{Folder, run};
 use crate::program::Run;
 
-/// Keeps the developer's own settings of Git out of the tests.
+/// Environment variables that keep the developer's Git configuration out of the tests.
 pub(crate) const GIT_ENVIRONMENT: [(&str, &str); 6] = [
     ("GIT_CONFIG_GLOBAL", "/dev/null"),
     ("GIT_CONFIG_NOSYSTEM", "1"),
@@ -22,7 +25,7 @@ pub(crate) const GIT_ENVIRONMENT: [(&str, &str); 6] = [
     ("GIT_COMMITTER_EMAIL", "test@example.com"),
 ];
 
-/// A Git repository of one test.
+/// A temporary Git repository for one test.
 struct Repository(Folder);
 
 impl Repository {
@@ -32,7 +35,8 @@ impl Repository {
         repository
     }
 
-    /// `base` has a Deployment that takes the key `token` of Secret `mail`. Each overlay makes that Secret.
+    /// Creates a repository with a kustomize base and the given overlays. The base has a Deployment that reads the key
+    /// `token` of Secret `mail`. Each overlay adds an ExternalSecret that creates this Secret.
     fn with_overlays(name: &str, overlays: &[&str]) -> Self {
         let repository = Self::new(name);
         repository.kustomization("base", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
@@ -47,7 +51,7 @@ impl Repository {
         self
     }
 
-    /// A kustomization that lists these files, followed by the lines `more`.
+    /// Writes `files` into `folder`, with a `kustomization.yaml` that lists them as resources and ends with the text `more`.
     fn kustomization(&self, folder: &str, more: &str, files: &[(&str, &str)]) -> &Self {
         let mut text = "resources:\n".to_owned();
         for (name, content) in files {
@@ -80,7 +84,7 @@ impl Repository {
         run
     }
 
-    /// The exit code of `scan .`, and each finding with its position and roots.
+    /// Runs `scan .`. Returns the exit code and the findings, each as `SEVERITY REASON FILE:LINE [OVERLAYS]`.
     fn scan(&self, flags: &[&str]) -> (i32, String) {
         let run = self.run(&[&["scan", ".", "-o", "json"], flags].concat());
         let findings: Vec<_> = run.json()["findings"].as_array().unwrap().iter().map(finding).collect();
@@ -100,7 +104,7 @@ fn expected(code: i32, findings: &str) -> (i32, String) {
     (code, findings.to_owned())
 }
 
-/// The reference is on line 10.
+/// A Deployment manifest that reads one key of a Secret. Tests rely on the `secretKeyRef` being on line 10.
 fn deployment(name: &str, secret: &str, key: &str) -> String {
     format!(
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}}}\nspec:\n  template:\n    spec:\n      containers:\n      \

@@ -1,4 +1,5 @@
-//! `scan` evaluates each root by itself.
+//! Tests that `scan` evaluates each root separately. A root is a set of objects that are applied together, such as a
+//! kustomize overlay.
 
 use super::{Repository, deployment, expected, external};
 use crate::check::harness::SECRET;
@@ -25,7 +26,7 @@ fn a_key_of_any_root_that_is_no_alternative_counts() {
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [base]"));
     repository.kustomization("secrets/prod", "", &[("mail.yaml", &external("mail", "token"))]);
     assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
-    // The root's own maker wins.
+    // If an overlay has its own ExternalSecret for the Secret, the ExternalSecrets in other folders are ignored.
     repository.overlay("prod", "", &[("mail.yaml", &external("mail", "other"))]);
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
 }

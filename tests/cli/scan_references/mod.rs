@@ -1,4 +1,5 @@
-//! `covenant scan` on custom resources and Helm values. Each YAML file here starts with its flags and its findings.
+//! Tests how `covenant scan` finds Secret references in custom resources and Helm values. Each YAML file in this folder is a
+//! test case whose header comments give the flags and the expected findings.
 
 use std::path::Path;
 
@@ -23,7 +24,7 @@ fn placed(mut object: Value, namespace: &str) -> Value {
     object
 }
 
-/// The findings of these objects beside a workload, so that there is no note about that.
+/// Scans `objects` together with an unrelated Deployment, which avoids the `NoPodTemplate` note, and returns the findings.
 fn findings(flags: &[&str], objects: &[Value]) -> String {
     found(flags, &[objects, &[workload("Deployment", "other", taking("", &[]))]].concat())
 }
@@ -48,7 +49,8 @@ fn each_case_has_its_findings() {
 
 #[test]
 fn no_value_and_no_weak_match_appears_in_any_format() {
-    // It is a valid name of a Secret, of a namespace and of a key.
+    // This password is also a valid Secret name, namespace and key, so the scan could mistake it for a reference and print
+    // it.
     const VALUE: &str = "hunter2";
     let weak = json!({
         "clientSecret": VALUE,
@@ -58,7 +60,7 @@ fn no_value_and_no_weak_match_appears_in_any_format() {
         "source": {"name": VALUE, "key": VALUE},
         "tls": {"create": true, "secretName": VALUE, "key": VALUE},
         "auth": {"secret": {"create": true, "name": VALUE}, "secrets": [{"name": VALUE}]},
-        // These name a Secret that is made, beside fields that hold values.
+        // These entries refer to the existing Secret `mail`. The passwords in their sibling fields must not be printed.
         "jwt": {"signingSecret": "mail", "key": VALUE, "passwordKey": VALUE},
         "encryption": {"existingSecret": "mail", "key": VALUE, "password": VALUE},
         "chart": {"secret": {"create": true, "name": "mail", "key": VALUE}},
@@ -105,7 +107,7 @@ fn helm_values_give_warnings_at_most() {
         "metadata": {"name": "web", "namespace": "argocd"},
         "spec": {"destination": {"namespace": "default"}, "sources": [{"helm": {"values": values}}]}});
     assert_eq!(findings(&[], &[application, external("db", "password", json!({}))]), "warning KeyNotMade");
-    // The chart may change an object that it gets in its values.
+    // A chart may modify an object passed in its values, so a key that this ExternalSecret lacks is not reported.
     let extra = release(json!({"extraObjects": [external("db", "password", json!({}))]}));
     assert_eq!(found(&["--complete"], &[extra, web(taking("db", &["user"]))]), "");
 }
@@ -134,7 +136,8 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
         (vec![user("mail-db-secret", "token"), maker("mail-secret-env", "token")], note),
         (vec![user("mail", "a"), maker("mail-7g2hk9t4bm", "a"), hashed], warning),
         (vec![user("mail", "a"), placed(maker("mail", "a"), "other")], warning),
-        // The kind may have no namespaces, and its operator read from its own.
+        // No warning: the custom resource may be cluster-scoped, and its operator may read the Secret from another
+        // namespace.
         (
             vec![
                 placed(custom("Operator", "a", json!({"secretRef": {"name": "mail"}})), "shop"),
@@ -143,7 +146,7 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
             ],
             note,
         ),
-        // An object without a namespace may be applied to any.
+        // No warning: the ExternalSecret has no namespace, so it may be applied to the Deployment's.
         (vec![user("mail", "a"), external("mail", "a", json!({}))], note),
     ] {
         assert_eq!(found(&[], &objects), expected, "{objects:?}");

@@ -1,15 +1,15 @@
-//! Macros in case files, for repetitive input and relative times.
+//! Expands the macros that test case files use for repetitive input and for times relative to now.
 
 use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Map, Value};
 
-/// Replaces, anywhere in `value`,
+/// Expands these macros anywhere in `value`:
 ///
-/// - `{$repeat: X, $times: N}` by the text X written N times;
-/// - `{$each: X, $times: N}` by a list of N items X, in which `$n` is the item's number, from 1;
-/// - `$(now)`, `$(now-24h)`, `$(now+4m)` in a text by that time in UTC; `$(now-24h|+02:00)` by the same time in another
-///   offset, and `$(now-24h|)` by its digits alone, without a zone.
+/// - `{$repeat: X, $times: N}` becomes the string X repeated N times.
+/// - `{$each: X, $times: N}` becomes a list of N copies of X. In each copy, `$n` becomes the item's number, starting at 1.
+/// - `$(now)`, `$(now-24h)` or `$(now+4m)` in a string becomes that time in UTC. `$(now-24h|+02:00)` writes the time with
+///   the given UTC offset, and `$(now-24h|)` writes it without a time zone.
 pub fn expand(value: Value, now: Timestamp) -> Value {
     match value {
         Value::String(text) => Value::String(times(&text, now)),

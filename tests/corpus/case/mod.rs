@@ -1,7 +1,6 @@
-//! A test case: a contract, its facts and the expected results.
+//! Loads the test cases of the corpus. A case has a SecretContract, the objects that it refers to, and the expected results.
 //!
-//! A case file describes the state at `facts.now`. Running it at another time shifts all its times equally; see
-//! [`expand`].
+//! A case file writes its times relative to `facts.now` (see [`expand`]), so the case can run at any time.
 
 mod expand;
 mod outcome;
@@ -22,40 +21,40 @@ pub const NAMESPACE: &str = "corpus";
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
 #[serde(rename_all = "camelCase")]
 pub enum Place {
-    /// The controller on a real API server, without the webhook.
+    /// The controller, running against a real API server without the webhook.
     Controller,
-    /// The webhook over HTTPS.
+    /// The webhook, called over HTTPS.
     Webhook,
     /// `covenant check`.
     CommandLine,
 }
 
-/// One case.
+/// One test case, as read from its `case.yaml`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Case {
-    /// The folder's name.
+    /// The case's name, which is the name of its folder.
     #[serde(skip)]
     pub name: String,
-    /// Components that skip this case, each with the reason. The library's rules run every case.
+    /// The components that skip this case, each with an explanation. The test that calls the library directly never skips a
+    /// case.
     #[serde(default)]
     pub except: BTreeMap<Place, String>,
-    /// Whether an API server with only the CRD, and no webhook, accepts the object. If not, it must report the expected
-    /// schema errors.
+    /// Whether an API server that has the CRD but no webhook accepts the contract. If false, the API server must report the
+    /// expected schema errors.
     #[serde(default = "yes")]
     #[allow(dead_code, reason = "only an API server stores")]
     pub stored: bool,
-    /// The contract.
+    /// The SecretContract under test.
     pub object: Value,
-    /// The stored contract that it replaces.
+    /// The previous version of the contract, if the case tests an update.
     pub old: Option<Value>,
-    /// The related objects and the current time.
+    /// The objects that the contract refers to, and the current time.
     #[serde(default)]
     pub facts: Facts,
-    /// The expected results.
     pub expect: Expected,
-    /// Rules that this case shows passing: rule identifiers, fields of key rules, or reasons of workload findings. None
-    /// of them may be reported.
+    /// The rules that this case is a passing example for. The coverage test checks that the case violates none of them. An
+    /// entry is a rule identifier, a key constraint such as `minLength`, or the reason of a workload finding.
     #[serde(default)]
     pub keeps: Vec<String>,
 }
@@ -64,17 +63,17 @@ const fn yes() -> bool {
     true
 }
 
-/// The objects related to a contract. Any that are omitted do not exist.
+/// The objects that a contract refers to, and the current time. An object that the case omits does not exist.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Facts {
-    /// The time of the evaluation.
+    /// The time at which the contract is evaluated.
     pub now: Timestamp,
-    /// The Secret as a manifest, or why it cannot be read.
+    /// The Secret's manifest, or the reason why reading it fails.
     pub secret: Option<Given>,
-    /// The ExternalSecret as a manifest, or why it cannot be read.
+    /// The ExternalSecret's manifest, or the reason why reading it fails.
     pub external_secret: Option<Given>,
-    /// The workloads as manifests, or why they cannot be read.
+    /// For each workload, its manifest or the reason why reading it fails.
     pub workloads: Vec<Given>,
 }
 
@@ -85,18 +84,18 @@ impl Default for Facts {
     }
 }
 
-/// An object, or why it cannot be read.
+/// An object in a test case: either its manifest or a simulated read failure.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Given {
-    /// Why it cannot be read.
+    /// Reading the object fails for this reason.
     Unreadable(Unreadable),
-    /// The manifest.
+    /// The object exists with this manifest.
     Manifest(Value),
 }
 
 impl Given {
-    /// The manifest, if it is one.
+    /// Returns the manifest, or `None` if the object is unreadable.
     pub fn manifest(&self) -> Option<&Value> {
         match self {
             Self::Manifest(manifest) => Some(manifest),
@@ -109,24 +108,26 @@ impl Given {
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Unreadable {
-    /// The reader lacks permission.
+    /// RBAC denies the read.
     Forbidden,
-    /// The API server does not answer.
+    /// The request to the API server times out.
     Failed,
-    /// The API server does not serve its kind.
+    /// The API server does not serve the object's kind.
     NotServed,
 }
 
-/// The expected results.
+/// The results that a test case expects.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expected {
-    /// The expected validation errors and warnings, in order, after ratcheting.
+    /// The expected validation errors and warnings, in order. On an update, an error that the old contract already had is
+    /// listed as a warning.
     #[serde(default)]
     pub faults: Vec<Fault>,
-    /// The conditions.
+    /// The expected status conditions.
     pub conditions: Conditions,
-    /// Conditions that differ offline, where an object missing from the files may still exist in the cluster.
+    /// Overrides `conditions` when the case is evaluated from files. In that mode, an omitted object is unknown, because it
+    /// may still exist in the cluster.
     #[serde(default)]
     pub offline: BTreeMap<String, Said>,
     #[serde(default)]
@@ -137,18 +138,19 @@ pub struct Expected {
     pub workload_findings: Vec<Finding>,
 }
 
-/// The conditions of a case.
+/// The status conditions that a test case expects.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Conditions {
-    /// Nothing is evaluated: `InvalidSpec` or `NotSupported`.
+    /// The contract is not evaluated, and all conditions have this reason: `InvalidSpec` or `NotSupported`.
     Nothing(String),
-    /// By type. Those left out: the Secret is found, and nothing optional is configured.
+    /// The conditions by type. If omitted, `SecretExists` defaults to `True SecretFound`, and the optional checks default to
+    /// `True NotConfigured`.
     Each(BTreeMap<String, Said>),
 }
 
 impl Case {
-    /// Loads every case, with its times shifted to `now` if given.
+    /// Loads all test cases. If `now` is given, it replaces each case's `facts.now`.
     pub fn all(now: Option<Timestamp>) -> Vec<Self> {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/corpus/secret-contract");
         let mut names: Vec<String> = std::fs::read_dir(&folder)
@@ -174,12 +176,13 @@ impl Case {
         case
     }
 
-    /// Whether the case is run in this place.
+    /// Whether the component `place` runs this case.
     pub fn is_for(&self, place: Place) -> bool {
         !self.except.contains_key(&place)
     }
 
-    /// The expected outcome. With `offline`, omitted objects are unknown instead of nonexistent.
+    /// Returns the expected outcome. Set `offline` for an evaluation from files, where an omitted object is unknown instead
+    /// of absent.
     pub fn expected(&self, offline: bool) -> Outcome {
         let mut conditions = self.expect.conditions.all(&self.name);
         if offline {
@@ -194,7 +197,8 @@ impl Case {
         }
     }
 
-    /// The Secret's values that are long enough to be recognised if they leak into output.
+    /// Returns strings to search for in output, to detect leaked Secret values. Values under 12 bytes are skipped because
+    /// they could match by chance.
     pub fn recognisable_values(&self) -> Vec<String> {
         let secret = self.facts.secret.as_ref().and_then(Given::manifest);
         let texts = secret.and_then(|secret| secret["stringData"].as_object());

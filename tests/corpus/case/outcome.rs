@@ -1,4 +1,4 @@
-//! The actual or expected outcome of a case, and their comparison.
+//! The outcome of a test case, and the comparison of the actual outcome with the expected one.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -7,7 +7,7 @@ use covenant::api::conditions::ViolationRule;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// The most entries of a list in a status.
+/// The maximum length of a list in a contract's status.
 const LISTED: usize = 64;
 
 /// Everything that is reported about a contract.
@@ -24,7 +24,7 @@ pub struct Outcome {
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
 #[serde(deny_unknown_fields)]
 pub struct Fault {
-    /// The rule's identifier; empty if the component does not report it.
+    /// The identifier of the violated rule. Empty if the component under test does not report identifiers.
     pub rule: String,
     pub field: String,
     pub message: String,
@@ -41,9 +41,9 @@ fn error() -> String {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Written")]
 pub struct Said {
-    /// Status and reason, with a blank between them.
+    /// The status and the reason, separated by a space: `True SecretFound`.
     pub is: String,
-    /// The message, or parts that it must have.
+    /// In an actual outcome, the whole message. In an expected outcome, substrings that the message must contain.
     pub says: Vec<String>,
 }
 
@@ -64,7 +64,7 @@ impl From<Written> for Said {
     }
 }
 
-/// A rule that a present key breaks.
+/// A key of the Secret whose value violates a constraint of the contract.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
 #[serde(deny_unknown_fields)]
 pub struct Violation {
@@ -72,31 +72,31 @@ pub struct Violation {
     pub rule: String,
 }
 
-/// What is wrong with a workload.
+/// A problem with how a workload uses the Secret.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
 #[serde(deny_unknown_fields)]
 pub struct Finding {
     pub kind: String,
     pub name: String,
     pub container: String,
-    /// `None` if the finding is about the container itself.
+    /// The Secret key that the finding is about, or `None` if it is about the whole container.
     #[serde(default)]
     pub key: Option<String>,
     pub reason: String,
-    /// The message, or parts that it must have.
+    /// In an actual outcome, the whole message. In an expected outcome, substrings that the message must contain.
     #[serde(default)]
     pub says: Vec<String>,
 }
 
 impl Finding {
-    /// The same without its message.
+    /// Returns a copy without the message, so that the other fields can be compared for equality.
     fn silent(&self) -> Self {
         Self { says: Vec::new(), ..self.clone() }
     }
 }
 
 impl Outcome {
-    /// Reads a `status`, or an entry of the CLI's report. Leaves `faults` empty.
+    /// Parses a contract's `status`, or one result in the JSON report of `covenant check`. Leaves `faults` empty.
     pub fn of_status(status: &Value) -> Self {
         let items = |field: &str| status[field].as_array().cloned().unwrap_or_default();
         let text = |item: &Value, field: &str| item[field].as_str().unwrap_or_default().to_owned();
@@ -111,7 +111,7 @@ impl Outcome {
             faults: Vec::new(),
             conditions: items("conditions")
                 .iter()
-                // Only the controller has it.
+                // Skip `PodsCurrent`, because only the controller reports that condition.
                 .filter(|item| item["type"] != "PodsCurrent")
                 .map(|item| {
                     let is = format!("{} {}", text(item, "status"), text(item, "reason"));
@@ -137,7 +137,7 @@ impl Outcome {
         }
     }
 
-    /// The differences from the expected outcome, ignoring `faults`.
+    /// Describes each difference between this outcome and `expected`. Does not compare `faults`.
     pub fn differences(&self, expected: &Self) -> Vec<String> {
         let mut differences = Vec::new();
         for (type_, wanted) in &expected.conditions {
@@ -173,7 +173,7 @@ impl Outcome {
         differences
     }
 
-    /// Truncates every list as a status does.
+    /// Truncates every list to the maximum length that a contract's status allows.
     pub fn cut_as_in_a_status(mut self) -> Self {
         self.missing_keys.truncate(LISTED);
         self.violations.truncate(LISTED);

@@ -1,19 +1,20 @@
-//! Each alert's failure scenario, and a healthy day, as promtool series with one value per minute.
+//! Input series for promtool, with one value per minute: a failure scenario for each alert, and a healthy scenario.
 
 /// A scenario in which an alert fires.
 pub struct Case {
     pub alert: &'static str,
-    /// Series with their values.
+    /// The input series, each with its values in promtool's notation.
     pub series: &'static [(&'static str, &'static str)],
-    /// When it fires.
+    /// A time at which the alert must be firing.
     pub at: &'static str,
-    /// When it does not fire yet.
+    /// An earlier time at which the alert must not be firing yet.
     pub not_yet: &'static str,
-    /// The labels of the firing alert beside those of the rule.
+    /// The labels that the firing alert must have in addition to its rule's static labels.
     pub labels: &'static [(&'static str, &'static str)],
 }
 
-/// A healthy day. Time starts at 0 in promtool, so an expiry in 90 days is that many seconds.
+/// The metrics of a healthy installation, for which no alert may fire. promtool's clock starts at 0, so the timestamp
+/// 7776000 is 90 days ahead.
 pub const QUIET: &[(&str, &str)] = &[
     ("covenant_webhook_connections{pod='w'}", "3x200"),
     ("covenant_certificate_trust{pod='w',state='trusted'}", "1x200"),
@@ -46,7 +47,7 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_tenants{pod='c1',phase='Lost'}", "0x200"),
     ("covenant_not_ready{pod='c1',kind='PostgreSQLDatabase',reason='Released'}", "2x200"),
     ("covenant_oldest_rotation_start_timestamp_seconds{pod='c1',reason='PodsOutdated'}", "0x200"),
-    // A restart of a server.
+    // A PostgreSQL server that is unreachable for a few minutes while it restarts.
     ("covenant_not_ready{pod='c1',kind='PostgreSQLInstance',reason='ServerUnreachable'}", "0x27 1x3 0x170"),
     ("covenant_contracts{pod='c1',ready='True'}", "40x200"),
     // A contract that was applied ten minutes before its Secret.
@@ -155,7 +156,7 @@ pub const CASES: &[Case] = &[
         not_yet: "14m",
         labels: &[],
     },
-    // No controller is scraped.
+    // The alert must also fire if there are no controller metrics at all.
     Case {
         alert: "CovenantControllerLeaderless",
         series: &[("covenant_webhook_connections{pod='w'}", "1x60")],

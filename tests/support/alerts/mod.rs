@@ -22,7 +22,7 @@ pub fn rules_file() -> PathBuf {
     folder().join("alerts.rules.yml")
 }
 
-/// Every alert as it is shipped.
+/// Returns all alert rules in the shipped rules file.
 pub fn alerts() -> Vec<Value> {
     let rules: Value = serde_saphyr::from_str(&read(&rules_file())).unwrap();
     let groups = rules["groups"].as_array().unwrap().iter();
@@ -33,7 +33,8 @@ pub fn text<'a>(alert: &'a Value, field: &str) -> &'a str {
     alert[field].as_str().unwrap_or_else(|| panic!("{field} of {alert}"))
 }
 
-/// One promtool test: the input series, and the alert's expected state at `at`.
+/// Builds one promtool test case. At time `at`, the alert must be firing with the labels of `fires`, or must not be firing
+/// if that is `None`.
 fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) -> Value {
     let series: Vec<Value> =
         series.iter().map(|(series, values)| json!({"series": series, "values": values})).collect();
@@ -55,8 +56,8 @@ fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) 
     })
 }
 
-/// Checks with promtool that every alert fires in its scenario and not before, and is silent on a quiet day and on
-/// `at_rest`. Returns the number of alerts, or promtool's output.
+/// Checks with promtool that every alert fires in its failure scenario, but not too early. No alert may fire for the healthy
+/// series in `QUIET` or `at_rest`. Returns the number of alerts, or promtool's output on failure.
 pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, String> {
     let (alerts, mut tests) = (alerts(), Vec::new());
     let at_rest: Vec<(&str, &str)> =
@@ -69,7 +70,7 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
         }
         for case in cases {
             tests.push(test(case.series, alert, case.at, Some(case)));
-            // It must not fire before the condition has lasted long enough.
+            // The alert must not fire until its condition has lasted long enough.
             tests.push(test(case.series, alert, case.not_yet, None));
         }
         let quiet = [QUIET, &at_rest].into_iter().filter(|series| !series.is_empty());

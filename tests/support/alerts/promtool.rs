@@ -1,5 +1,5 @@
-//! Finds promtool, or builds it once from the pinned Go module (`tests/prometheus`) into the user's cache folder. Progress is
-//! written directly to standard error, because the test runner captures print macros.
+//! Builds promtool from the Go module pinned in `tests/prometheus`, and keeps it in the user's cache folder. Progress is
+//! written directly to stderr, because the test runner captures `eprintln!`.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The version in `tests/prometheus/go.mod`: Prometheus numbers its module v0.XYY.Z for the release vX.YY.Z.
+/// The Prometheus module version in `tests/prometheus/go.mod`. The module v0.XYY.Z is the Prometheus release vX.YY.Z.
 const VERSION: &str = "v0.316.0";
 const PACKAGE: &str = "github.com/prometheus/prometheus/cmd/promtool";
 
@@ -40,7 +40,7 @@ fn cache() -> PathBuf {
         .expect("HOME or XDG_CACHE_HOME is set")
 }
 
-/// Builds without service discovery, which rule tests do not use. That takes a third of the time.
+/// Builds promtool without service discovery, which rule tests do not need. This cuts the build time to a third.
 fn build(module: &Path, file: &Path) {
     let say = |words: &str| {
         let _ = writeln!(std::io::stderr(), "building promtool {VERSION}: {words}");

@@ -1,4 +1,4 @@
-//! Client authentication with `--client-ca-file`.
+//! Tests the webhook's client certificate authentication (`--client-ca-file`).
 
 use covenant::pki::{Authority, LeafRequest, Pair};
 use jiff::SignedDuration;
@@ -15,8 +15,8 @@ fn client(authority: &Authority, minutes: i64) -> Pair {
         .unwrap()
 }
 
-/// Asserts that only clients of the CA can connect, rejections are counted, the health port needs no certificate, and a
-/// new CA takes effect without a restart.
+/// Asserts that the webhook accepts only clients with a valid certificate from the configured CA, and counts the rejections.
+/// Also checks that the health port needs no certificate, and that a new CA takes effect without a restart.
 #[track_caller]
 pub fn only_those_of_the_authority_get_in() {
     let lab = Lab::new();

@@ -7,13 +7,14 @@ use serde_json::{Value, json};
 use super::tls::authority;
 use super::{CONFIGURATION, Lab};
 
-/// How many edits are made.
+/// The number of times that [`hundred`] edits the webhook configuration.
 pub const EDITS: usize = 100;
 
-/// The timeout for a repair. The promise is five seconds, but a busy machine gets more.
+/// How long to wait for the controller to revert an edit. The target is five seconds; the rest allows for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Patches, each with the text that its Event must contain.
+/// JSON patches that tamper with the webhook configuration. Each comes with a string that the controller's Event about the
+/// repair must contain.
 pub fn edits() -> Vec<(Value, &'static str)> {
     let stranger = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, authority().cert_pem());
     let set = |field: &str, value: Value| json!([{"op": "add", "path": format!("/webhooks/{field}"), "value": value}]);
@@ -52,15 +53,15 @@ pub fn edits() -> Vec<(Value, &'static str)> {
     ]
 }
 
-/// The entries in the order of their names.
+/// Returns the `webhooks` list of the live webhook configuration, sorted by name.
 pub fn entries(lab: &Lab) -> Vec<Value> {
     let mut entries = lab.configuration()["webhooks"].as_array().unwrap().clone();
     entries.sort_by_key(|entry| entry["name"].to_string());
     entries
 }
 
-/// Patches the entries. A JSON patch addresses them by index, so first restore the shipped order, in case an entry was
-/// re-added at the end.
+/// Applies a JSON patch to the live webhook configuration. The patch's indexes refer to the shipped order of `webhooks`.
+/// They are translated to the live order, because the controller re-adds a deleted webhook at the end.
 pub fn edit(lab: &Lab, patch: &Value) {
     let shipped = lab.shipped_configuration();
     let found = lab.configuration();
@@ -84,12 +85,13 @@ pub fn edit(lab: &Lab, patch: &Value) {
     lab.wait(lab.admin.request::<Value>(request)).unwrap_or_else(|error| panic!("{patch}: {error}"));
 }
 
-/// How often the controller has changed the configuration so far.
+/// Returns how many times the controller has written the webhook configuration so far.
 pub fn writes(lab: &Lab) -> usize {
     lab.writes().get("validatingwebhookconfigurations/covenant").copied().unwrap_or_default()
 }
 
-/// Makes a hundred edits in turn and returns each repair's duration. Panics if an edit is not reverted.
+/// Edits the webhook configuration 100 times, and returns how long the controller took to revert each edit. Panics if an
+/// edit is not reverted.
 pub fn hundred(lab: &Lab) -> Vec<Duration> {
     let (right, edits) = (entries(lab), edits());
     let rounds = edits.iter().cycle().take(EDITS).enumerate();
@@ -101,7 +103,7 @@ pub fn hundred(lab: &Lab) -> Vec<Duration> {
         .collect()
 }
 
-/// Waits until the entries equal `right`, and returns how long that took.
+/// Waits until the configuration's `webhooks` list equals `right`, and returns how long that took.
 #[track_caller]
 pub fn put_right(lab: &Lab, right: &[Value], what: &str) -> Duration {
     let begun = Instant::now();

@@ -1,4 +1,5 @@
-//! The emergency recipe of the documentation, word for word.
+//! Tests the emergency procedure "Let writes through when the webhook is down" by running its commands from
+//! docs/operations.md.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,7 +10,7 @@ use super::Lab;
 use crate::support::installation::shipped;
 use crate::support::{Finished as _, eventually};
 
-/// The commands of the recipe.
+/// Extracts the commands of the emergency procedure from docs/operations.md.
 fn commands() -> Vec<String> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/operations.md");
     let text = std::fs::read_to_string(path).unwrap();
@@ -18,14 +19,14 @@ fn commands() -> Vec<String> {
     block.split("```").next().unwrap().lines().map(str::to_owned).collect()
 }
 
-/// Runs a command exactly as documented.
+/// Runs one `kubectl` command line from the documentation. Panics if it fails.
 fn run(lab: &Lab, command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().collect();
     let ["kubectl", arguments @ ..] = words.as_slice() else { panic!("no command of kubectl: {command}") };
     lab.kubectl(arguments).success()
 }
 
-/// The overlay's webhook configuration, pointed at the test's webhook.
+/// Returns the webhook configuration of the self-managed overlay, with the port of this test's webhook.
 fn of_the_overlay(lab: &Lab) -> String {
     let built = lab.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
     let objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
@@ -43,8 +44,8 @@ fn contract(name: &str) -> String {
     .to_string()
 }
 
-/// Asserts that the recipe works: a dead webhook blocks writes, the recipe unblocks them, the controller does not undo
-/// it, and the overlay restores the configuration.
+/// Asserts that the emergency procedure unblocks writes while the webhook is down, and that the controller does not undo it.
+/// Then asserts that applying the overlay again restores validation.
 #[track_caller]
 pub fn works(lab: &Lab) {
     lab.apply_configuration();
@@ -70,7 +71,7 @@ pub fn works(lab: &Lab) {
     ])
     .success();
     lab.kubectl(&["delete", "sctr", "emergency"]).success();
-    // The running controller must not undo the deletion.
+    // The running controller must not recreate the deleted webhook configuration.
     std::thread::sleep(Duration::from_secs(6));
     lab.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
     eventually("the controller says so", || {

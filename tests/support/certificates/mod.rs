@@ -1,4 +1,5 @@
-//! A control plane with everything shipped for a self-managed installation, and the processes of one test in it.
+//! The environment for tests of the webhook's certificate: a control plane with the manifests for self-managed certificates,
+//! and helpers to run the webhook and the controller against it.
 
 pub mod clients;
 pub mod drift;
@@ -35,12 +36,12 @@ use crate::support::{Finished as _, admin_client, eventually, start_control_plan
 pub const SYSTEM: &str = "covenant-system";
 pub const AUTHORITY: &str = "covenant-webhook-ca";
 pub const LEAF: &str = "covenant-webhook-tls";
-/// The path of the configuration.
+/// The API path of Covenant's ValidatingWebhookConfiguration.
 pub const CONFIGURATION: &str =
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/covenant";
 const CONTROLLER_USER: &str = "system:serviceaccount:covenant-system:covenant-controller";
 
-/// A control plane for these tests, with two ports that only they use.
+/// A pooled control plane, with the ports reserved for its webhook's HTTPS and health listeners.
 struct Shared {
     plane: ControlPlane,
     port: u16,
@@ -57,10 +58,11 @@ impl Shared {
     }
 }
 
-/// One test's environment: both Secrets empty, no configuration, nothing running.
+/// The environment of one certificate test. It starts with empty CA and TLS Secrets, no webhook configuration, and neither
+/// the webhook nor the controller running.
 pub struct Lab {
     pub plane: &'static ControlPlane,
-    /// Where the webhook listens.
+    /// The webhook's HTTPS port.
     pub port: u16,
     health_port: u16,
     runtime: Runtime,
@@ -105,14 +107,14 @@ impl Lab {
         self.plane.kubectl(arguments, Some(input)).expect("kubectl runs")
     }
 
-    // The two Secrets.
+    // Helpers for the CA Secret and the TLS Secret.
 
     pub fn patch_secret(&self, name: &str, patch: &Value) {
         let patch = patch.to_string();
         self.kubectl(&["-n", SYSTEM, "patch", "secret", name, "--type=merge", "-p", &patch]).success();
     }
 
-    /// Sets these values in the webhook's Secret. `None` removes a key.
+    /// Sets `tls.crt` and `tls.key` in the webhook's TLS Secret. `None` removes the entry.
     pub fn put(&self, certificate: Option<&str>, key: Option<&str>) {
         let value = |text: Option<&str>| text.map(|text| STANDARD.encode(text));
         let data = json!({"tls.crt": value(certificate), "tls.key": value(key)});
@@ -123,7 +125,7 @@ impl Lab {
         self.put(Some(&pair.cert_pem), Some(pair.key_pem.pem()));
     }
 
-    /// One value of a Secret, decoded; empty where there is none.
+    /// Returns the decoded value of `key` in a Secret, or an empty string if the key is missing.
     pub fn value(&self, secret: &str, key: &str) -> String {
         let secret = self.kubectl(&["-n", SYSTEM, "get", "secret", secret, "-o", "json"]).success();
         let secret: Value = serde_json::from_str(&secret).unwrap();
@@ -131,9 +133,9 @@ impl Lab {
         String::from_utf8(STANDARD.decode(value).unwrap()).unwrap()
     }
 
-    // The configuration.
+    // Helpers for the ValidatingWebhookConfiguration.
 
-    /// The shipped configuration, which names the port of the test's webhook and has no bundle.
+    /// Returns the webhook configuration from `manifests/`, with the port of this test's webhook. It has no `caBundle`.
     pub fn shipped_configuration(&self) -> Value {
         let text = std::fs::read_to_string(shipped("webhook/validating-webhook-configuration.yaml")).unwrap();
         let mut configuration: Value = serde_saphyr::from_str(&text).unwrap();
@@ -143,7 +145,7 @@ impl Lab {
         configuration
     }
 
-    /// Applies the shipped configuration as a person does.
+    /// Applies the webhook configuration from `manifests/` with `kubectl apply`.
     pub fn apply_configuration(&self) {
         let configuration = self.shipped_configuration().to_string();
         self.kubectl_with_input(&["apply", "-f", "-"], &configuration).success();
@@ -154,12 +156,13 @@ impl Lab {
         self.wait(self.admin.request::<Value>(request)).expect("the configuration")
     }
 
-    /// The decoded caBundle and the failurePolicy of each entry.
+    /// Returns the decoded `caBundle` and the `failurePolicy` of each webhook in the live configuration.
     pub fn entries(&self) -> Vec<(String, String)> {
         entries(&self.configuration())
     }
 
-    /// Whether both validating entries have failurePolicy Fail, and the deletion entry has Ignore.
+    /// Whether `failurePolicy` is `Fail` for the two webhooks that validate creates and updates, and `Ignore` for the
+    /// webhook that checks deletions.
     pub fn is_strict(&self) -> bool {
         let policies: Vec<String> = self.entries().into_iter().map(|(_, policy)| policy).collect();
         policies == ["Fail", "Fail", "Ignore"]
@@ -170,10 +173,10 @@ impl Lab {
         eventually("failurePolicy is Fail", || self.is_strict().then_some(()));
     }
 
-    // The processes.
+    // Helpers for the webhook and controller processes.
 
-    /// Retries starting a process until its health port answers, because another program may briefly hold the
-    /// port.
+    /// Starts a process and waits until `/livez` succeeds. Retries if the process exits, because another program may briefly
+    /// hold its port.
     fn start(&self, name: &'static str, program: &str, health_port: u16, args: &[String]) {
         for _ in 0..20 {
             let _ = std::fs::remove_file(self.plane.processes().log_file(name));
@@ -197,7 +200,7 @@ impl Lab {
         panic!("{name} does not start: {}", self.log(name));
     }
 
-    /// Starts the webhook with the shipped account; it takes its certificate from the Secret.
+    /// Starts the webhook under its shipped service account, with `--tls-secret` and the extra flags in `more`.
     pub fn start_webhook(&self, more: &[String]) {
         let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-webhook").unwrap();
         let mut args = vec![
@@ -212,7 +215,7 @@ impl Lab {
         self.start("webhook", env!("CARGO_BIN_EXE_covenant-webhook"), self.health_port, &args);
     }
 
-    /// Starts the controller's process with the shipped account; returns the port of its health listener.
+    /// Starts the controller under its shipped service account, and returns its health port.
     pub fn start_controller(&self, more: &[&str]) -> u16 {
         let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
         let port = free_port();
@@ -239,7 +242,7 @@ impl Lab {
         std::fs::read_to_string(self.plane.processes().log_file(name)).unwrap()
     }
 
-    /// What the webhook's health listener answers; None while nobody listens.
+    /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.
     pub fn health(&self, path: &str) -> Option<(u16, String)> {
         ask(self.health_port, path)
     }
@@ -249,7 +252,7 @@ impl Lab {
         eventually("the webhook is ready", || (self.health("/readyz")?.0 == 200).then_some(()));
     }
 
-    /// The value of one line of the webhook's metrics; 0 when there is no such line.
+    /// Returns the value of the webhook's metric series `line`, or 0 if the series does not exist.
     pub fn metric(&self, line: &str) -> f64 {
         metric(self.health_port, line)
     }
@@ -259,7 +262,7 @@ impl Lab {
         self.wait(tls::connect(self.port, bundle, None))
     }
 
-    /// Runs only the CA, in this process, with custom lifetimes and the controller's account.
+    /// Runs only the certificate controller, inside the test process, with the given certificate lifetimes.
     pub fn start_authority(&self, lifetimes: Lifetimes) -> Running {
         let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
         authority(&kubeconfig, lifetimes)
@@ -269,7 +272,7 @@ impl Lab {
         Rig::start(self.plane, "covenant-controller", name)
     }
 
-    /// How often the controller has changed an object so far: by resource and name.
+    /// Counts the controller's writes in the audit log, keyed by `RESOURCE/NAME`.
     pub fn writes(&self) -> BTreeMap<String, usize> {
         let mut writes = BTreeMap::new();
         for event in audit(self.plane).iter().filter(|event| event.is_write()) {
@@ -298,7 +301,7 @@ impl Drop for Lab {
     }
 }
 
-/// The decoded caBundle and the failurePolicy of each entry of a configuration.
+/// Returns the decoded `caBundle` and the `failurePolicy` of each webhook in `configuration`.
 pub fn entries(configuration: &Value) -> Vec<(String, String)> {
     let entries = configuration["webhooks"].as_array().unwrap();
     let of = |entry: &Value| {
@@ -309,12 +312,12 @@ pub fn entries(configuration: &Value) -> Vec<(String, String)> {
     entries.iter().map(of).collect()
 }
 
-/// Runs the CA in this process.
+/// Runs the certificate controller inside the test process.
 pub fn authority(kubeconfig: &Path, lifetimes: Lifetimes) -> Running {
     Running::start(kubeconfig, async |client, tasks, stop| {
         CertificatesProcess::new(client, SYSTEM, Certificates::SelfManaged, lifetimes).start(tasks, stop);
     })
 }
 
-/// Holds the running CA, so that an injected fault can kill it.
+/// A shared slot for the running certificate controller, so that a fault injection callback can kill it.
 pub type Place = Arc<Mutex<Option<Running>>>;

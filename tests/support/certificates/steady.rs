@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::Lab;
 
-/// Dry-run creates an invalid contract in a loop. The webhook must refuse each; if it is unreachable, failurePolicy
-/// Fail gives a different error.
+/// A background task that dry-run creates an invalid contract in a loop, to detect webhook outages. Any response other than
+/// the webhook's denial is recorded as unexpected.
 pub struct Steady {
     stop: Arc<AtomicBool>,
     asked: Arc<AtomicUsize>,
@@ -19,7 +19,7 @@ pub struct Steady {
 }
 
 impl Steady {
-    /// Starts sending. The configuration must have failurePolicy Fail.
+    /// Starts sending requests. The webhook configuration must already have `failurePolicy: Fail`.
     pub fn start(lab: &Lab) -> Self {
         let (stop, asked) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let wrong = Arc::new(Mutex::new(Vec::new()));
@@ -40,12 +40,12 @@ impl Steady {
         Self { stop, asked, wrong, task }
     }
 
-    /// How often it has been answered so far.
+    /// Returns the number of requests completed so far.
     pub fn asked(&self) -> usize {
         self.asked.load(Ordering::Relaxed)
     }
 
-    /// Stops, and returns the number of requests and the unexpected responses.
+    /// Stops sending. Returns the number of requests and the unexpected responses.
     pub fn stop(self, lab: &Lab) -> (usize, Vec<String>) {
         self.stop.store(true, Ordering::Relaxed);
         lab.wait(self.task).unwrap();
@@ -53,7 +53,7 @@ impl Steady {
         (self.asked.load(Ordering::Relaxed), wrong)
     }
 
-    /// Stops, and fails the test unless the webhook refused every request.
+    /// Stops sending, and fails the test unless the webhook denied every request.
     #[track_caller]
     pub fn check(self, lab: &Lab) {
         let (asked, wrong) = self.stop(lab);

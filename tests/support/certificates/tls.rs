@@ -14,24 +14,24 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-/// The name that API servers ask for.
+/// The DNS name that the API server expects in the webhook's certificate.
 pub const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
-/// A CA that is valid from an hour ago for two hours.
+/// Creates a CA that is valid from one hour ago until one hour from now.
 pub fn authority() -> Authority {
     let now = covenant::process::clock::now();
     let hour = SignedDuration::from_hours(1);
     Authority::new("test-authority", now - hour, now + hour).unwrap()
 }
 
-/// A request for a serving leaf, valid from and to so many minutes from now.
+/// A request for a server certificate. `from` and `to` give its validity period in minutes relative to now.
 pub fn leaf(from: i64, to: i64) -> LeafRequest {
     let now = covenant::process::clock::now();
     let minutes = SignedDuration::from_mins;
     LeafRequest::serving("webhook", now + minutes(from), now + minutes(to))
 }
 
-/// A valid certificate for the webhook's Service.
+/// Issues a valid certificate for the webhook's Service.
 pub fn good(authority: &Authority) -> Pair {
     authority.issue(leaf(-30, 30).dns_name(SERVICE_NAME)).unwrap()
 }
@@ -40,7 +40,8 @@ pub fn der(pem: &str) -> CertificateDer<'static> {
     CertificateDer::from_pem_slice(pem.as_bytes()).unwrap()
 }
 
-/// Sends a request as a client that trusts `bundle` and presents `client`. Returns the server's certificate, or the error.
+/// Sends an HTTPS request, trusting the CAs in `bundle` and presenting the certificate `client` if given. Returns the
+/// server's certificate, or the error.
 pub async fn connect(
     port: u16,
     bundle: &str,
@@ -66,7 +67,7 @@ async fn exchange_within(port: u16, config: ClientConfig) -> Result<CertificateD
     }
 }
 
-/// A clock that is behind.
+/// A rustls clock that lags behind the real time by this duration.
 #[derive(Debug)]
 struct Behind(Duration);
 
@@ -100,7 +101,8 @@ async fn exchange(port: u16, config: ClientConfig) -> std::io::Result<Certificat
     let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
     let name = ServerName::try_from(SERVICE_NAME).unwrap();
     let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
-    // A client sees that it was rejected only after finishing its side of the handshake, so send a request.
+    // Send a request, because a TLS client only learns that its certificate was rejected after it has finished its side of
+    // the handshake.
     stream.write_all(b"GET / HTTP/1.1\r\nHost: webhook\r\nConnection: close\r\n\r\n").await?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).await?;

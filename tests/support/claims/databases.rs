@@ -1,4 +1,4 @@
-//! What the rules of a PostgreSQLDatabase accept and refuse.
+//! Validation test cases for PostgreSQLDatabase.
 
 use covenant::api::Kind;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ const CHARACTERS: &str = "must not hold '%'";
 const FROZEN: &str = "Forbidden: cannot be changed once the database was observed on its server or bound";
 const BINDING: (&str, &str) = ("spec.tenantRef", "Forbidden: may be set where there is none");
 
-/// Objects as they are created.
+/// Cases that create a Database.
 pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLDatabase;
     let import = |change: Value| {
@@ -101,7 +101,7 @@ pub fn cases() -> Vec<Case> {
     ]
 }
 
-/// Edits of stored objects.
+/// Cases that update an existing Database.
 pub fn edits() -> Vec<Case> {
     let kind = Kind::PostgreSQLDatabase;
     let tenant = || json!({"namespace": "shop", "name": "orders", "uid": "u1"});

@@ -1,4 +1,4 @@
-//! What the rules of a PostgreSQLInstance accept and refuse.
+//! Validation test cases for PostgreSQLInstance.
 
 use covenant::api::Kind;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ const LAST_LABEL: (&str, &str) = ("spec.endpoint.host", "whose last label is not
 const ADDRESS: (&str, &str) = ("spec.endpoint.hostaddr", "must be one IPv4 or IPv6 address");
 const FITS: (&str, &str) = ("spec.endpoint.database", "must have at most 63 bytes");
 
-/// Objects as they are created.
+/// Cases that create an Instance.
 pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLInstance;
     let host = |host: &str| instance(json!({"endpoint": {"host": host}}));

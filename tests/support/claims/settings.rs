@@ -1,4 +1,4 @@
-//! What the rules about locale, encoding and connection limit accept and refuse.
+//! Validation test cases for the `locale`, `encoding` and `connectionLimit` fields.
 
 use covenant::api::Kind;
 use serde_json::json;
@@ -9,7 +9,7 @@ const LOCALE: &str = "must be the name of a locale";
 const IMPORT: &str = "may not be set with source Import";
 const FROZEN: &str = "cannot be changed once the database was observed";
 
-/// Objects as they are created, and edits.
+/// Cases that set these database settings on a create or an update.
 pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLDatabase;
     let settings = json!({"locale": "de_DE.UTF-8@euro", "encoding": "UTF8", "connectionLimit": 5});

@@ -1,4 +1,4 @@
-//! What the rules of a PostgreSQLTenant accept and refuse.
+//! Validation test cases for PostgreSQLTenant.
 
 use covenant::api::Kind;
 use serde_json::json;
@@ -10,7 +10,7 @@ const ROLE: &str = "spec.provision.loginRole";
 const FROZEN: &str = "Forbidden: cannot be changed once binding has begun";
 const PROVISION: (&str, &str) = ("spec.provision", FROZEN);
 
-/// Objects as they are created.
+/// Cases that create a Tenant.
 pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLTenant;
     vec![
@@ -55,7 +55,7 @@ pub fn cases() -> Vec<Case> {
     ]
 }
 
-/// Tenants whose names matter.
+/// Cases about names. The database and role names default to the Tenant's name, which PostgreSQL may not allow.
 pub fn names() -> Vec<Case> {
     let kind = Kind::PostgreSQLTenant;
     let named = json!({"provision": {"database": "orders", "loginRole": "orders"}});
@@ -125,7 +125,7 @@ pub fn names() -> Vec<Case> {
     ]
 }
 
-/// Edits of stored objects.
+/// Cases that update an existing Tenant.
 pub fn edits() -> Vec<Case> {
     let kind = Kind::PostgreSQLTenant;
     let other = || json!({"provision": {"instanceRef": {"name": "other"}}});

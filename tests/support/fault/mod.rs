@@ -1,7 +1,7 @@
 //! Fault injection: a proxy between the controller and the API server that fails requests on demand.
 //!
-//! It terminates TLS with its own CA and forwards each request with the caller's token, so RBAC and the audit log still see
-//! the controller. `points` names the writes of the binding protocol. Reads other than watches can fail too.
+//! The proxy terminates TLS with its own CA and forwards each request with the caller's token, so RBAC and the audit log
+//! still see the controller. Tests control it through a [`Rig`]. They can fail any write, get or list, and pause watches.
 
 mod points;
 mod proxy;
@@ -18,38 +18,40 @@ use tokio::sync::watch;
 pub use points::{Write, point};
 use proxy::Proxy;
 
-/// What happens to one request.
+/// A failure that the proxy injects into one request.
 #[derive(Clone)]
 pub enum Fault {
-    /// The connection breaks, and the API server has seen nothing.
+    /// The connection breaks before the request reaches the API server.
     FailBefore,
     /// The API server handles the request, but the response is lost.
     LoseReply,
-    /// The callback runs (it kills the process), and the API server has seen nothing.
+    /// The callback kills the process under test, and the request never reaches the API server.
     KillBefore(Arc<dyn Fn() + Send + Sync>),
     /// The API server handles the request, then the callback kills the process before the response arrives.
     KillAfter(Arc<dyn Fn() + Send + Sync>),
     /// The request is forwarded after this delay.
     Delay(Duration),
-    /// The proxy answers by itself, with this HTTP status, as the API server would.
+    /// The proxy does not forward the request, and returns an API error with this HTTP status code.
     Answer(u16),
-    /// Like `Answer`, with this message.
+    /// Like `Answer`, but with a custom error message.
     Say(u16, String),
-    /// The callback runs before the request is forwarded, to simulate a race between a decision and its write.
+    /// The callback runs just before the request is forwarded. Use it to change the cluster between the controller's read
+    /// and its write.
     First(Arc<dyn Fn() + Send + Sync>),
-    /// The request is modified in transit, as by a mutating webhook. The caller gets the API server's response to that.
+    /// The callback modifies the request body before it is forwarded, as a mutating webhook would.
     Change(Arc<dyn Fn(&mut Value) + Send + Sync>),
 }
 
-/// A network partition between the process and the API server, which lasts until it is [healed](Rig::heal).
+/// A network partition between the process under test and the API server. It lasts until [`Rig::heal`] is called.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Cut {
-    /// Nothing.
+    /// No partition.
     #[default]
     Nothing,
     /// All traffic is dropped: new connections hang, open ones go silent, and requests are lost.
     Everything,
-    /// Like `Everything`, but the requests arrive after healing, even if their sender has given up.
+    /// Like `Everything`, but requests are delayed instead of lost. They reach the API server when the partition ends, even
+    /// if the sender has given up.
     Kept,
     /// Only requests for the leader election Lease are dropped.
     Election,
@@ -80,7 +82,7 @@ struct Rule {
     is_read: bool,
     matches: Box<dyn Fn(&Write) -> bool + Send>,
     fault: Fault,
-    /// How many more requests it applies to.
+    /// How many more matching requests get this fault.
     left: usize,
     hits: usize,
 }
@@ -89,29 +91,30 @@ struct Rule {
 #[derive(Default)]
 struct Plan {
     rules: Vec<Rule>,
-    /// Each write with its arrival time.
+    /// A description of each write, with the time when the proxy received it.
     writes: Vec<(Timestamp, String)>,
     /// The number of reads, excluding watches.
     reads: usize,
-    /// Writes that came late, because of [`Cut::Kept`].
+    /// The writes that a [`Cut::Kept`] partition delayed, and that have since reached the API server.
     kept: Vec<String>,
-    /// The number of delayed requests that have not arrived yet.
+    /// The number of requests that a [`Cut::Kept`] partition delayed, and that have not completed yet.
     on_their_way: usize,
-    /// Held by each request that the API server has and has not answered.
+    /// Each forwarded request holds a clone until the API server responds, so the reference count shows whether any is in
+    /// flight.
     unanswered: Arc<()>,
-    /// The writes with their bodies.
+    /// Every write that the proxy received, including its body.
     requests: Vec<Write>,
 }
 
 impl Plan {
-    /// Records a write and returns its fault, if any.
+    /// Records a write, and returns the fault to inject if a rule matches.
     fn meet(&mut self, write: &Write) -> Option<Fault> {
         self.writes.push((covenant::process::clock::now(), write.to_string()));
         self.requests.push(write.clone());
         self.decide(write, false)
     }
 
-    /// Returns the fault for a read, if any.
+    /// Counts a get or list, and returns the fault to inject if a rule matches. Ignores watches.
     fn meet_read(&mut self, target: &str) -> Option<Fault> {
         let read = Write { method: "GET".to_owned(), target: target.to_owned(), body: Value::Null };
         if read.is_watch() {
@@ -130,18 +133,19 @@ impl Plan {
     }
 }
 
-/// The proxy with its plan. It ends with the test.
+/// A running fault injection proxy, with methods to inject faults and inspect requests. The proxy stops on drop.
 pub struct Rig {
     plan: Arc<Mutex<Plan>>,
     held: watch::Sender<Vec<String>>,
     cut: watch::Sender<Cut>,
-    /// A kubeconfig for the process under test, with the proxy's address and CA and the process's own token.
+    /// The kubeconfig for the process under test. It points at the proxy, and has the service account's token.
     pub kubeconfig: PathBuf,
     _proxy: Proxy,
 }
 
 impl Rig {
-    /// A rig in front of `plane` for the service account `covenant-system/account`. `name` is part of a file's name.
+    /// Starts a proxy in front of `plane`'s API server, for the service account `account` in `covenant-system`. `name` makes
+    /// the kubeconfig's file name unique.
     pub fn start(plane: &'static ControlPlane, account: &str, name: &str) -> Self {
         let plan = Arc::new(Mutex::new(Plan::default()));
         let held = watch::Sender::new(Vec::new());
@@ -154,13 +158,13 @@ impl Rig {
         Self { plan, held, cut, kubeconfig, _proxy: proxy }
     }
 
-    /// Applies `fault` to the next `count` writes that `matches` accepts. The first matching rule that is not used up wins.
-    /// Returns the rule's number for [`hits`](Self::hits).
+    /// Adds a rule that injects `fault` into the next `count` writes that `matches` accepts. If several active rules match a
+    /// write, the oldest wins. Returns the rule's ID for [`hits`](Self::hits).
     pub fn on(&self, count: usize, fault: Fault, matches: impl Fn(&Write) -> bool + Send + 'static) -> usize {
         self.rule(false, count, fault, Box::new(matches))
     }
 
-    /// Like [`on`](Self::on), for gets and lists. They are not recorded as writes.
+    /// Like [`on`](Self::on), but for gets and lists.
     pub fn on_reads(
         &self,
         count: usize,
@@ -182,7 +186,7 @@ impl Rig {
         plan.rules.len() - 1
     }
 
-    /// Every write so far, with its body.
+    /// Returns every write that the proxy has received, including its body.
     pub fn requests(&self) -> Vec<Write> {
         self.plan.lock().expect("the plan").requests.clone()
     }
@@ -192,17 +196,17 @@ impl Rig {
         self.plan.lock().expect("the plan").rules.iter_mut().for_each(|rule| rule.left = 0);
     }
 
-    /// How many requests a rule has matched.
+    /// Returns how many times a rule has injected its fault.
     pub fn hits(&self, rule: usize) -> usize {
         self.plan.lock().expect("the plan").rules[rule].hits
     }
 
-    /// Every write so far, as `POINT METHOD path`.
+    /// Returns every write that the proxy has received, as `STEP METHOD PATH`. The step's name comes from [`point`].
     pub fn writes(&self) -> Vec<String> {
         self.plan.lock().expect("the plan").writes.iter().map(|(_, write)| write.clone()).collect()
     }
 
-    /// The writes that the process has sent since, whether or not they have arrived.
+    /// Returns the writes that the proxy received after `time`, whether or not they reached the API server.
     pub fn writes_after(&self, time: Timestamp) -> Vec<String> {
         let plan = self.plan.lock().expect("the plan");
         plan.writes.iter().filter(|(at, _)| *at > time).map(|(at, write)| format!("{at} {write}")).collect()
@@ -213,7 +217,7 @@ impl Rig {
         self.plan.lock().expect("the plan").reads
     }
 
-    /// The writes that arrived late because of [`Cut::Kept`], once none of them is on its way any more.
+    /// Returns the writes that a [`Cut::Kept`] partition delayed, or `None` while a delayed request is still pending.
     pub fn kept(&self) -> Option<Vec<String>> {
         let plan = self.plan.lock().expect("the plan");
         (plan.on_their_way == 0).then(|| plan.kept.clone())
@@ -224,22 +228,22 @@ impl Rig {
         Arc::strong_count(&self.plan.lock().expect("the plan").unanswered) == 1
     }
 
-    /// Starts a partition.
+    /// Starts a network partition.
     pub fn cut(&self, cut: Cut) {
         self.cut.send_replace(cut);
     }
 
-    /// Whether a partition is active.
+    /// Whether a network partition is active.
     pub fn is_cut(&self) -> bool {
         *self.cut.borrow() != Cut::Nothing
     }
 
-    /// Ends the partition. Connections that were hanging are broken.
+    /// Ends the network partition, and closes the connections that it left hanging.
     pub fn heal(&self) {
         self.cut.send_replace(Cut::Nothing);
     }
 
-    /// A fault that starts the partition at the write that it matches.
+    /// Returns a fault that starts a network partition just before the matching request is forwarded.
     pub fn cut_at(&self, cut: Cut) -> Fault {
         let sender = self.cut.clone();
         Fault::First(Arc::new(move || {
@@ -247,7 +251,8 @@ impl Rig {
         }))
     }
 
-    /// Holds back the watch events of a resource (`postgresqldatabases`), while reads stay current.
+    /// Pauses the watch events for a resource such as `postgresqldatabases`, so that the controller's cache goes stale. Gets
+    /// and lists are not affected.
     pub fn hold(&self, resource: &str) {
         self.held.send_modify(|held| held.push(resource.to_owned()));
     }

@@ -1,26 +1,27 @@
-//! Identifies a request's step in the binding protocol by its method, path and body.
+//! Names the controller's requests, so that a test can inject a fault at a specific step of binding a Tenant to a Database.
 
 use std::fmt;
 
 use serde_json::Value;
 
-/// One request. It is a write, except in the rules for reads.
+/// A request that the proxy received. Despite the name, the rules of `Rig::on_reads` also use this type for reads.
 #[derive(Clone, Debug)]
 pub struct Write {
-    /// `POST`, `PUT`, `PATCH` or `DELETE`.
+    /// The HTTP method.
     pub method: String,
-    /// Path and query.
+    /// The request's path and query string.
     pub target: String,
-    /// The body; null where there is none.
+    /// The JSON body, or null if there is none.
     pub body: Value,
 }
 
 impl Write {
-    /// The path's parts from the resource on: `postgresqltenants`, its name, `status`.
+    /// Returns the path's segments after the API version and namespace, for example `["postgresqltenants", "orders",
+    /// "status"]`.
     pub fn resource(&self) -> Vec<&str> {
         let path = self.target.split('?').next().unwrap_or_default();
         let parts: Vec<&str> = path.trim_start_matches('/').split('/').collect();
-        // api/v1/… or apis/GROUP/VERSION/…, then perhaps namespaces/NAME.
+        // Skip the prefix `api/v1` or `apis/GROUP/VERSION`, and then `namespaces/NAME` if present.
         let rest = if parts.first() == Some(&"api") { 2 } else { 3 };
         let rest = parts.get(rest..).unwrap_or_default();
         match rest {
@@ -29,7 +30,7 @@ impl Write {
         }
     }
 
-    /// Whether it asks for events as they come.
+    /// Whether this is a watch request.
     pub fn is_watch(&self) -> bool {
         self.target.contains("watch=true") || self.target.contains("watch=1")
     }
@@ -49,8 +50,9 @@ impl fmt::Display for Write {
     }
 }
 
-/// The step's name as in the metrics, except that creating a Database is also `BindDatabase`. Leases give `claim-database` and
-/// `claim-role`, and requests outside the protocol give `other`.
+/// Names the step of binding or releasing a Database that a write performs. CamelCase names match the controller's metrics,
+/// except that creating a Database is also `BindDatabase`. Creating the Lease that reserves a database or role name is
+/// `claim-database` or `claim-role`. Unrelated requests are `other`.
 pub fn point(write: &Write) -> &'static str {
     let phase = write.body.pointer("/status/phase").and_then(Value::as_str);
     let bound = write.body.pointer("/spec/tenantRef").is_some_and(|reference| !reference.is_null());

@@ -1,4 +1,5 @@
-//! The proxy: terminates TLS, applies the planned faults, and forwards over TLS.
+//! The fault injection proxy's server. It terminates TLS, injects the configured faults, and forwards requests to the API
+//! server.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
@@ -26,17 +27,17 @@ use super::{Cut, Fault, Plan, Write};
 
 type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 
-/// What every request needs.
+/// The state that all request handlers share.
 #[derive(Clone)]
 struct Shared {
-    /// A client for the API server, without credentials of its own.
+    /// A client for the API server. It has no credentials, because each forwarded request carries its sender's token.
     upstream: kube::Client,
     plan: Arc<Mutex<Plan>>,
     held: watch::Receiver<Vec<String>>,
     cut: watch::Receiver<Cut>,
 }
 
-/// A running proxy; it stops with its runtime, which it owns.
+/// A running proxy. It has its own Tokio runtime, and stops on drop.
 pub struct Proxy {
     address: String,
     ca_pem: String,
@@ -99,7 +100,7 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        // This may be dropped inside another runtime, where blocking is not allowed.
+        // Shut down without blocking, because the proxy may be dropped inside another runtime.
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
         }
@@ -117,13 +118,14 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
             let Ok(stream) = acceptor.accept(stream).await else { return };
             let service = service_fn(move |request| answer(request, shared.clone()));
             let mut server = hyper::server::conn::http1::Builder::new();
-            // A service error closes the connection without a response, which simulates a broken connection.
+            // When `answer` returns an error, hyper closes the connection without a response. That simulates a network
+            // failure.
             let _ = server.timer(TokioTimer::new()).serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
-/// The error that breaks the connection.
+/// The error that a handler returns to close the connection without a response.
 #[derive(Debug, thiserror::Error)]
 #[error("the test breaks this connection")]
 struct Broken;
@@ -183,7 +185,7 @@ async fn answer(request: Request<Incoming>, mut shared: Shared) -> Result<Answer
 }
 
 impl Shared {
-    /// Records a request and returns its fault, if any.
+    /// Records a request, and returns the fault to inject if a rule matches.
     fn meet(&self, method: &Method, target: &str, body: &[u8]) -> Option<Fault> {
         let mut plan = self.plan.lock().unwrap();
         if *method == Method::GET {
@@ -194,7 +196,7 @@ impl Shared {
     }
 }
 
-/// Forwards a request after healing, whether or not its sender still waits.
+/// Waits until the network partition ends and then forwards the request, even if its sender has given up.
 async fn late(onward: Request<Body>, target: String, mut shared: Shared) {
     let _ = shared.cut.wait_for(|cut| !cut.takes_request(&target)).await;
     let method = onward.method().clone();
@@ -212,14 +214,14 @@ fn is_watch(target: &str) -> bool {
     target.contains("watch=true") || target.contains("watch=1")
 }
 
-/// Callbacks block on processes, so run them on a blocking thread.
+/// Runs a fault's callback on a blocking thread, because it may wait for a child process.
 async fn run(callback: &Arc<dyn Fn() + Send + Sync>) {
     let callback = callback.clone();
     let _ = tokio::task::spawn_blocking(move || callback()).await;
 }
 
-/// Streams the API server's response. A held watch is paused until released, and a stream that gets data during a partition
-/// is broken.
+/// Streams the API server's response to the client. Pauses a watch while `Rig::hold` is in effect for its resource. If data
+/// arrives during a network partition, the stream hangs until the partition ends and then fails.
 fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
     let (parts, body) = response.into_parts();
     let path = target.split('?').next().unwrap_or_default().to_owned();
@@ -240,7 +242,7 @@ fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
     Response::from_parts(parts, StreamBody::new(pieces).boxed_unsync())
 }
 
-/// An error response with the fields of an API server's that clients read.
+/// Builds an error response with a `Status` body, like the API server's.
 fn refusal(code: u16, message: &str) -> Answer {
     let reason = match code {
         403 => "Forbidden",
