@@ -89,7 +89,7 @@ fn every_field_is_described() {
 }
 
 #[test]
-fn nothing_is_null_or_open_and_every_format_is_known() {
+fn schemas_have_no_nullable_fields_unbounded_maps_or_unknown_formats() {
     for kind in Kind::ALL {
         each_node(kind, |path, node| {
             for keyword in ["nullable", "anyOf", "oneOf", "allOf", "not", "pattern"] {
@@ -152,7 +152,7 @@ fn contract_enums_keep_their_order() {
 }
 
 #[test]
-fn the_defaults_are_the_fixed_ones() {
+fn schemas_have_exactly_these_defaults() {
     let mut found = Vec::new();
     for kind in Kind::ALL {
         each_node(kind, |path, node| {
@@ -211,8 +211,11 @@ fn no_cel_rule_can_block_a_stored_object() {
                 let text = rule["rule"].as_str().unwrap();
                 assert!(!can_fail(text), "{path}: {text} could raise an error");
                 let message = rule["messageExpression"].as_str();
-                assert!(message.or(rule["message"].as_str()).is_some_and(|said| !said.is_empty()), "{path}");
-                assert!(message.is_none_or(|said| !can_fail(said)), "{path}: {message:?}");
+                assert!(
+                    message.or(rule["message"].as_str()).is_some_and(|wording| !wording.is_empty()),
+                    "{path}"
+                );
+                assert!(message.is_none_or(|wording| !can_fail(wording)), "{path}: {message:?}");
                 let whole = !path.contains('.') || path.ends_with(".spec");
                 assert!(!whole || text.contains("oldSelf"), "{path}: {text} would hold a stored object fast");
             }

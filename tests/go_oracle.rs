@@ -30,9 +30,9 @@ fn patterns() {
     for ((pattern, values), answer) in cases.iter().zip(answers) {
         match Program::compile(pattern) {
             // Skip patterns that exceed our size limits, because Go does not have those limits.
-            Err(fault) if matches!(fault.code(), PatternCode::TooLarge | PatternCode::TooLong) => {}
-            Err(fault) => {
-                assert_eq!(answer.error, fault.to_string(), "{pattern:?}");
+            Err(error) if matches!(error.code(), PatternCode::TooLarge | PatternCode::TooLong) => {}
+            Err(error) => {
+                assert_eq!(answer.error, error.to_string(), "{pattern:?}");
                 refused += 1;
             }
             Ok(program) => {
@@ -64,7 +64,7 @@ fn durations() {
                 assert_eq!(answer.written, parsed.to_string(), "{text:?}");
                 valid += 1;
             }
-            Err(fault) => assert_eq!(answer.error, fault.to_string(), "{text:?}"),
+            Err(error) => assert_eq!(answer.error, error.to_string(), "{text:?}"),
         }
     }
     assert!(valid > 500 && valid < texts.len() - 500, "{valid} valid");

@@ -39,7 +39,7 @@ impl Answer {
 }
 
 /// Timeouts that allow two minutes per review, so that a busy machine does not fail the tests.
-fn patient() -> Timeouts {
+fn long_timeouts() -> Timeouts {
     Timeouts { review: Duration::from_mins(2), ..Timeouts::default() }
 }
 
@@ -49,7 +49,7 @@ fn handler(limits: Limits, timeouts: Timeouts) -> Handler {
 }
 
 fn app(limits: Limits) -> Router {
-    handler(limits, patient()).router()
+    handler(limits, long_timeouts()).router()
 }
 
 async fn post(app: &Router, path: &str, body: impl Into<Body>) -> Answer {
@@ -78,17 +78,17 @@ fn good() -> Value {
     json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "a"}]})
 }
 
-fn faulty() -> Value {
+fn invalid() -> Value {
     json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "a", "envName": "TOKEN"}, {"name": "b", "envName": "TOKEN", "minLength": 2, "maxLength": 1}]})
 }
 
 #[tokio::test]
-async fn a_refusal_is_complete_in_causes_and_in_message() {
+async fn refusal_lists_all_errors_in_causes_and_message() {
     let answer = post(
         &app(Limits::default()),
         "/validate",
-        review("CREATE", contract(faulty()), Value::Null).to_string(),
+        review("CREATE", contract(invalid()), Value::Null).to_string(),
     )
     .await;
     let lengths = "Invalid value: 1: must be greater than or equal to minLength (2)";
@@ -116,12 +116,12 @@ async fn a_good_object_and_everything_that_is_not_ours_pass() {
         post(&app, "/validate", review.to_string()).await.response()["allowed"] == json!(true)
     };
     assert!(allowed(review("CREATE", contract(good()), Value::Null)).await);
-    assert!(allowed(review("DELETE", Value::Null, contract(faulty()))).await);
-    assert!(allowed(review("CONNECT", contract(faulty()), Value::Null)).await);
-    let mut foreign = review("CREATE", contract(faulty()), Value::Null);
+    assert!(allowed(review("DELETE", Value::Null, contract(invalid()))).await);
+    assert!(allowed(review("CONNECT", contract(invalid()), Value::Null)).await);
+    let mut foreign = review("CREATE", contract(invalid()), Value::Null);
     foreign["request"]["kind"]["group"] = json!("hostk8s.io");
     assert!(allowed(foreign).await);
-    let mut status = review("UPDATE", contract(faulty()), contract(good()));
+    let mut status = review("UPDATE", contract(invalid()), contract(good()));
     status["request"]["subResource"] = json!("status");
     assert!(allowed(status).await);
 }
@@ -129,13 +129,13 @@ async fn a_good_object_and_everything_that_is_not_ours_pass() {
 #[tokio::test]
 async fn existing_error_passes_with_a_warning() {
     let app = app(Limits::default());
-    let update = review("UPDATE", contract(faulty()), contract(faulty()));
+    let update = review("UPDATE", contract(invalid()), contract(invalid()));
     let response = post(&app, "/validate", update.to_string()).await.response();
     assert_eq!(response["allowed"], json!(true));
     assert_eq!(response["warnings"].as_array().unwrap().len(), 2);
     assert_eq!(response["auditAnnotations"]["ratcheted"], json!("2"));
     let response =
-        post(&app, "/validate", review("UPDATE", contract(faulty()), contract(good())).to_string()).await;
+        post(&app, "/validate", review("UPDATE", contract(invalid()), contract(good())).to_string()).await;
     assert_eq!(response.response()["allowed"], json!(false));
 }
 
@@ -160,8 +160,8 @@ async fn many_errors_are_truncated_and_counted() {
 }
 
 #[tokio::test]
-async fn a_name_that_is_yet_to_be_generated_is_named_by_its_prefix() {
-    let mut object = contract(faulty());
+async fn refusal_uses_generate_name_if_there_is_no_name() {
+    let mut object = contract(invalid());
     object["metadata"] = json!({"generateName": "web-", "namespace": "shop"});
     let mut create = review("CREATE", object, Value::Null);
     create["request"]["name"] = json!("");
@@ -207,7 +207,7 @@ async fn validation_panic_or_timeout_gives_no_verdict() {
         covenant::webhook::validate(review, installation, stores)
     };
     let short = Timeouts { review: Duration::from_millis(50), ..Timeouts::default() };
-    for (judge, timeouts, status) in [(panics, patient(), 500), (hangs, short, 504)] {
+    for (judge, timeouts, status) in [(panics, long_timeouts(), 500), (hangs, short, 504)] {
         let app = handler(Limits::default(), timeouts).with_judge(judge).router();
         // Pad the body so that the webhook validates it on a separate thread. Otherwise validation would block the test's
         // single-threaded runtime, and the timeout could not fire.
@@ -253,7 +253,8 @@ async fn review_uses_the_caches() {
     objects.insert(Kind::PostgreSQLInstance, instance.clone());
     let metrics = Metrics::register(&mut Registry::default());
     let stores = View::holding(objects);
-    let app = Handler::new(Installation::default(), stores, Limits::default(), patient(), metrics).router();
+    let app =
+        Handler::new(Installation::default(), stores, Limits::default(), long_timeouts(), metrics).router();
     let asked = of_kind("PostgreSQLTenant", "CREATE", tenant("two"), Value::Null);
     let response = post(&app, "/validate", asked).await.response();
     assert_eq!(response["status"]["details"]["causes"][0]["reason"], "FieldValueDuplicate", "{response}");

@@ -214,7 +214,7 @@ fn a_maker_that_is_defined_twice_is_a_warning_if_the_two_differ() {
 }
 
 #[test]
-fn names_stay_text_in_every_format() {
+fn names_are_escaped_in_every_format() {
     let name = "x|`<b>\n::error::[a](b)";
     let objects =
         [secret("mail", json!({"token": "CANARY"})), workload("Deployment", name, taking("mail", &[name]))];

@@ -52,7 +52,7 @@ fn terms_in_the_output_can_be_explained() {
 }
 
 #[test]
-fn the_program_alone_shows_its_help() {
+fn running_without_arguments_shows_help() {
     let output = covenant(&[]);
     assert_eq!(String::from_utf8(output.stdout).unwrap(), text(&["--help"]));
     assert_eq!(output.status.code(), Some(2), "nothing was done");
@@ -75,12 +75,12 @@ fn lines_are_as_wide_as_the_terminal() {
 
 #[test]
 fn a_field_is_explained_with_its_type_and_bounds() {
-    let told = text(&["explain", "sctr.spec.rotation.maxAge"]);
+    let explanation = text(&["explain", "sctr.spec.rotation.maxAge"]);
     assert!(
-        told.starts_with(
+        explanation.starts_with(
             "KIND   SecretContract, secrets.codepop.tech/v1alpha1\nFIELD  spec.rotation.maxAge  string\n"
         ),
-        "{told}"
+        "{explanation}"
     );
     assert!(text(&["explain", "PostgreSQLTenant"]).contains("\n    spec  object"));
     for (topic, proposal) in [
@@ -117,7 +117,7 @@ fn every_shell_gets_completions_for_every_command() {
 }
 
 #[test]
-fn there_is_a_page_for_every_command() {
+fn every_command_has_a_man_page() {
     assert!(text(&["man"]).contains(".TH covenant 1"));
     let folder = folder("man");
     let pages = folder.join("man1");

@@ -63,10 +63,12 @@ fn every_reason_and_every_status_of_every_condition_is_shown() {
     let mut shown = BTreeSet::new();
     for case in &cases {
         for outcome in [case.expected(false), case.expected(true)] {
-            shown.extend(outcome.conditions.into_iter().map(|(type_, said)| format!("{type_} {}", said.is)));
+            shown.extend(
+                outcome.conditions.into_iter().map(|(type_, condition)| format!("{type_} {}", condition.is)),
+            );
         }
     }
-    let reasons: BTreeSet<&str> = shown.iter().filter_map(|said| said.rsplit(' ').next()).collect();
+    let reasons: BTreeSet<&str> = shown.iter().filter_map(|line| line.rsplit(' ').next()).collect();
     let missing: Vec<_> = ContractReason::ALL
         .iter()
         .map(|reason| reason.as_str())
@@ -76,7 +78,7 @@ fn every_reason_and_every_status_of_every_condition_is_shown() {
     for condition in ContractCondition::ALL {
         for status in ["True", "False", "Unknown"] {
             let start = format!("{condition} {status} ");
-            assert!(shown.iter().any(|said| said.starts_with(&start)), "no case has {start}");
+            assert!(shown.iter().any(|line| line.starts_with(&start)), "no case has {start}");
         }
     }
 }

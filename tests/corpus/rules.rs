@@ -34,14 +34,14 @@ fn the_rules_pass_every_case() {
                 1,
                 case.facts.now,
             );
-            let said = serde_json::to_value(&status).unwrap();
-            let text = format!("{said}{report:?}");
+            let status_json = serde_json::to_value(&status).unwrap();
+            let text = format!("{status_json}{report:?}");
             assert!(
                 !case.recognisable_values().iter().any(|value| text.contains(value)),
                 "{}: {text}",
                 case.name
             );
-            let found = Outcome::of_status(&said);
+            let found = Outcome::of_status(&status_json);
             differences.extend(found.differences(&case.expected(offline).cut_as_in_a_status()));
         }
         if !differences.is_empty() {

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::case::{Case, Fault, NAMESPACE, Place, differ};
 
 /// The maximum length of an admission warning, in characters. The webhook truncates longer ones.
-const WARNING: usize = 250;
+const MAX_WARNING_CHARS: usize = 250;
 const SERVICE: &str = "covenant-webhook.covenant-system.svc";
 
 #[test]
@@ -56,18 +56,18 @@ fn differences(case: &Case, response: &Value) -> Vec<String> {
 
     let text = |item: &Value, field: &str| item[field].as_str().unwrap_or_default().to_owned();
     let causes = response["status"]["details"]["causes"].as_array().cloned().unwrap_or_default();
-    let told: Vec<_> = causes.iter().map(|cause| (text(cause, "field"), text(cause, "message"))).collect();
+    let actual: Vec<_> = causes.iter().map(|cause| (text(cause, "field"), text(cause, "message"))).collect();
     let wanted: Vec<_> = of("error").map(|fault| (fault.field.clone(), fault.message.clone())).collect();
-    differ("causes", &told, &wanted, &mut differences);
+    differ("causes", &actual, &wanted, &mut differences);
     let message = text(&response["status"], "message");
     for fault in of("error") {
         differ("message", &[message.contains(&line(fault))], &[true], &mut differences);
     }
 
     let warnings = response["warnings"].as_array().cloned().unwrap_or_default();
-    let told: Vec<_> = warnings.iter().map(|warning| warning.as_str().unwrap().to_owned()).collect();
+    let actual: Vec<_> = warnings.iter().map(|warning| warning.as_str().unwrap().to_owned()).collect();
     let wanted: Vec<_> = of("warning").map(|fault| cut(&line(fault))).collect();
-    differ("warnings", &told, &wanted, &mut differences);
+    differ("warnings", &actual, &wanted, &mut differences);
 
     let mut rules: Vec<&str> = Vec::new();
     for fault in faults {
@@ -75,8 +75,8 @@ fn differences(case: &Case, response: &Value) -> Vec<String> {
             rules.push(&fault.rule);
         }
     }
-    let told = text(&response["auditAnnotations"], "rule-ids");
-    differ("rules", &[told], &[rules.join(",")], &mut differences);
+    let actual = text(&response["auditAnnotations"], "rule-ids");
+    differ("rules", &[actual], &[rules.join(",")], &mut differences);
     differences
 }
 
@@ -85,10 +85,10 @@ fn line(fault: &Fault) -> String {
 }
 
 fn cut(line: &str) -> String {
-    if line.chars().count() <= WARNING {
+    if line.chars().count() <= MAX_WARNING_CHARS {
         return line.to_owned();
     }
-    format!("{}…", line.chars().take(WARNING - 1).collect::<String>())
+    format!("{}…", line.chars().take(MAX_WARNING_CHARS - 1).collect::<String>())
 }
 
 /// A running webhook process, killed on drop.

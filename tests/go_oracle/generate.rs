@@ -123,7 +123,7 @@ const REPEATS: &[&str] =
     &["*", "+", "?", "*?", "+?", "??", "{2}", "{0,2}", "{1,}", "{0}", "{2}?", "{0,0}", "{01}", "{1,3}"];
 
 /// Regular expression fragments that usually make a pattern invalid.
-const SHARDS: &[&str] = &[
+const INVALID_PIECES: &[&str] = &[
     "(",
     ")",
     "[",
@@ -278,13 +278,13 @@ pub fn patterns(count: usize, long_names: bool) -> Vec<(String, Vec<Vec<u8>>)> {
     let piece = prop_oneof![12 => select(PIECES), 1 => select(names)];
     let repeated = (piece, prop_oneof![2 => Just(""), 1 => select(REPEATS)])
         .prop_map(|(piece, repeat)| format!("{piece}{repeat}"));
-    let sound = prop::collection::vec(repeated.clone(), 1..6).prop_map(|pieces| pieces.concat());
-    let grouped = (sound.clone(), sound.clone(), select(REPEATS), sound.clone())
+    let valid = prop::collection::vec(repeated.clone(), 1..6).prop_map(|pieces| pieces.concat());
+    let grouped = (valid.clone(), valid.clone(), select(REPEATS), valid.clone())
         .prop_map(|(before, inside, repeat, behind)| format!("{before}({inside}){repeat}{behind}"));
-    let anchored = sound.clone().prop_map(|pattern| format!("^(?:{pattern})$"));
-    let token = prop_oneof![2 => select(SHARDS).prop_map(str::to_owned), 1 => repeated];
+    let anchored = valid.clone().prop_map(|pattern| format!("^(?:{pattern})$"));
+    let token = prop_oneof![2 => select(INVALID_PIECES).prop_map(str::to_owned), 1 => repeated];
     let broken = prop::collection::vec(token, 1..8).prop_map(|tokens| tokens.concat());
-    let pattern = prop_oneof![3 => sound, 3 => anchored, 2 => grouped, 3 => broken];
+    let pattern = prop_oneof![3 => valid, 3 => anchored, 2 => grouped, 3 => broken];
     let value = prop::collection::vec(select(BYTES), 0..7).prop_map(|parts| parts.concat());
     let values = prop::collection::vec(value, 6);
     samples(count, &(pattern, values).boxed())

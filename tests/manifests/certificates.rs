@@ -30,7 +30,7 @@ fn no_private_key_is_kept_in_the_tree() {
 }
 
 #[test]
-fn the_folders_for_made_certificates_are_ignored_by_git() {
+fn generated_certificates_are_ignored_by_git() {
     for folder in ["manifests/overlays/files", "webhook-certs"] {
         let ignored = fs::read_to_string(repository().join(folder).join(".gitignore")).unwrap();
         assert!(ignored.lines().any(|line| line == "/certificates/"), "{folder}/.gitignore");
@@ -55,7 +55,7 @@ fn cert_manager_makes_the_secret_that_the_webhook_mounts() {
 }
 
 #[test]
-fn the_self_managed_overlay_starts_both_processes_for_the_secrets_of_its_roles() {
+fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
     let documents = documents("overlays/self-managed");
     let patch = |name: &str| &documents.iter().find(|document| document.name() == name).unwrap().value;
     let container = "/spec/template/spec/containers/0";

@@ -137,7 +137,7 @@ fn the_bundle_has_the_files_that_kustomize_installs() {
 }
 
 #[test]
-fn each_certificate_variant_is_its_overlay() {
+fn each_certificate_variant_matches_its_overlay() {
     assert_same(kustomize(&["overlays/self-managed"]), json!({}));
     assert_same(kustomize(&["overlays/cert-manager"]), json!({"certificates": {"variant": "cert-manager"}}));
     let mut files = kustomize(&["."]);
@@ -148,7 +148,7 @@ fn each_certificate_variant_is_its_overlay() {
 }
 
 #[test]
-fn each_optional_part_is_its_folder() {
+fn each_optional_feature_matches_its_kustomization() {
     let expected =
         kustomize(&["overlays/openbao", "injection", "restarts", "use-policy", "warnings", "monitoring"]);
     let server = &expected["ConfigMap/covenant-openbao"]["data"];

@@ -31,9 +31,9 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
 #[test]
 fn certificates_stay_out_of_the_build() {
     let ignored = fs::read_to_string(repository().join(".dockerignore")).unwrap();
-    let place = |line: &str| ignored.lines().position(|found| found == line);
-    let (taken, left) = (place("!manifests"), place("manifests/overlays/*/certificates"));
-    assert!(taken.is_some() && taken < left, "the last line that matches decides");
+    let line_number = |line: &str| ignored.lines().position(|found| found == line);
+    let (included, excluded) = (line_number("!manifests"), line_number("manifests/overlays/*/certificates"));
+    assert!(included.is_some() && included < excluded, "the last line that matches decides");
 }
 
 /// Runs each binary with its Deployment's arguments plus `--help`, which fails on an unknown flag. The help text must also

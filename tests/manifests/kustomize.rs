@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::support::{files_below, installed, kustomization, manifests, strings};
 
 /// Folders that are applied separately, so the top-level kustomization does not list them.
-const APART: [&str; 13] = [
+const APPLIED_SEPARATELY: [&str; 13] = [
     "gitops",
     "injection",
     "monitoring",
@@ -71,7 +71,7 @@ fn every_folder_is_installed_or_listed_as_separate() {
         strings(&kustomization(&manifests()), "/resources").into_iter().collect();
     for folder in folders().into_iter().filter(|folder| !folder.is_empty()) {
         assert!(
-            installed.contains(&folder) || APART.contains(&folder.as_str()),
+            installed.contains(&folder) || APPLIED_SEPARATELY.contains(&folder.as_str()),
             "manifests/{folder} is installed by nobody"
         );
     }

@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 use crate::support::{Document, installed, list, strings, text, with, without};
 
 /// Returns a message for each hardening rule that a Pod template violates.
-fn faults(template: &Value) -> Vec<String> {
-    let mut faults = Vec::new();
+fn errors(template: &Value) -> Vec<String> {
+    let mut errors = Vec::new();
     let spec = &template["spec"];
     for field in ["hostNetwork", "hostPID", "hostIPC"] {
         if spec.get(field).is_some_and(|value| value != false) {
-            faults.push(format!("{field} is set"));
+            errors.push(format!("{field} is set"));
         }
     }
     for (pointer, expected) in [
@@ -21,24 +21,24 @@ fn faults(template: &Value) -> Vec<String> {
         ("/enableServiceLinks", json!(false)),
     ] {
         if spec.pointer(pointer) != Some(&expected) {
-            faults.push(format!("{pointer} is not {expected}"));
+            errors.push(format!("{pointer} is not {expected}"));
         }
     }
     for volume in list(spec, "/volumes") {
         let fields: Vec<&String> = volume.as_object().unwrap().keys().filter(|key| *key != "name").collect();
         if !matches!(fields.as_slice(), [kind] if ["configMap", "secret", "projected", "emptyDir"].contains(&kind.as_str()))
         {
-            faults.push(format!("volume {} is of {fields:?}", volume["name"]));
+            errors.push(format!("volume {} is of {fields:?}", volume["name"]));
         }
     }
     for container in list(spec, "/containers").iter().chain(list(spec, "/initContainers")) {
-        faults.extend(faults_of_container(container));
+        errors.extend(container_errors(container));
     }
-    faults
+    errors
 }
 
-fn faults_of_container(container: &Value) -> Vec<String> {
-    let mut faults = Vec::new();
+fn container_errors(container: &Value) -> Vec<String> {
+    let mut errors = Vec::new();
     for (pointer, expected) in [
         ("/securityContext/allowPrivilegeEscalation", json!(false)),
         ("/securityContext/readOnlyRootFilesystem", json!(true)),
@@ -47,30 +47,30 @@ fn faults_of_container(container: &Value) -> Vec<String> {
         ("/readinessProbe/httpGet", json!({"path": "/readyz", "port": "health"})),
     ] {
         if container.pointer(pointer) != Some(&expected) {
-            faults.push(format!("{pointer} is not {expected}"));
+            errors.push(format!("{pointer} is not {expected}"));
         }
     }
     for field in ["privileged", "runAsNonRoot", "runAsUser", "seccompProfile", "procMount"] {
         if container["securityContext"].get(field).is_some() {
-            faults.push(format!("the container sets {field} itself"));
+            errors.push(format!("the container sets {field} itself"));
         }
     }
     if list(container, "/ports").iter().any(|port| port.get("hostPort").is_some()) {
-        faults.push("a host port".to_owned());
+        errors.push("a host port".to_owned());
     }
     if list(container, "/volumeMounts").iter().any(|mount| mount.get("subPath").is_some()) {
-        faults.push("a subPath, which a renewed Secret never reaches".to_owned());
+        errors.push("a subPath, which a renewed Secret never reaches".to_owned());
     }
     let resources = &container["resources"];
     if text(resources, "/requests/memory").is_empty()
         || resources.pointer("/requests/memory") != resources.pointer("/limits/memory")
     {
-        faults.push("memory request and limit differ".to_owned());
+        errors.push("memory request and limit differ".to_owned());
     }
     if resources.pointer("/limits/cpu").is_some() || resources.pointer("/requests/cpu").is_none() {
-        faults.push("a CPU limit, or no CPU request".to_owned());
+        errors.push("a CPU limit, or no CPU request".to_owned());
     }
-    faults
+    errors
 }
 
 fn deployments() -> Vec<Document> {
@@ -84,7 +84,7 @@ fn deployments() -> Vec<Document> {
 fn the_shipped_pods_are_restricted() {
     for deployment in deployments() {
         assert_eq!(
-            faults(&deployment.value["spec"]["template"]),
+            errors(&deployment.value["spec"]["template"]),
             Vec::<String>::new(),
             "{}",
             deployment.name()
@@ -126,7 +126,7 @@ fn less_restricted_pod_is_detected() {
             ),
         ];
         for (index, template) in worse.iter().enumerate() {
-            assert!(!faults(template).is_empty(), "looser copy {index} of {} passed", deployment.name());
+            assert!(!errors(template).is_empty(), "looser copy {index} of {} passed", deployment.name());
         }
     }
 }
@@ -143,7 +143,7 @@ fn each_process_runs_as_its_own_account_and_command() {
 }
 
 #[test]
-fn the_namespace_holds_its_pods_to_the_strictest_level() {
+fn the_namespace_enforces_restricted_pod_security() {
     let installed = installed("");
     let namespace = installed.iter().find(|document| document.kind() == "Namespace").unwrap();
     for mode in ["enforce", "audit", "warn"] {
@@ -179,7 +179,7 @@ fn the_webhook_stays_up_through_rollouts_and_drains() {
 }
 
 #[test]
-fn a_network_policy_closes_each_process_off() {
+fn a_network_policy_isolates_each_process() {
     for component in ["webhook", "controller"] {
         let name = format!("covenant-{component}");
         let installed = installed("");

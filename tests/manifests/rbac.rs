@@ -9,15 +9,13 @@ use crate::support::{Document, documents, installed, list, strings, text, with};
 const READ: [&str; 3] = ["get", "list", "watch"];
 
 /// Returns a message for each least-privilege violation in these roles and bindings.
-fn faults(documents: &[Document]) -> Vec<String> {
-    let mut faults = Vec::new();
+fn errors(documents: &[Document]) -> Vec<String> {
+    let mut errors = Vec::new();
     let roles: Vec<&Document> = documents.iter().filter(|each| each.kind().ends_with("Role")).collect();
     for role in &roles {
         for rule in list(&role.value, "/rules") {
-            faults.extend(
-                faults_of_rule(role.name(), rule)
-                    .into_iter()
-                    .map(|fault| format!("{}: {fault}", role.name())),
+            errors.extend(
+                rule_errors(role.name(), rule).into_iter().map(|error| format!("{}: {error}", role.name())),
             );
         }
         let aggregated: Vec<&String> = role.value["metadata"]["labels"]
@@ -32,32 +30,32 @@ fn faults(documents: &[Document]) -> Vec<String> {
             _ => &[],
         };
         if aggregated != expected {
-            faults.push(format!("{} is aggregated by {aggregated:?}", role.name()));
+            errors.push(format!("{} is aggregated by {aggregated:?}", role.name()));
         }
     }
     for binding in documents.iter().filter(|each| each.kind().ends_with("RoleBinding")) {
-        faults.extend(faults_of_binding(binding, &roles));
+        errors.extend(binding_errors(binding, &roles));
     }
-    faults
+    errors
 }
 
-fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
-    let mut faults = Vec::new();
+fn rule_errors(holder: &str, rule: &Value) -> Vec<String> {
+    let mut errors = Vec::new();
     let groups = strings(rule, "/apiGroups");
     let resources = strings(rule, "/resources");
     let verbs = strings(rule, "/verbs");
     let names = strings(rule, "/resourceNames");
     if rule.get("nonResourceURLs").is_some() {
-        faults.push("grants URLs".to_owned());
+        errors.push("grants URLs".to_owned());
     }
     for word in groups.iter().chain(&resources).chain(&verbs).chain(&names) {
         if word.contains('*') {
-            faults.push(format!("grants {word}"));
+            errors.push(format!("grants {word}"));
         }
     }
     for verb in ["escalate", "impersonate", "approve", "sign"] {
         if verbs.iter().any(|each| each == verb) {
-            faults.push(format!("grants {verb}"));
+            errors.push(format!("grants {verb}"));
         }
     }
     // Covenant's custom verbs `bind` and `reopen` may be granted only on `postgresqldatabases`, and only by the roles listed
@@ -69,14 +67,14 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
         if verbs.iter().any(|each| each == verb)
             && (resources != ["postgresqldatabases"] || !holders.contains(&holder))
         {
-            faults.push(format!("grants {verb} on {resources:?}"));
+            errors.push(format!("grants {verb} on {resources:?}"));
         }
     }
     if groups.iter().any(|group| group == "rbac.authorization.k8s.io") {
-        faults.push("grants something on roles".to_owned());
+        errors.push("grants something on roles".to_owned());
     }
     if !names.is_empty() && verbs.iter().any(|verb| verb == "create" || verb == "deletecollection") {
-        faults.push("a name cannot limit create or deletecollection".to_owned());
+        errors.push("a name cannot limit create or deletecollection".to_owned());
     }
     let reads_only = verbs.iter().all(|verb| READ.contains(&verb.as_str()));
     // The `-secrets` role is read-only, with one exception: the controller deletes a Tenant's ExternalSecret when the Tenant
@@ -90,7 +88,7 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
             || holder.ends_with("-viewer")
             || holder.ends_with("-secrets"))
     {
-        faults.push(format!("writes: {verbs:?} on {resources:?}"));
+        errors.push(format!("writes: {verbs:?} on {resources:?}"));
     }
     if resources.iter().any(|resource| resource == "secrets") {
         let expected = match holder {
@@ -102,28 +100,28 @@ fn faults_of_rule(holder: &str, rule: &Value) -> Vec<String> {
             _ => false,
         };
         if !expected {
-            faults.push(format!("grants {verbs:?} on secrets {names:?}"));
+            errors.push(format!("grants {verbs:?} on secrets {names:?}"));
         }
     }
     let configures = resources.iter().any(|resource| resource.contains("webhookconfigurations"));
     if configures && names != ["covenant"] {
-        faults.push(format!("grants {verbs:?} on {resources:?} {names:?}"));
+        errors.push(format!("grants {verbs:?} on {resources:?} {names:?}"));
     }
     let status = |resource: &String| resource.ends_with("/status") || resource.ends_with("/finalizers");
     if resources.iter().any(status) && (holder != "covenant-controller" || verbs != ["update"]) {
-        faults.push(format!("grants {verbs:?} on {resources:?}"));
+        errors.push(format!("grants {verbs:?} on {resources:?}"));
     }
-    faults
+    errors
 }
 
-fn faults_of_binding(binding: &Document, roles: &[&Document]) -> Vec<String> {
-    let mut faults = Vec::new();
+fn binding_errors(binding: &Document, roles: &[&Document]) -> Vec<String> {
+    let mut errors = Vec::new();
     let role = text(&binding.value, "/roleRef/name");
     if !roles.iter().any(|each| each.kind() == text(&binding.value, "/roleRef/kind") && each.name() == role) {
-        faults.push(format!("{} binds {role}, which is not there", binding.name()));
+        errors.push(format!("{} binds {role}, which is not there", binding.name()));
     }
     if binding.name() != role {
-        faults.push(format!("{} is not named after {role}", binding.name()));
+        errors.push(format!("{} is not named after {role}", binding.name()));
     }
     // The webhook's roles may be bound only to its service account, and likewise for the controller. Roles meant for users
     // must not be bound at all.
@@ -131,9 +129,9 @@ fn faults_of_binding(binding: &Document, roles: &[&Document]) -> Vec<String> {
         if role.starts_with("covenant-webhook") { "covenant-webhook" } else { "covenant-controller" };
     let expected = json!([{"kind": "ServiceAccount", "name": process, "namespace": "covenant-system"}]);
     if !role.starts_with(process) || binding.value["subjects"] != expected {
-        faults.push(format!("{} binds {role} to {}", binding.name(), binding.value["subjects"]));
+        errors.push(format!("{} binds {role} to {}", binding.name(), binding.value["subjects"]));
     }
-    faults
+    errors
 }
 
 fn shipped() -> Vec<Document> {
@@ -142,7 +140,7 @@ fn shipped() -> Vec<Document> {
 
 #[test]
 fn shipped_roles_have_least_privilege() {
-    assert_eq!(faults(&shipped()), Vec::<String>::new());
+    assert_eq!(errors(&shipped()), Vec::<String>::new());
 }
 
 #[test]
@@ -157,7 +155,7 @@ fn rbac_is_defined_nowhere_else() {
 /// Covenant with each of these.
 #[test]
 fn processes_have_exactly_these_permissions() {
-    let mut rights = BTreeSet::new();
+    let mut permissions = BTreeSet::new();
     for role in shipped().iter().filter(|each| each.kind().ends_with("Role")) {
         let processes = [
             "covenant-webhook",
@@ -172,7 +170,7 @@ fn processes_have_exactly_these_permissions() {
             for resource in strings(rule, "/resources") {
                 let names = strings(rule, "/resourceNames");
                 let limit = if names.is_empty() { String::new() } else { format!(" {}", names.join(",")) };
-                rights.insert(format!(
+                permissions.insert(format!(
                     "{} {} {resource}{limit}: {}",
                     role.kind(),
                     role.name(),
@@ -217,17 +215,17 @@ fn processes_have_exactly_these_permissions() {
         "Role covenant-controller secrets covenant-fingerprint: list watch update",
         "Role covenant-controller secrets: get",
     ];
-    assert_eq!(rights, expected.into_iter().map(str::to_owned).collect());
+    assert_eq!(permissions, expected.into_iter().map(str::to_owned).collect());
 }
 
 #[test]
 fn wider_role_is_detected() {
     let shipped = shipped();
-    let place = |kind: &str, name: &str| {
+    let index_of = |kind: &str, name: &str| {
         shipped.iter().position(|each| each.kind() == kind && each.name() == name).unwrap()
     };
-    let controller = place("ClusterRole", "covenant-controller");
-    let webhook = place("ClusterRole", "covenant-webhook");
+    let controller = index_of("ClusterRole", "covenant-controller");
+    let webhook = index_of("ClusterRole", "covenant-webhook");
     let worse = [
         (controller, "/rules/0/verbs", json!(["*"])),
         (controller, "/rules/0/apiGroups", json!(["*"])),
@@ -262,34 +260,34 @@ fn wider_role_is_detected() {
         (webhook, "/rules/0/verbs", json!(["get", "list", "watch", "update"])),
         (webhook, "/rules/-", json!({"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]})),
         (
-            place("ClusterRole", "covenant-tenant-editor"),
+            index_of("ClusterRole", "covenant-tenant-editor"),
             "/rules/0/resources",
             json!(["postgresqltenants", "postgresqltenants/status"]),
         ),
         (
-            place("ClusterRole", "covenant-tenant-editor"),
+            index_of("ClusterRole", "covenant-tenant-editor"),
             "/rules/-",
             json!({"apiGroups": ["database.ayatori.ddupan.top"], "resources": ["postgresqldatabases"], "verbs": ["bind"]}),
         ),
         (
-            place("ClusterRole", "covenant-resource-admin"),
+            index_of("ClusterRole", "covenant-resource-admin"),
             "/rules/1/verbs",
             json!(["update", "reopen", "bind"]),
         ),
         (
-            place("ClusterRole", "covenant-contract-editor"),
+            index_of("ClusterRole", "covenant-contract-editor"),
             "/metadata/labels/rbac.authorization.k8s.io~1aggregate-to-edit",
             json!("true"),
         ),
-        (place("ClusterRoleBinding", "covenant-controller"), "/roleRef/name", json!("cluster-admin")),
+        (index_of("ClusterRoleBinding", "covenant-controller"), "/roleRef/name", json!("cluster-admin")),
         (
-            place("ClusterRoleBinding", "covenant-controller"),
+            index_of("ClusterRoleBinding", "covenant-controller"),
             "/subjects/0",
             json!({"kind": "Group", "name": "system:authenticated"}),
         ),
-        (place("ClusterRoleBinding", "covenant-webhook"), "/roleRef/name", json!("covenant-controller")),
+        (index_of("ClusterRoleBinding", "covenant-webhook"), "/roleRef/name", json!("covenant-controller")),
         (
-            place("ClusterRoleBinding", "covenant-controller-secrets"),
+            index_of("ClusterRoleBinding", "covenant-controller-secrets"),
             "/roleRef/name",
             json!("covenant-database-repair"),
         ),
@@ -297,6 +295,6 @@ fn wider_role_is_detected() {
     for (index, pointer, value) in worse {
         let mut copy = shipped.clone();
         copy[index].value = with(&copy[index].value, pointer, value.clone());
-        assert!(!faults(&copy).is_empty(), "{} with {pointer} {value} passed", copy[index].name());
+        assert!(!errors(&copy).is_empty(), "{} with {pointer} {value} passed", copy[index].name());
     }
 }

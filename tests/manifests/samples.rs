@@ -74,7 +74,7 @@ fn samples_can_be_applied_side_by_side() {
 }
 
 /// Validates a Covenant object, and returns the field path and message of each error.
-fn faults(document: &Document) -> Vec<(String, String)> {
+fn errors(document: &Document) -> Vec<(String, String)> {
     let kind = Kind::of(text(&document.value, "/apiVersion"), document.kind()).expect("a kind of ours");
     shape(kind, &document.value, &Installation::default())
         .into_iter()
@@ -88,33 +88,33 @@ fn faults(document: &Document) -> Vec<(String, String)> {
 /// An accepted sample must have no errors. A refused sample must have an error for each field in its header comment. If the
 /// header says that the webhook refuses it, no other field may have an error.
 #[test]
-fn the_rules_find_in_every_sample_what_its_comment_says() {
+fn validation_errors_match_each_samples_header() {
     for (path, _) in samples("accepted") {
         for document in documents_of(&path).iter().filter(|document| OURS.contains(&document.kind())) {
-            assert_eq!(faults(document), [], "{}", path.display());
+            assert_eq!(errors(document), [], "{}", path.display());
         }
     }
     for (path, content) in samples("refused") {
         let listed: BTreeSet<String> =
             content.lines().skip(1).map_while(|line| line.strip_prefix("#   ")).map(str::to_owned).collect();
         for document in documents_of(&path) {
-            let faults = faults(&document);
-            let found: BTreeSet<String> = faults.iter().map(|(field, _)| field.clone()).collect();
-            assert!(found.is_superset(&listed), "{}: {faults:#?}", path.display());
+            let errors = errors(&document);
+            let found: BTreeSet<String> = errors.iter().map(|(field, _)| field.clone()).collect();
+            assert!(found.is_superset(&listed), "{}: {errors:#?}", path.display());
             if content.starts_with("# Refused by the webhook") {
-                assert_eq!(found, listed, "{}: {faults:#?}", path.display());
+                assert_eq!(found, listed, "{}: {errors:#?}", path.display());
             }
         }
     }
     let seven = documents_of(&manifests().join("samples/refused/contract-seven-faults.yaml"));
-    assert_eq!(faults(&seven[0]).len(), 7, "two of the schema and five beyond it: {:#?}", faults(&seven[0]));
+    assert_eq!(errors(&seven[0]).len(), 7, "two of the schema and five beyond it: {:#?}", errors(&seven[0]));
 }
 
 /// For each sample that includes its Secret, `covenant check` must report the `Ready=` status from the sample's header
 /// comment.
 #[test]
-fn accepted_contracts_are_as_ready_as_their_comment_says() {
-    let mut judged = 0;
+fn ready_status_matches_each_samples_header() {
+    let mut checked = 0;
     for (path, content) in samples("accepted") {
         let Some((_, claim)) = content.lines().next().unwrap().split_once("Ready=") else { continue };
         if !content.contains("kind: SecretContract") || !content.contains("kind: Secret\n") {
@@ -128,7 +128,7 @@ fn accepted_contracts_are_as_ready_as_their_comment_says() {
         let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
         let ready = text(&report, "/results/0/ready");
         assert!(claim.starts_with(ready) && !ready.is_empty(), "{}: {report:#}", path.display());
-        judged += 1;
+        checked += 1;
     }
-    assert_eq!(judged, 2);
+    assert_eq!(checked, 2);
 }

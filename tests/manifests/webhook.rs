@@ -32,32 +32,32 @@ fn allowed(
 }
 
 /// Returns a message for each way in which a webhook configuration differs from the intended one.
-fn faults(configuration: &Value) -> Vec<String> {
-    let mut faults = Vec::new();
+fn errors(configuration: &Value) -> Vec<String> {
+    let mut errors = Vec::new();
     if text(configuration, "/metadata/name") != "covenant" {
-        faults.push("the configuration is not called covenant".to_owned());
+        errors.push("the configuration is not called covenant".to_owned());
     }
     let entries = list(configuration, "/webhooks");
     let names: Vec<&str> = entries.iter().map(|entry| text(entry, "/name")).collect();
     if names != [CONTRACT, CLAIM, PROTECT] {
-        faults.push(format!("its entries are {names:?}"));
+        errors.push(format!("its entries are {names:?}"));
     }
     for entry in entries {
         let name = text(entry, "/name");
-        faults.extend(faults_of_entry(entry).into_iter().map(|fault| format!("{name}: {fault}")));
+        errors.extend(entry_errors(entry).into_iter().map(|error| format!("{name}: {error}")));
     }
-    faults
+    errors
 }
 
-fn faults_of_entry(entry: &Value) -> Vec<String> {
+fn entry_errors(entry: &Value) -> Vec<String> {
     let Some((path, operations, group, resources)) = allowed(text(entry, "/name")) else {
         return vec!["is unknown".to_owned()];
     };
-    let mut faults = Vec::new();
+    let mut errors = Vec::new();
     let mut expect = |pointer: &str, expected: Value| {
         let found = entry.pointer(pointer).cloned().unwrap_or_default();
         if found != expected {
-            faults.push(format!("{pointer} is {found}, not {expected}"));
+            errors.push(format!("{pointer} is {found}, not {expected}"));
         }
     };
     expect("/clientConfig/service/name", json!("covenant-webhook"));
@@ -88,22 +88,22 @@ fn faults_of_entry(entry: &Value) -> Vec<String> {
             ("/operations", operations.to_vec()),
         ] {
             if strings(rule, pointer) != expected {
-                faults.push(format!("{pointer} is {:?}", strings(rule, pointer)));
+                errors.push(format!("{pointer} is {:?}", strings(rule, pointer)));
             }
         }
         for resource in strings(rule, "/resources") {
             let namespaced = matches!(resource.as_str(), "secretcontracts" | "postgresqltenants");
             if scope != if namespaced { "Namespaced" } else { "Cluster" } {
-                faults.push(format!("scope {scope} for {resource}"));
+                errors.push(format!("scope {scope} for {resource}"));
             }
             asked.push(resource);
         }
     }
     asked.sort();
     if asked != resources {
-        faults.push(format!("asks about {asked:?}, not {resources:?}"));
+        errors.push(format!("asks about {asked:?}, not {resources:?}"));
     }
-    faults
+    errors
 }
 
 fn shipped() -> Value {
@@ -117,7 +117,7 @@ fn shipped() -> Value {
 
 #[test]
 fn shipped_configuration_matches_only_our_kinds() {
-    assert_eq!(faults(&shipped()), Vec::<String>::new());
+    assert_eq!(errors(&shipped()), Vec::<String>::new());
 }
 
 #[test]
@@ -176,6 +176,6 @@ fn wider_or_weaker_configuration_is_detected() {
         with(&shipped, "/metadata/name", json!("covenant-2")),
     ];
     for (index, configuration) in worse.iter().enumerate() {
-        assert!(!faults(configuration).is_empty(), "worse copy {index} passed");
+        assert!(!errors(configuration).is_empty(), "worse copy {index} passed");
     }
 }

@@ -12,14 +12,14 @@ use covenant::controlplane::postgresql::{self, Options, PostgreSql};
 pub const ADDRESS: &str = "10.88.78.1";
 
 /// The timeout for commands and polling. It only guards against hangs.
-const PATIENCE: Duration = Duration::from_mins(4);
+const TIMEOUT: Duration = Duration::from_mins(4);
 
 /// Runs `test` in a new cluster. To do so, it re-executes the calling test under the script `tests/node/cluster`, so that
 /// every process the test starts shares the cluster's network and stops with it. In a shell started with `tests/node/cluster
 /// bash`, it uses the existing cluster.
 pub fn on_node(test: fn()) {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _turn = ONE_AT_A_TIME.lock();
+    let _guard = ONE_AT_A_TIME.lock();
     if env::var_os("COVENANT_NODE").is_some() {
         if let Err(failure) = panic::catch_unwind(test) {
             describe_cluster();
@@ -70,7 +70,7 @@ pub fn eventually(script: &str) -> String {
     loop {
         match try_sh(script) {
             Ok(output) => return output,
-            Err(output) => assert!(begun.elapsed() < PATIENCE, "{script}\n{output}"),
+            Err(output) => assert!(begun.elapsed() < TIMEOUT, "{script}\n{output}"),
         }
         thread::sleep(Duration::from_millis(500));
     }
@@ -85,7 +85,7 @@ pub fn apply(objects: &str) {
 fn run(script: &str, input: &str) -> Result<String, String> {
     assert!(env::var_os("COVENANT_NODE").is_some(), "outside on_node, kubectl would use your own cluster");
     let mut child = Command::new("timeout")
-        .args(["--verbose", &PATIENCE.as_secs().to_string(), "bash", "-euo", "pipefail", "-c", script])
+        .args(["--verbose", &TIMEOUT.as_secs().to_string(), "bash", "-euo", "pipefail", "-c", script])
         .env("PATH", format!("{}:{}", binaries(), env::var("PATH").unwrap()))
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

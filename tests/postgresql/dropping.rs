@@ -9,16 +9,16 @@ async fn database_in_use_is_renamed_and_dropped_and_its_names_are_free() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("parked");
-        let evidence = server.provision(&administrator, names).await;
+        let identity = server.provision(&administrator, names).await;
         let application = server.login(role, password, database).await.unwrap();
 
-        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
+        administrator.rename_for_drop(Some(database), role, uid, &identity).await.unwrap();
         assert_eq!(kind(application.installed_extensions().await), PgErrorKind::Closed);
         assert!(application.is_closed());
         let found = administrator.inspect(database, role, uid).await.unwrap();
         assert!(found.database.is_none() && found.role.is_none());
-        assert_eq!(found.renamed_database.unwrap().oid, evidence.database_oid);
-        assert_eq!(found.renamed_role.unwrap().oid, evidence.role_oid);
+        assert_eq!(found.renamed_database.unwrap().oid, identity.database_oid);
+        assert_eq!(found.renamed_role.unwrap().oid, identity.role_oid);
 
         let successor = Names { uid: "uid-successor".to_owned(), ..Names::of("parked") };
         server.provision(&administrator, &successor).await;
@@ -38,14 +38,14 @@ async fn nothing_is_renamed_unless_it_has_the_recorded_identity() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("kept");
-        let evidence = server.provision(&administrator, names).await;
+        let identity = server.provision(&administrator, names).await;
         let application = server.login(role, password, database).await.unwrap();
 
         let others = [
-            (uid, ServerIdentity { database_oid: evidence.database_oid + 1, ..evidence.clone() }),
-            (uid, ServerIdentity { role_oid: evidence.role_oid + 1, ..evidence.clone() }),
-            (uid, ServerIdentity { system_identifier: "1".to_owned(), ..evidence.clone() }),
-            (&"uid-other".to_owned(), evidence.clone()),
+            (uid, ServerIdentity { database_oid: identity.database_oid + 1, ..identity.clone() }),
+            (uid, ServerIdentity { role_oid: identity.role_oid + 1, ..identity.clone() }),
+            (uid, ServerIdentity { system_identifier: "1".to_owned(), ..identity.clone() }),
+            (&"uid-other".to_owned(), identity.clone()),
         ];
         for (uid, recorded) in &others {
             let refused = administrator.rename_for_drop(Some(database), role, uid, recorded).await;
@@ -56,7 +56,7 @@ async fn nothing_is_renamed_unless_it_has_the_recorded_identity() {
         application.installed_extensions().await.unwrap();
         server.login(role, password, database).await.unwrap();
         assert_eq!(
-            kind(administrator.rename_for_drop(Some("kept x"), role, uid, &evidence).await),
+            kind(administrator.rename_for_drop(Some("kept x"), role, uid, &identity).await),
             PgErrorKind::Missing
         );
     }
@@ -86,14 +86,14 @@ async fn half_dropped_database_can_still_be_renamed_and_dropped() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, .. } = &Names::of("broken");
-        let evidence = server.provision(&administrator, names).await;
+        let identity = server.provision(&administrator, names).await;
         // Simulate an interrupted `DROP DATABASE`, which PostgreSQL marks with `datconnlimit = -2`.
-        let oid = evidence.database_oid;
+        let oid = identity.database_oid;
         server.sql("postgres", &format!("UPDATE pg_database SET datconnlimit = -2 WHERE oid = {oid}"));
 
         let found = administrator.inspect(database, role, uid).await.unwrap();
         assert!(found.database.unwrap().is_half_dropped);
-        administrator.rename_for_drop(Some(database), role, uid, &evidence).await.unwrap();
+        administrator.rename_for_drop(Some(database), role, uid, &identity).await.unwrap();
         administrator.drop_renamed_database(uid).await.unwrap();
         administrator.drop_renamed_role(uid).await.unwrap();
     }
@@ -104,11 +104,11 @@ async fn role_without_its_database_is_renamed_alone() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { role, uid, .. } = &Names::of("alone");
-        let evidence = server.provision(&administrator, names).await;
+        let identity = server.provision(&administrator, names).await;
         let own = server.login(role, &names.password, "postgres").await.unwrap();
-        own.drop_own_database(&names.database, &evidence).await.unwrap();
+        own.drop_own_database(&names.database, &identity).await.unwrap();
 
-        administrator.rename_for_drop(None, role, uid, &evidence).await.unwrap();
+        administrator.rename_for_drop(None, role, uid, &identity).await.unwrap();
         let found = administrator.inspect("", role, uid).await.unwrap();
         assert_eq!(found.renamed_role.unwrap().comment, Some(marker(uid)));
         administrator.drop_renamed_role(uid).await.unwrap();
@@ -129,7 +129,7 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
         let found = own.inspect("Legacy", "legacy", "uid-import").await.unwrap();
         let (role, database) = (found.role.unwrap(), found.database.unwrap());
         assert!(role.comment.is_none() && database.is_public);
-        let evidence = ServerIdentity {
+        let identity = ServerIdentity {
             system_identifier: found.server,
             database_oid: database.oid,
             role_oid: role.oid,
@@ -137,15 +137,15 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
 
         let administrator = server.administrator().await;
         if server.major >= 16 {
-            let refused = administrator.drop_own_database("Legacy", &evidence).await;
+            let refused = administrator.drop_own_database("Legacy", &identity).await;
             assert_eq!(kind(refused), PgErrorKind::NotPermitted);
         }
-        let other = ServerIdentity { database_oid: database.oid + 1, ..evidence.clone() };
+        let other = ServerIdentity { database_oid: database.oid + 1, ..identity.clone() };
         assert_eq!(kind(own.drop_own_database("Legacy", &other).await), PgErrorKind::Exists);
 
         let application = server.login("legacy", "legacy-secret", "Legacy").await.unwrap();
         for _ in 0..2 {
-            own.drop_own_database("Legacy", &evidence).await.unwrap();
+            own.drop_own_database("Legacy", &identity).await.unwrap();
         }
         assert_eq!(kind(application.installed_extensions().await), PgErrorKind::Closed);
         assert!(own.inspect("Legacy", "legacy", "uid-import").await.unwrap().database.is_none());

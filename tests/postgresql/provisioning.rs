@@ -6,7 +6,7 @@ use crate::server::{Names, Server, kind, servers};
 use crate::{majors, start};
 
 #[tokio::test]
-async fn a_database_is_made_closed_and_opened_to_its_owner_alone() {
+async fn a_database_is_created_closed_and_then_opened_only_to_its_owner() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("made");
@@ -75,38 +75,34 @@ async fn server_info_describes_the_server_and_its_contents() {
     for server in servers() {
         let administrator = server.administrator().await;
         let names = Names::of("surveyed");
-        let evidence = server.provision(&administrator, &names).await;
+        let identity = server.provision(&administrator, &names).await;
         server.sql(
             "postgres",
             "CREATE ROLE foreign_role; COMMENT ON ROLE foreign_role IS 'covenant:uid-foreign'",
         );
 
-        let survey = administrator.server_info().await.unwrap();
-        assert_eq!(
-            survey.server,
-            server.sql("postgres", "SELECT system_identifier FROM pg_control_system()")
-        );
-        assert_eq!(survey.version_number / 10_000, i32::try_from(server.major).unwrap());
-        assert!(survey.version.starts_with(&server.major.to_string()));
-        assert_eq!(survey.user, server.administrator);
-        assert!(survey.may_create_databases && survey.may_create_roles && survey.inherits);
-        assert!(!survey.is_superuser && !survey.is_standby && !survey.is_read_only);
-        let offer =
-            |name| survey.extensions.iter().find(|offer| offer.name == name).map(|offer| offer.trusted);
+        let info = administrator.server_info().await.unwrap();
+        assert_eq!(info.server, server.sql("postgres", "SELECT system_identifier FROM pg_control_system()"));
+        assert_eq!(info.version_number / 10_000, i32::try_from(server.major).unwrap());
+        assert!(info.version.starts_with(&server.major.to_string()));
+        assert_eq!(info.user, server.administrator);
+        assert!(info.may_create_databases && info.may_create_roles && info.inherits);
+        assert!(!info.is_superuser && !info.is_standby && !info.is_read_only);
+        let offer = |name| info.extensions.iter().find(|offer| offer.name == name).map(|offer| offer.trusted);
         assert_eq!(
             (offer("pg_trgm"), offer("postgres_fdw"), offer("no such")),
             (Some(true), Some(false), None)
         );
 
-        assert_eq!(survey.databases[&names.database], evidence.database_oid);
-        assert_eq!(survey.database_owners[&evidence.database_oid], evidence.role_oid);
-        let role = survey.roles.iter().find(|found| found.name == names.role).unwrap();
+        assert_eq!(info.databases[&names.database], identity.database_oid);
+        assert_eq!(info.database_owners[&identity.database_oid], identity.role_oid);
+        let role = info.roles.iter().find(|found| found.name == names.role).unwrap();
         assert_eq!(role.comment, marker(&names.uid));
         assert!(role.is_manageable);
         // The superuser created `foreign_role`, so Covenant's administrator cannot manage it.
-        let foreign = survey.roles.iter().find(|found| found.name == "foreign_role").unwrap();
+        let foreign = info.roles.iter().find(|found| found.name == "foreign_role").unwrap();
         assert!(!foreign.is_manageable);
-        assert!(!survey.roles.iter().any(|found| found.name == "postgres"));
+        assert!(!info.roles.iter().any(|found| found.name == "postgres"));
 
         let superuser = server.superuser("postgres").await.server_info().await.unwrap();
         assert!(superuser.is_superuser);

@@ -57,7 +57,7 @@ async fn a_connection_limit_is_recognized_through_a_fake_translation() {
 }
 
 #[tokio::test]
-async fn fakes_of_a_full_server_and_of_poolers_are_told_apart_by_sqlstate() {
+async fn sqlstate_distinguishes_a_full_server_from_a_pooler() {
     for (code, expected) in
         [("53300", PgErrorKind::Full), ("08P01", PgErrorKind::Pooler), ("0A000", PgErrorKind::Pooler)]
     {

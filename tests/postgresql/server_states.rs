@@ -11,7 +11,7 @@ use crate::support::Frozen;
 use crate::{majors, start};
 
 #[tokio::test]
-async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
+async fn missing_tls_connection_limit_and_shutdown_give_different_errors() {
     for Server { major, .. } in servers() {
         let settings = "max_connections = 4\nsuperuser_reserved_connections = 3".to_owned();
         let options = Options { settings, tls: false };
@@ -31,7 +31,7 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
         let stop = Command::new("kill").args(["-TERM", process.lines().next().unwrap()]).status();
         assert!(stop.unwrap().success());
         let refusal = loop {
-            match Session::open(&endpoint, &login).await.err().map(|fault| fault.kind) {
+            match Session::open(&endpoint, &login).await.err().map(|error| error.kind) {
                 None | Some(PgErrorKind::ConnectionLimit) => {}
                 Some(other) => break other,
             }
@@ -45,7 +45,7 @@ async fn a_server_without_tls_a_full_one_and_one_that_stops_are_told_apart() {
 }
 
 #[tokio::test]
-async fn a_server_that_takes_no_writes_says_so() {
+async fn read_only_server_is_detected() {
     for server in servers() {
         server.sql(
             "postgres",

@@ -29,10 +29,10 @@ fn a_server_has_tls_scram_and_an_administrator_without_superuser() {
         assert_eq!(rows(server.psql("postgres", "SHOW max_connections")), "12\n");
         let password = &server.administrator_password;
         let administrator = |sql: &str| server.psql_as(&server.administrator, password, "postgres", sql);
-        let rights = "SELECT rolsuper, rolcanlogin, rolinherit, rolcreatedb, rolcreaterole, \
+        let attributes = "SELECT rolsuper, rolcanlogin, rolinherit, rolcreatedb, rolcreaterole, \
                       (SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()) \
                       FROM pg_roles WHERE rolname = current_user";
-        assert_eq!(rows(administrator(rights)), "f|t|t|t|t|t\n");
+        assert_eq!(rows(administrator(attributes)), "f|t|t|t|t|t\n");
         let verifiers = "SELECT count(*) FROM pg_authid WHERE rolpassword LIKE 'SCRAM-SHA-256$%'";
         assert_eq!(rows(server.psql("postgres", verifiers)), "2\n");
         assert!(administrator("SELECT * FROM pg_authid").stderr.contains("42501"));

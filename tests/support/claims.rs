@@ -93,8 +93,8 @@ impl Case {
     }
 
     /// Returns the name for the case's object: `name` if set, otherwise one derived from the case's index.
-    pub fn object_name(&self, place: usize) -> String {
-        self.name.clone().unwrap_or_else(|| format!("case{place}"))
+    pub fn object_name(&self, index: usize) -> String {
+        self.name.clone().unwrap_or_else(|| format!("case{index}"))
     }
 }
 

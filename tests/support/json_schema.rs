@@ -6,17 +6,17 @@ use serde_json::Value;
 /// Validates `value` against `schema`, and returns the errors, each prefixed with its path.
 pub fn faults(schema: &Value, value: &Value) -> Vec<String> {
     let mut found = Vec::new();
-    Judge { root: schema, found: &mut found }.judge(schema, value, "");
+    Validator { root: schema, found: &mut found }.validate(schema, value, "");
     found
 }
 
-struct Judge<'a> {
+struct Validator<'a> {
     root: &'a Value,
     found: &'a mut Vec<String>,
 }
 
-impl Judge<'_> {
-    fn judge(&mut self, schema: &Value, value: &Value, at: &str) {
+impl Validator<'_> {
+    fn validate(&mut self, schema: &Value, value: &Value, at: &str) {
         let Some(keywords) = schema.as_object() else {
             assert!(schema.is_boolean(), "{at}: no schema: {schema}");
             return self.expect(schema == true, at, "nothing may stand here");
@@ -36,7 +36,7 @@ impl Judge<'_> {
                 "$ref" => {
                     let pointer = wanted.as_str().unwrap().strip_prefix('#').unwrap();
                     let target = self.root.pointer(pointer).unwrap_or_else(|| panic!("{pointer}"));
-                    self.judge(target, value, at);
+                    self.validate(target, value, at);
                 }
                 "type" => {
                     let types =
@@ -52,7 +52,7 @@ impl Judge<'_> {
                 "anyOf" | "oneOf" => {
                     let fits = |schema: &&Value| {
                         let mut found = Vec::new();
-                        Judge { root: self.root, found: &mut found }.judge(schema, value, at);
+                        Validator { root: self.root, found: &mut found }.validate(schema, value, at);
                         found.is_empty()
                     };
                     let count = wanted.as_array().unwrap().iter().filter(fits).count();
@@ -75,7 +75,7 @@ impl Judge<'_> {
                 }
                 "items" => {
                     for (index, item) in value.as_array().into_iter().flatten().enumerate() {
-                        self.judge(wanted, item, &format!("{at}/{index}"));
+                        self.validate(wanted, item, &format!("{at}/{index}"));
                     }
                 }
                 other => panic!("{at}: the keyword {other} is not known here"),
@@ -92,7 +92,7 @@ impl Judge<'_> {
         for (name, value) in fields {
             let at = format!("{at}/{name}");
             match (schema["properties"].get(name), schema.get("additionalProperties")) {
-                (Some(schema), _) | (None, Some(schema)) => self.judge(schema, value, &at),
+                (Some(schema), _) | (None, Some(schema)) => self.validate(schema, value, &at),
                 (None, None) => {}
             }
         }

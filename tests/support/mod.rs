@@ -171,14 +171,14 @@ impl Finished for Output {
 
 /// Calls `poll` until it returns `Some`, and returns that value. Fails the test after [`PATIENCE`].
 #[track_caller]
-pub fn eventually<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
-    eventually_or(what, look, String::new)
+pub fn eventually<T>(what: &str, poll: impl FnMut() -> Option<T>) -> T {
+    eventually_or(what, poll, String::new)
 }
 
 /// Like [`eventually`], but on a timeout it calls `instead` to add the actual state to the failure message.
 #[track_caller]
-pub fn eventually_or<T>(what: &str, look: impl FnMut() -> Option<T>, instead: impl FnOnce() -> String) -> T {
-    eventually_within(PATIENCE, what, look, instead)
+pub fn eventually_or<T>(what: &str, poll: impl FnMut() -> Option<T>, instead: impl FnOnce() -> String) -> T {
+    eventually_within(PATIENCE, what, poll, instead)
 }
 
 /// Like [`eventually_or`], with a custom timeout.
@@ -186,13 +186,13 @@ pub fn eventually_or<T>(what: &str, look: impl FnMut() -> Option<T>, instead: im
 pub fn eventually_within<T>(
     limit: Duration,
     what: &str,
-    mut look: impl FnMut() -> Option<T>,
+    mut poll: impl FnMut() -> Option<T>,
     instead: impl FnOnce() -> String,
 ) -> T {
     let end = Instant::now() + limit;
     loop {
         let begun = Instant::now();
-        if let Some(found) = look() {
+        if let Some(found) = poll() {
             return found;
         }
         assert!(Instant::now() < end, "{what}: not within {} s{}", limit.as_secs(), instead());

@@ -18,13 +18,13 @@ struct State<T: 'static> {
 
 /// A borrowed resource, returned to the pool on drop.
 pub struct Taken<T: Sync + 'static> {
-    thing: &'static T,
+    resource: &'static T,
     pool: &'static Pool<T>,
 }
 
 /// A permit to create one resource. If creation panics, dropping the permit returns it to the pool, so that other tests do
 /// not wait forever.
-struct Place<T: 'static>(Option<&'static Pool<T>>);
+struct Permit<T: 'static>(Option<&'static Pool<T>>);
 
 impl<T: Sync + 'static> Pool<T> {
     /// Creates an empty pool that holds at most `most` resources. Keep it small, because control planes compete for the CPU.
@@ -40,23 +40,23 @@ impl<T: Sync + 'static> Pool<T> {
     pub fn take(&'static self, make: impl FnOnce() -> T) -> Taken<T> {
         let mut state = self.state();
         loop {
-            if let Some(thing) = state.free.pop() {
-                return Taken { thing, pool: self };
+            if let Some(resource) = state.free.pop() {
+                return Taken { resource, pool: self };
             }
             if state.left > 0 {
                 state.left -= 1;
                 drop(state);
-                let mut place = Place(Some(self));
-                let thing: &'static T = Box::leak(Box::new(make()));
-                place.0 = None;
-                return Taken { thing, pool: self };
+                let mut permit = Permit(Some(self));
+                let resource: &'static T = Box::leak(Box::new(make()));
+                permit.0 = None;
+                return Taken { resource, pool: self };
             }
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
     }
 }
 
-impl<T> Drop for Place<T> {
+impl<T> Drop for Permit<T> {
     fn drop(&mut self) {
         if let Some(pool) = self.0 {
             pool.state.lock().unwrap_or_else(PoisonError::into_inner).left += 1;
@@ -69,20 +69,20 @@ impl<T: Sync> Taken<T> {
     /// Returns a `'static` reference to the resource. Do not use it after dropping `self`, because another test may then
     /// borrow the resource.
     pub fn as_static(&self) -> &'static T {
-        self.thing
+        self.resource
     }
 }
 
 impl<T: Sync> Deref for Taken<T> {
     type Target = T;
     fn deref(&self) -> &T {
-        self.thing
+        self.resource
     }
 }
 
 impl<T: Sync> Drop for Taken<T> {
     fn drop(&mut self) {
-        self.pool.state().free.push(self.thing);
+        self.pool.state().free.push(self.resource);
         self.pool.changed.notify_one();
     }
 }

@@ -123,11 +123,11 @@ impl Rest {
         &self,
         what: &str,
         path: &str,
-        mut look: impl FnMut(Answer) -> Option<T>,
+        mut accept: impl FnMut(Answer) -> Option<T>,
     ) -> T {
         let end = tokio::time::Instant::now() + PATIENCE;
         loop {
-            if let Some(found) = look(self.get(path).await) {
+            if let Some(found) = accept(self.get(path).await) {
                 return found;
             }
             assert!(tokio::time::Instant::now() < end, "{what}: not within {} s", PATIENCE.as_secs());

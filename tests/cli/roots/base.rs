@@ -22,7 +22,7 @@ fn a_removed_maker_is_an_error_unless_it_is_declared_or_unused() {
 }
 
 #[test]
-fn a_removed_root_or_generator_takes_its_makers_along() {
+fn removing_a_root_or_generator_reports_maker_removed() {
     let repository = Repository::with_overlays("removed-root", &[]);
     repository.kustomization("secrets", "", &[("mail.yaml", &external("mail", "token"))]).commit();
     repository.git(&["rm", "-rq", "secrets"]);

@@ -84,7 +84,7 @@ fn a_contract_that_no_kustomization_lists_gets_a_note() {
 }
 
 #[test]
-fn old_is_built_too_and_compared_overlay_by_overlay() {
+fn old_flag_builds_kustomizations_and_compares_each_overlay() {
     let repository = Repository::new("check-old");
     let invalid = GOOD.replace("{name: token}", "{name: token, minLength: 9, maxLength: 3}");
     for (folder, contract) in

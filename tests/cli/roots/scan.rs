@@ -20,7 +20,7 @@ fn overlays_do_not_see_each_others_makers() {
 }
 
 #[test]
-fn a_key_of_any_root_that_is_no_alternative_counts() {
+fn makers_in_other_roots_count_unless_the_root_has_its_own() {
     let repository = Repository::with_overlays("borrow", &[]);
     repository.kustomization("secrets/dev", "", &[("mail.yaml", &external("mail", "login"))]);
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [base]"));
@@ -32,7 +32,7 @@ fn a_key_of_any_root_that_is_no_alternative_counts() {
 }
 
 #[test]
-fn a_stray_root_lends_only_to_stray_roots_and_named_files() {
+fn makers_in_plain_folders_count_only_for_plain_folders_and_named_files() {
     let repository = Repository::new("stray");
     repository.file("examples/mail.yaml", &external("mail", "token"));
     repository.file("plain/web.yaml", &deployment("web", "mail", "token"));
@@ -54,7 +54,7 @@ fn a_maker_that_another_root_uses_is_not_suggested() {
 }
 
 #[test]
-fn an_unused_maker_in_another_root_may_be_meant() {
+fn an_unused_maker_in_another_root_is_suggested() {
     let (repository, namespace) = (Repository::new("spare"), "namespace: shop\n");
     repository.kustomization("secrets", namespace, &[("a.yaml", &external("mail-token", "a"))]);
     repository.kustomization("web", namespace, &[("b.yaml", &deployment("web", "mail", "a"))]);
@@ -120,7 +120,7 @@ fn the_same_finding_in_many_overlays_is_shown_once() {
 }
 
 #[test]
-fn a_step_that_is_not_followed_lowers_the_errors_of_its_root_only() {
+fn a_skipped_build_step_turns_errors_into_warnings_only_in_its_root() {
     let repository = Repository::with_overlays("remote", &["dev"]);
     let wrong = external("mail", "login");
     repository.overlay("prod", "- https://git.example.com/shop//base?ref=v1\n", &[("mail.yaml", &wrong)]);
@@ -138,7 +138,7 @@ fn a_step_that_is_not_followed_lowers_the_errors_of_its_root_only() {
 }
 
 #[test]
-fn no_warning_is_a_guess_about_what_a_skipped_step_does() {
+fn no_warning_if_a_skipped_build_step_could_provide_the_secret() {
     let repository = Repository::with_overlays("guess", &["dev"]);
     repository.overlay("prod", "- https://git.example.com/shop//secrets?ref=v1\n", &[]);
     assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
@@ -181,7 +181,7 @@ fn a_syntax_error_in_an_included_file_and_an_empty_folder_cannot_be_read() {
 }
 
 #[test]
-fn data_that_a_tool_fills_in_is_no_syntax_error() {
+fn a_placeholder_in_secret_data_is_not_a_syntax_error() {
     let repository = Repository::with_overlays("placeholder", &[]);
     let secret =
         |value| format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\ndata:\n  token: {value}\n");

@@ -172,7 +172,7 @@ fn a_presumed_maker_silences_warnings_and_proves_nothing() {
 }
 
 #[test]
-fn only_what_was_compared_is_fine() {
+fn a_secret_is_reported_ok_only_if_its_keys_were_checked() {
     let mut open = external("open", "listed", json!({}));
     open["spec"]["dataFrom"] = json!([{}]);
     let ingress = json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress",

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 /// The maximum length of a list in a contract's status.
-const LISTED: usize = 64;
+const MAX_LIST_LENGTH: usize = 64;
 
 /// Everything that is reported about a contract.
 #[derive(Clone, Debug, Default)]
@@ -90,7 +90,7 @@ pub struct Finding {
 
 impl Finding {
     /// Returns a copy without the message, so that the other fields can be compared for equality.
-    fn silent(&self) -> Self {
+    fn without_message(&self) -> Self {
         Self { says: Vec::new(), ..self.clone() }
     }
 }
@@ -160,9 +160,11 @@ impl Outcome {
         }
         differ("missingKeys", &self.missing_keys, &expected.missing_keys, &mut differences);
         differ("violations", &self.violations, &expected.violations, &mut differences);
-        let silent =
-            |findings: &[Finding]| -> Vec<Finding> { findings.iter().map(Finding::silent).collect() };
-        let (found, wanted) = (silent(&self.workload_findings), silent(&expected.workload_findings));
+        let without_message = |findings: &[Finding]| -> Vec<Finding> {
+            findings.iter().map(Finding::without_message).collect()
+        };
+        let (found, wanted) =
+            (without_message(&self.workload_findings), without_message(&expected.workload_findings));
         differ("workloadFindings", &found, &wanted, &mut differences);
         for (found, wanted) in self.workload_findings.iter().zip(&expected.workload_findings) {
             let message = found.says.join(" ");
@@ -175,9 +177,9 @@ impl Outcome {
 
     /// Truncates every list to the maximum length that a contract's status allows.
     pub fn cut_as_in_a_status(mut self) -> Self {
-        self.missing_keys.truncate(LISTED);
-        self.violations.truncate(LISTED);
-        self.workload_findings.truncate(LISTED);
+        self.missing_keys.truncate(MAX_LIST_LENGTH);
+        self.violations.truncate(MAX_LIST_LENGTH);
+        self.workload_findings.truncate(MAX_LIST_LENGTH);
         self
     }
 }

@@ -86,8 +86,9 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
     ] {
         let output = Command::new(&promtool).args(arguments).output().map_err(|error| error.to_string())?;
         if !output.status.success() {
-            let said = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-            return Err(format!("promtool {arguments:?}\n{}", said.concat()));
+            let streams =
+                [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
+            return Err(format!("promtool {arguments:?}\n{}", streams.concat()));
         }
     }
     Ok(alerts.len())

@@ -11,7 +11,7 @@ use super::{CONFIGURATION, Lab};
 pub const EDITS: usize = 100;
 
 /// How long to wait for the controller to revert an edit. The target is five seconds; the rest allows for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(30);
+const REPAIR_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// JSON patches that tamper with the webhook configuration. Each comes with a string that the controller's Event about the
 /// repair must contain.
@@ -65,16 +65,16 @@ pub fn entries(lab: &Lab) -> Vec<Value> {
 pub fn edit(lab: &Lab, patch: &Value) {
     let shipped = lab.shipped_configuration();
     let found = lab.configuration();
-    let place = |name: &Value| {
+    let live_index = |name: &Value| {
         found["webhooks"].as_array().unwrap().iter().position(|entry| entry["name"] == *name).unwrap()
     };
     let mut patch = patch.clone();
-    let places: Vec<usize> =
-        shipped["webhooks"].as_array().unwrap().iter().map(|entry| place(&entry["name"])).collect();
+    let live_indexes: Vec<usize> =
+        shipped["webhooks"].as_array().unwrap().iter().map(|entry| live_index(&entry["name"])).collect();
     for operation in patch.as_array_mut().unwrap() {
         let pointer = operation["path"].as_str().unwrap().strip_prefix("/webhooks/").unwrap();
         let (at, field) = pointer.split_once('/').map_or((pointer, None), |(at, field)| (at, Some(field)));
-        let at = places[at.parse::<usize>().unwrap()];
+        let at = live_indexes[at.parse::<usize>().unwrap()];
         operation["path"] =
             field.map_or_else(|| format!("/webhooks/{at}"), |field| format!("/webhooks/{at}/{field}")).into();
     }
@@ -112,7 +112,7 @@ pub fn put_right(lab: &Lab, right: &[Value], what: &str) -> Duration {
         if found == right {
             return begun.elapsed();
         }
-        assert!(begun.elapsed() < PATIENCE, "{what}: {found:#?}");
+        assert!(begun.elapsed() < REPAIR_TIMEOUT, "{what}: {found:#?}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }

@@ -27,7 +27,7 @@ fn run(lab: &Lab, command: &str) -> String {
 }
 
 /// Returns the webhook configuration of the self-managed overlay, with the port of this test's webhook.
-fn of_the_overlay(lab: &Lab) -> String {
+fn overlay_configuration(lab: &Lab) -> String {
     let built = lab.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
     let objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
     let is_it = |object: &&Value| object["kind"] == "ValidatingWebhookConfiguration";
@@ -54,8 +54,8 @@ pub fn works(lab: &Lab) {
     lab.until_strict();
     lab.kill("webhook");
     let apply = |name: &str| lab.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
-    let said = apply("emergency").failure();
-    assert!(said.contains("failed calling webhook"), "{said}");
+    let stderr = apply("emergency").failure();
+    assert!(stderr.contains("failed calling webhook"), "{stderr}");
 
     for command in commands() {
         run(lab, &command);
@@ -80,7 +80,7 @@ pub fn works(lab: &Lab) {
     });
 
     // Re-applying the configuration must not block writes while the webhook is still down.
-    lab.kubectl_with_input(&["apply", "-f", "-"], &of_the_overlay(lab)).success();
+    lab.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(lab)).success();
     eventually("the bundle is back", || {
         lab.entries().iter().all(|(bundle, _)| !bundle.is_empty()).then_some(())
     });

@@ -28,10 +28,10 @@ impl Steady {
                 (lab.admin.clone(), stop.clone(), asked.clone(), wrong.clone());
             lab.spawn(async move {
                 while !stop.load(Ordering::Relaxed) {
-                    let said = ask(&client).await;
+                    let response = ask(&client).await;
                     asked.fetch_add(1, Ordering::Relaxed);
-                    if !said.contains("denied the request") {
-                        wrong.lock().unwrap().push(said);
+                    if !response.contains("denied the request") {
+                        wrong.lock().unwrap().push(response);
                     }
                     tokio::time::sleep(Duration::from_millis(20)).await;
                 }
